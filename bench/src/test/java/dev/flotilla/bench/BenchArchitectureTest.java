@@ -21,9 +21,7 @@ class BenchArchitectureTest {
     classes()
         .that()
         .resideInAnyPackage(
-            "dev.flotilla.bench.driver",
-            "dev.flotilla.bench.load",
-            "dev.flotilla.bench.compare.client")
+            "dev.flotilla.bench.driver", "dev.flotilla.bench.load", "dev.flotilla.bench.client")
         .and()
         .haveSimpleNameNotStartingWith("Flotilla")
         .and()
@@ -38,7 +36,7 @@ class BenchArchitectureTest {
             "tools.jackson..",
             "dev.flotilla.bench.driver",
             "dev.flotilla.bench.load",
-            "dev.flotilla.bench.compare.client")
+            "dev.flotilla.bench.client")
         .check(CLASSES);
   }
 

@@ -1,6 +1,6 @@
 package dev.flotilla.bench.bulk;
 
-import dev.flotilla.bench.compare.server.LocalHttp;
+import dev.flotilla.bench.server.LocalHttp;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;

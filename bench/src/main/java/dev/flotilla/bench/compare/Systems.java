@@ -1,11 +1,12 @@
 package dev.flotilla.bench.compare;
 
+import dev.flotilla.bench.client.EtcdDrivers;
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.RedisDrivers;
 import dev.flotilla.bench.compare.SystemUnderTest.ClientType;
-import dev.flotilla.bench.compare.client.EtcdDrivers;
-import dev.flotilla.bench.compare.client.FlotillaDrivers;
-import dev.flotilla.bench.compare.client.RedisDrivers;
-import dev.flotilla.bench.compare.server.FlotillaStarter;
-import dev.flotilla.bench.compare.server.PlainServers;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.server.FlotillaStarter;
+import dev.flotilla.bench.server.PlainServers;
 import java.util.List;
 
 /** All systems that are compared, Flotilla first. */
@@ -17,76 +18,86 @@ final class Systems {
           new ClientType(FlotillaDrivers.STREAM_SEPARATE, "native stream, a client each"),
           new ClientType(FlotillaDrivers.FORM, "form HTTP through the balancer"));
 
-  static final List<SystemUnderTest> ALL =
-      List.of(
-          new SystemUnderTest(
-              "flotilla",
-              "Flotilla, 1 group",
-              "three nodes in one group, and the balancer; a process each",
-              "",
-              new FlotillaStarter(1),
-              FlotillaDrivers.class.getName(),
-              FLOTILLA_CLIENT_TYPES),
-          new SystemUnderTest(
-              "flotilla-3",
-              "Flotilla, 3 groups",
-              "nine nodes in three groups, and the balancer; a process each",
-              "",
-              new FlotillaStarter(3),
-              FlotillaDrivers.class.getName(),
-              FLOTILLA_CLIENT_TYPES),
-          new SystemUnderTest(
-              "etcd",
-              "etcd",
-              "three members, default settings except the size of the store (8 GiB); clients use"
-                  + " the leader",
-              "",
-              new PlainServers.Etcd(),
-              EtcdDrivers.class.getName(),
-              List.of(
-                  new ClientType(EtcdDrivers.SHARED, "gRPC, one connection"),
-                  new ClientType(EtcdDrivers.SEPARATE, "gRPC, a connection each"),
-                  new ClientType(EtcdDrivers.JSON, "JSON gateway, a connection each"))),
-          new SystemUnderTest(
-              "rheakv",
-              "RheaKV (SOFAJRaft)",
-              "three servers; log, term and vote synced (`sync`, `syncMeta`), the store not,"
-                  + " because RheaKV rebuilds it from the log at each start; reads `ReadOnlySafe`;"
-                  + " statistics off",
-              "",
-              PlainServers.Java.RHEAKV,
-              "dev.flotilla.bench.compare.rheakv.RheaKvDrivers",
-              List.of(
-                  new ClientType("batched", "one client that batches"),
-                  new ClientType("unbatched", "one client, batching off"),
-                  new ClientType("separate", "a client each, batching off"))),
-          new SystemUnderTest(
-              "ratis",
-              "Ratis, a map in memory",
-              "three servers with a map as the state machine; segmented log, synced; reads"
-                  + " `LINEARIZABLE`; election timeout 1 to 2 s, because the default of 150 to 300"
-                  + " ms causes elections on two loaded cores",
-              "Ratis answers a read without asking the followers once a majority has confirmed the"
-                  + " leader since the last write\n"
-                  + "(`ReadIndexHeartbeats` in its sources). The reads above therefore cost no"
-                  + " round. A deposed leader that does not\n"
-                  + "know it answers with old values, so these figures stand for a weaker promise"
-                  + " than the others.",
-              new PlainServers.Java(
-                  "ratis", "dev.flotilla.bench.compare.ratis.RatisServer", "ratis-server", 220),
-              "dev.flotilla.bench.compare.ratis.RatisDrivers",
-              List.of(
-                  new ClientType("one-client", "one client"),
-                  new ClientType("separate", "a client each"))),
-          new SystemUnderTest(
-              "redis",
-              "Redis, not replicated",
-              "one process, `appendonly yes`, `appendfsync always`, no snapshots, no replica: an"
-                  + " upper bound for replicated systems",
-              "",
-              new PlainServers.Redis(),
-              RedisDrivers.class.getName(),
-              List.of(new ClientType(RedisDrivers.RESP, "RESP, a connection each"))));
-
   private Systems() {}
+
+  /**
+   * @param memoryMib the setting of Flotilla's processes
+   */
+  static List<SystemUnderTest> all(int memoryMib) {
+    return List.of(
+        new SystemUnderTest(
+            "flotilla",
+            Subject.FLOTILLA,
+            "1 group",
+            "three nodes in one group, and the balancer; a process each",
+            "",
+            new FlotillaStarter(1, memoryMib),
+            FlotillaDrivers.class.getName(),
+            FLOTILLA_CLIENT_TYPES),
+        new SystemUnderTest(
+            "flotilla-3",
+            Subject.FLOTILLA,
+            "3 groups",
+            "nine nodes in three groups, and the balancer; a process each",
+            "",
+            new FlotillaStarter(3, memoryMib),
+            FlotillaDrivers.class.getName(),
+            FLOTILLA_CLIENT_TYPES),
+        new SystemUnderTest(
+            "etcd",
+            Subject.ETCD,
+            "",
+            "three members, default settings except the size of the store (8 GiB); clients use"
+                + " the leader",
+            "",
+            new PlainServers.Etcd(),
+            EtcdDrivers.class.getName(),
+            List.of(
+                new ClientType(EtcdDrivers.SHARED, "gRPC, one connection"),
+                new ClientType(EtcdDrivers.SEPARATE, "gRPC, a connection each"),
+                new ClientType(EtcdDrivers.JSON, "JSON gateway, a connection each"))),
+        new SystemUnderTest(
+            "rheakv",
+            Subject.RHEAKV,
+            "",
+            "three servers; log, term and vote synced (`sync`, `syncMeta`), the store not,"
+                + " because RheaKV rebuilds it from the log at each start; reads `ReadOnlySafe`;"
+                + " statistics off",
+            "",
+            PlainServers.Java.RHEAKV,
+            "dev.flotilla.bench.compare.rheakv.RheaKvDrivers",
+            List.of(
+                new ClientType("batched", "one client that batches"),
+                new ClientType("unbatched", "one client, batching off"),
+                new ClientType("separate", "a client each, batching off"))),
+        new SystemUnderTest(
+            "ratis",
+            Subject.RATIS,
+            "a map in memory",
+            "three servers with a map as the state machine; segmented log, synced; reads"
+                + " `LINEARIZABLE`; election timeout 1 to 2 s, because the default of 150 to 300"
+                + " ms causes elections on two loaded cores",
+            "Ratis answers a read without asking the followers once a majority has confirmed the"
+                + " leader since the last write\n"
+                + "(`ReadIndexHeartbeats` in its sources). The reads above therefore cost no"
+                + " round. A deposed leader that does not\n"
+                + "know it answers with old values, so these figures stand for a weaker promise"
+                + " than the others.",
+            new PlainServers.Java(
+                "ratis", "dev.flotilla.bench.compare.ratis.RatisServer", "ratis-server", 220),
+            "dev.flotilla.bench.compare.ratis.RatisDrivers",
+            List.of(
+                new ClientType("one-client", "one client"),
+                new ClientType("separate", "a client each"))),
+        new SystemUnderTest(
+            "redis",
+            Subject.REDIS,
+            "not replicated",
+            "one process, `appendonly yes`, `appendfsync always`, no snapshots, no replica: an"
+                + " upper bound for replicated systems",
+            "",
+            new PlainServers.Redis(),
+            RedisDrivers.class.getName(),
+            List.of(new ClientType(RedisDrivers.RESP, "RESP, a connection each"))));
+  }
 }

@@ -1,7 +1,6 @@
 /**
- * Compares Flotilla with similar databases on one machine, one at a time. {@code bench/compare/run}
- * builds the systems and starts {@code CompareMain}, which starts the systems' servers ({@code
- * server}) and a client process ({@code client}), stores the results and writes the page.
+ * {@code bench/run compare}: Flotilla and similar databases on one machine, one at a time. {@code
+ * Systems} lists them, and those in Java have their own builds under {@code bench/compare}.
  */
 @NullMarked
 package dev.flotilla.bench.compare;

@@ -3,17 +3,16 @@ package dev.flotilla.bench.large;
 import dev.flotilla.bench.bulk.BulkKeys;
 import dev.flotilla.bench.bulk.BulkLoader;
 import dev.flotilla.bench.bulk.BulkReader;
-import dev.flotilla.bench.compare.server.ProcessUsage;
 import dev.flotilla.bench.report.LargeResult;
 import dev.flotilla.bench.report.LargeResult.Phase;
 import dev.flotilla.bench.report.LargeResult.Step;
+import dev.flotilla.bench.server.ProcessUsage;
+import dev.flotilla.bench.testbed.RunLog;
 import dev.flotilla.client.FlotillaClient;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.SplittableRandom;
 
 /** Takes a cluster through all phases at a tenth of the keys, and then at all of them. */
@@ -27,7 +26,7 @@ final class LargeRun {
   private final MeteredCluster cluster;
   private final LargeResult.Setup setup;
   private final BulkKeys keys;
-  private final PrintWriter log;
+  private final RunLog log;
   private final SplittableRandom random = new SplittableRandom(1);
   private final List<Step> steps = new ArrayList<>();
 
@@ -35,7 +34,7 @@ final class LargeRun {
     void run() throws IOException, InterruptedException;
   }
 
-  LargeRun(MeteredCluster cluster, LargeResult.Setup setup, PrintWriter log) {
+  LargeRun(MeteredCluster cluster, LargeResult.Setup setup, RunLog log) {
     this.cluster = cluster;
     this.setup = setup;
     this.keys = new BulkKeys(setup.valueBytes());
@@ -83,7 +82,7 @@ final class LargeRun {
       long startNanos = System.nanoTime();
       long repeated = loader.load(from, to);
       cluster.checkAlive();
-      print(
+      log.print(
           "  %,d keys, %,.0f a second, %d batches repeated, peak of a node %d MiB",
           to,
           (to - from) * 1e9 / (System.nanoTime() - startNanos),
@@ -122,7 +121,7 @@ final class LargeRun {
             cluster.usageOfBalancer().peakBytes());
     cluster.checkAlive();
     steps.add(step);
-    print(
+    log.print(
         "%-7s %,d keys: %.1f s, processor %.1f s, written %,d MiB, peak of a node %d MiB, of the balancer %d MiB",
         phase.label(),
         size,
@@ -135,10 +134,5 @@ final class LargeRun {
 
   private ProcessUsage usage() {
     return cluster.usageOfNodes().plus(cluster.usageOfBalancer());
-  }
-
-  private void print(String format, Object... arguments) {
-    log.println(String.format(Locale.ROOT, format, arguments));
-    log.flush();
   }
 }

@@ -1,11 +1,12 @@
 package dev.flotilla.bench.large;
 
-import dev.flotilla.bench.compare.server.Await;
-import dev.flotilla.bench.compare.server.BenchEnvironment;
-import dev.flotilla.bench.compare.server.LocalHttp;
-import dev.flotilla.bench.compare.server.Loopback;
-import dev.flotilla.bench.compare.server.ProcessUsage;
-import dev.flotilla.bench.compare.server.Processes;
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.BenchEnvironment;
+import dev.flotilla.bench.server.ControlGroups;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.server.Loopback;
+import dev.flotilla.bench.server.ProcessUsage;
+import dev.flotilla.bench.server.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ final class MeteredCluster {
   private final BenchEnvironment environment;
   private final Processes processes;
   private final int replicas;
-  private final String memory;
+  private final int memoryMib;
   private final @Nullable ControlGroups caps;
   private final Path file;
 
@@ -60,7 +61,7 @@ final class MeteredCluster {
     this.environment = environment;
     this.processes = processes;
     this.replicas = replicas;
-    this.memory = "--memory=" + memoryMib + "MiB";
+    this.memoryMib = memoryMib;
     this.caps = caps;
     addresses = Loopback.addresses(environment.basePort(), 2 * (1 + replicas + NEW_NODES));
     file = Files.writeString(processes.directory().resolve("cluster.yaml"), configuration());
@@ -116,16 +117,19 @@ final class MeteredCluster {
   /** Starts a node with an empty disk that waits to be added to the group. */
   void startNew(int node) throws IOException, InterruptedException {
     start(node, "node", name(node), "--join=g1", "--grpc=" + grpc(node), "--http=" + http(node));
-    Path log = processes.directory().resolve(name(node) + ".log");
+    Path log = processes.log(name(node));
     await(name(node) + " serves", () -> Files.readString(log).contains(" serves: "));
   }
 
   private void start(int node, String... arguments) throws IOException {
     List<String> command = environment.flotilla(arguments);
-    command.addAll(List.of("--cluster=" + file, memory));
+    command.addAll(List.of("--cluster=" + file, "--memory=" + memoryMib + "MiB"));
     running.put(
         node,
-        processes.start(name(node), caps == null ? command : caps.confine(command), Map.of()));
+        processes.start(
+            name(node),
+            caps == null ? command : caps.limitMemory((long) memoryMib << 20, command),
+            Map.of()));
   }
 
   private void await(String what, Await.Condition condition)

@@ -1,5 +1,5 @@
 /**
- * {@code bench/large/run}: one large group on real processes, whose memory is watched and may be
+ * {@code bench/run large}: one large group on real processes, whose memory is watched and may be
  * capped.
  */
 @NullMarked

@@ -20,7 +20,20 @@ public enum Experiment {
   SEPARATE_READS("reads, a connection for each client"),
   SINGLE_WRITE("one write at a time"),
   FAILOVER("the first write after a kill"),
-  FIRST_SECONDS("writes, HTTP, first ten seconds after a start");
+  FIRST_SECONDS("writes, HTTP, first ten seconds after a start"),
+  SET_COST("SET, form posts"),
+  GET_COST("GET, form posts"),
+  COMPARED_WRITES("writes"),
+  COMPARED_READS("linearizable reads"),
+  SCALING("writes, with each node held to its share of a core"),
+  TRANSFERS("writes at a fixed rate, with transfers of leadership"),
+  WATCHED_FORMS("form posts to a watched cluster"),
+  WATCHED_STREAM("writes over the native stream to a watched cluster"),
+  MOVES("requests while a group is added"),
+  MOVES_BACK("keys that move back without load"),
+  EMPTY_START("the start of an empty cluster"),
+  COPIES("keys that a command copies"),
+  ARCHIVING("writes while the log is archived");
 
   private final String title;
 

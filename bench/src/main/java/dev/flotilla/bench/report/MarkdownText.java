@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Locale;
 
 /** Builds a page out of paragraphs and tables. */
-final class MarkdownText {
+public final class MarkdownText {
   private static final int WIDTH = 120;
 
   private final StringBuilder text = new StringBuilder();
 
   /** Adds a heading or a paragraph, and wraps it. */
-  void paragraph(String format, Object... arguments) {
+  public void paragraph(String format, Object... arguments) {
     separate();
     int lineStart = text.length();
     for (String word : format(format, arguments).strip().split("\\s+", -1)) {
@@ -29,7 +29,7 @@ final class MarkdownText {
    *
    * @param labels how many of the first columns hold text; the others hold figures
    */
-  void table(int labels, String... heads) {
+  public void table(int labels, String... heads) {
     separate();
     row(heads);
     List<String> rules = new ArrayList<>(Collections.nCopies(labels, "---"));
@@ -37,7 +37,7 @@ final class MarkdownText {
     row(rules.toArray(String[]::new));
   }
 
-  void row(String... cells) {
+  public void row(String... cells) {
     text.append("| ").append(String.join(" | ", cells)).append(" |\n");
   }
 
@@ -50,7 +50,7 @@ final class MarkdownText {
   }
 
   /** A figure with about three digits that matter: 0.72, 3.14, 31.4, 314, 31,416. */
-  static String figure(double value) {
+  public static String figure(double value) {
     return format(value < 9.995 ? "%.2f" : value < 99.95 ? "%.1f" : "%,.0f", value);
   }
 

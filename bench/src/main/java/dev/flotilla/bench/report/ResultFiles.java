@@ -44,12 +44,13 @@ public record ResultFiles(Path root) {
     return root.resolve(PAGE);
   }
 
-  /** The first line of the file has the conditions, and each further one a sample. */
   public StoredRun read() throws IOException {
     Path file = root.resolve(FOLDER).resolve(TARGETS);
-    if (!Files.exists(file)) {
-      return StoredRun.NONE;
-    }
+    return Files.exists(file) ? read(file) : StoredRun.NONE;
+  }
+
+  /** The first line of the file has the conditions, and each further one a sample. */
+  public static StoredRun read(Path file) throws IOException {
     List<String> lines = Files.readAllLines(file);
     StoredRun.Conditions conditions =
         parse(file, lines.isEmpty() ? "" : lines.getFirst(), StoredRun.Conditions.class);
@@ -61,9 +62,13 @@ public record ResultFiles(Path root) {
   }
 
   public void store(StoredRun run) throws IOException {
+    store(run, root.resolve(FOLDER).resolve(TARGETS));
+  }
+
+  public static void store(StoredRun run, Path file) throws IOException {
     StringBuilder lines = new StringBuilder(JSON.writeValueAsString(run.conditions())).append('\n');
     run.samples().forEach(sample -> lines.append(JSON.writeValueAsString(sample)).append('\n'));
-    replace(root.resolve(FOLDER).resolve(TARGETS), lines.toString());
+    replace(file, lines.toString());
   }
 
   /** Replaces an earlier run with the same memory and cap. */

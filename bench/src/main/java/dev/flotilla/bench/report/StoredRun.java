@@ -1,13 +1,15 @@
 package dev.flotilla.bench.report;
 
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The results of {@code bench/run}, all from one commit. */
+/** The results of a benchmark, all from one commit. */
 public record StoredRun(Conditions conditions, List<Sample> samples) {
   /** Before the first run. */
   static final StoredRun NONE =
@@ -36,6 +38,11 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
             .toList());
   }
 
+  /** These results with more turns. */
+  public StoredRun plus(List<Sample> measured) {
+    return new StoredRun(conditions, Stream.concat(samples.stream(), measured.stream()).toList());
+  }
+
   /** The turns that count. */
   Stream<Sample> samples(Experiment experiment, Subject subject) {
     return samples.stream()
@@ -47,20 +54,16 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
     return Spread.of(samples(experiment, subject).mapToDouble(figure));
   }
 
-  /**
-   * The machine's speed drifts, so each turn is divided by the other's turn of the same round, or
-   * of the nearest round that counts.
-   */
   Optional<Spread> ratio(
       Experiment experiment, Subject subject, Subject against, ToDoubleFunction<Sample> figure) {
-    return Spread.of(
-        samples(experiment, subject)
-            .flatMapToDouble(ours ->
-                samples(experiment, against)
-                    .filter(theirs -> figure.applyAsDouble(theirs) > 0)
-                    .min(Comparator.comparingInt(theirs -> Math.abs(theirs.round() - ours.round())))
-                    .stream()
-                    .mapToDouble(
-                        theirs -> figure.applyAsDouble(ours) / figure.applyAsDouble(theirs))));
+    return Spread.ofRatios(
+        samples(experiment, subject).toList(), samples(experiment, against).toList(), figure);
+  }
+
+  /** The turns that count, by their entrants, in the order of the first round. */
+  Map<String, List<Sample>> byEntrant(Experiment experiment) {
+    return samples.stream()
+        .filter(sample -> sample.experiment() == experiment && !sample.wasDisturbed())
+        .collect(Collectors.groupingBy(Sample::entrant, LinkedHashMap::new, Collectors.toList()));
   }
 }

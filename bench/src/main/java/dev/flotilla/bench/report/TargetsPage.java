@@ -6,7 +6,6 @@ import static dev.flotilla.bench.report.MarkdownText.format;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
 /** Writes the measured part of {@code docs/benchmarks.md}, and the README's table. */
@@ -114,47 +113,17 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
       text.paragraph("Not measured.");
       return;
     }
-    text.table(
-        2,
-        "load",
-        "on",
-        "turns",
-        "a second",
-        "p50, ms",
-        "p99, ms",
-        "processor, µs",
-        "written, bytes",
-        "others",
-        "failed");
+    text.table(2, TurnsPage.cells(List.of("load", "on"), TurnsPage.HEADS));
     for (Experiment experiment : experiments) {
       for (Subject subject : Subject.values()) {
         List<Sample> turns = run.samples(experiment, subject).toList();
         if (!turns.isEmpty()) {
           text.row(
-              experiment.title(),
-              subject.title(),
-              format("%d × %.0f s", turns.size(), spread(turns, Sample::seconds).median()),
-              spread(turns, Sample::perSecond).text(),
-              median(turns, Sample::p50Millis),
-              spread(turns, Sample::p99Millis).highest() > 0
-                  ? spread(turns, Sample::p99Millis).text()
-                  : "–",
-              median(turns, Sample::cpuMicros),
-              format("%,.0f", spread(turns, Sample::writtenBytes).median()),
-              format("%.0f %%", 100 * spread(turns, Sample::idleCores).median()),
-              format("%,d", turns.stream().mapToLong(Sample::failures).sum()));
+              TurnsPage.cells(
+                  List.of(experiment.title(), subject.title()), TurnsPage.figures(turns)));
         }
       }
     }
-  }
-
-  private static Spread spread(List<Sample> turns, ToDoubleFunction<Sample> figure) {
-    return Spread.of(turns.stream().mapToDouble(figure)).orElseThrow();
-  }
-
-  private static String median(List<Sample> turns, ToDoubleFunction<Sample> figure) {
-    double median = spread(turns, figure).median();
-    return median > 0 ? figure(median) : "–";
   }
 
   private Optional<String> failover() {

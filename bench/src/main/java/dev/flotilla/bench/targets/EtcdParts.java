@@ -3,16 +3,22 @@ package dev.flotilla.bench.targets;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.bench.bulk.BulkKeys;
-import dev.flotilla.bench.compare.client.EtcdDrivers;
-import dev.flotilla.bench.compare.client.FlotillaDrivers;
-import dev.flotilla.bench.compare.client.Trial.Cell;
+import dev.flotilla.bench.client.EtcdDrivers;
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Trial.Cell;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
-import dev.flotilla.bench.targets.Testbed.Kind;
-import dev.flotilla.bench.targets.Turns.Entrant;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.JavaClient;
+import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import java.io.IOException;
@@ -31,7 +37,6 @@ record EtcdParts(
   static final String HTTP_READS = "HTTP reads";
 
   private static final int CREATES = 2_000;
-  private static final int BACKLOG = 1_000_000;
   private static final ByteString KEY = ByteString.copyFromUtf8("bench");
   private static final PutRequest PUT =
       PutRequest.newBuilder()
@@ -74,7 +79,7 @@ record EtcdParts(
             .mapToDouble(Sample::perSecond)
             .sorted()
             .toArray();
-    Pace half = new Pace(rates[rates.length / 2] / 2, false, BACKLOG);
+    Pace half = JavaClient.openLoop(rates[rates.length / 2] / 2);
     // At the full rate, so that the load generator's own code is compiled.
     turns.warmUp(
         flotilla, "the form driver", 4, clients.load(Kind.FLOTILLA, FlotillaDrivers.FORM, Mix.SET));
@@ -152,6 +157,6 @@ record EtcdParts(
     H2load creates = KubernetesStarter.creates(server);
     turns.warmUp(server, "creates", 0, _ -> creates.forRequests(scale.count(3 * CREATES)));
     List<Long> pids = Stream.concat(store.pids().stream(), server.pids().stream()).toList();
-    return new Entrant(subject, pids, _ -> creates.forRequests(scale.count(CREATES)));
+    return new Entrant(subject, "", pids, _ -> creates.forRequests(scale.count(CREATES)));
   }
 }

@@ -1,19 +1,21 @@
 package dev.flotilla.bench.targets;
 
-import dev.flotilla.bench.compare.client.EtcdDrivers;
-import dev.flotilla.bench.compare.client.FlotillaDrivers;
-import dev.flotilla.bench.compare.client.Trial;
-import dev.flotilla.bench.compare.client.TurnClient;
-import dev.flotilla.bench.compare.server.BenchEnvironment;
-import dev.flotilla.bench.compare.server.PlainServers;
+import dev.flotilla.bench.client.EtcdDrivers;
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Trial;
+import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.load.Pace;
-import dev.flotilla.bench.targets.Testbed.Kind;
+import dev.flotilla.bench.server.PlainServers;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.JavaClient;
+import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
 import java.io.IOException;
-import java.util.List;
-import tools.jackson.databind.json.JsonMapper;
 
-/** Load from the drivers in Java, which check every answer. */
+/** Gives each system of the targets one client in Java, which all parts share. */
 record JavaClients(Testbed testbed, Scale scale) {
   private static final String RHEAKV_DRIVERS = "dev.flotilla.bench.compare.rheakv.RheaKvDrivers";
 
@@ -34,57 +36,31 @@ record JavaClients(Testbed testbed, Scale scale) {
   /** The first turn on a system writes all keys. */
   Reading.Generator load(Kind kind, Trial.Cell cell, Pace pace, double leadInSeconds)
       throws IOException, InterruptedException {
-    TurnClient client = client(kind);
-    return seconds -> {
-      Trial.Measured measured =
-          client.take(new TurnClient.Turn(cell, pace, leadInSeconds, seconds));
-      return new Reading(
-          measured.operationsPerSecond(),
-          measured.seconds(),
-          leadInSeconds,
-          measured.p50Micros() / 1e3,
-          measured.p99Micros() / 1e3,
-          measured.failures());
-    };
+    JavaClient client = client(kind);
+    return seconds -> client.run(cell, pace, leadInSeconds, seconds);
   }
 
-  private TurnClient client(Kind kind) throws IOException, InterruptedException {
-    Deployment deployment = testbed.get(kind);
-    if (deployment.client == null) {
-      deployment.client =
+  private JavaClient client(Kind kind) throws IOException, InterruptedException {
+    Deployment system = testbed.get(kind);
+    if (system.client == null) {
+      system.client =
           switch (kind) {
-            case RHEAKV -> ownProcess(deployment, plan(RHEAKV_DRIVERS, deployment));
-            case ETCD -> TurnClient.inThisJvm(plan(EtcdDrivers.class.getName(), deployment));
-            default -> TurnClient.inThisJvm(plan(FlotillaDrivers.class.getName(), deployment));
+            case RHEAKV ->
+                JavaClient.start(
+                    testbed,
+                    system,
+                    PlainServers.Java.RHEAKV.clientClassPath(testbed.environment),
+                    plan(RHEAKV_DRIVERS, system));
+            case ETCD ->
+                new JavaClient(TurnClient.inThisJvm(plan(EtcdDrivers.class.getName(), system)));
+            default ->
+                new JavaClient(TurnClient.inThisJvm(plan(FlotillaDrivers.class.getName(), system)));
           };
     }
-    return deployment.client;
+    return system.client;
   }
 
-  private TurnClient ownProcess(Deployment deployment, Trial.Plan plan) throws IOException {
-    BenchEnvironment environment = testbed.environment;
-    List<String> command =
-        environment.clientJvm(PlainServers.Java.RHEAKV.clientClassPath(environment));
-    command.addAll(
-        List.of(TurnClient.class.getName(), JsonMapper.shared().writeValueAsString(plan)));
-    return TurnClient.in(deployment.processes.startToRead("client", command));
-  }
-
-  private Trial.Plan plan(String drivers, Deployment deployment) {
-    return new Trial.Plan(
-        drivers,
-        deployment.servers.cluster(),
-        deployment.servers.addresses(),
-        deployment.pids(),
-        List.of(),
-        new Trial.Settings(
-            scale.rounds(),
-            scale.count(Scale.KEYS),
-            Scale.VALUE_BYTES,
-            0,
-            0,
-            0,
-            0,
-            BenchEnvironment.SERVER_HEAP));
+  private Trial.Plan plan(String drivers, Deployment system) {
+    return JavaClient.plan(drivers, system, scale.count(Scale.KEYS));
   }
 }

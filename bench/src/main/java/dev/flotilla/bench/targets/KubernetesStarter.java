@@ -1,10 +1,12 @@
 package dev.flotilla.bench.targets;
 
-import dev.flotilla.bench.compare.server.Await;
-import dev.flotilla.bench.compare.server.BenchEnvironment;
-import dev.flotilla.bench.compare.server.Loopback;
-import dev.flotilla.bench.compare.server.Processes;
-import dev.flotilla.bench.compare.server.Starter;
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.BenchEnvironment;
+import dev.flotilla.bench.server.Loopback;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,12 +1,17 @@
 package dev.flotilla.bench.targets;
 
-import dev.flotilla.bench.compare.server.Await;
-import dev.flotilla.bench.compare.server.LocalHttp;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
-import dev.flotilla.bench.targets.Testbed.Kind;
-import dev.flotilla.bench.targets.Turns.Entrant;
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,24 +27,25 @@ record StartParts(Testbed testbed, Turns turns, Scale scale) {
   void failover() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
     List<Sample> samples = new ArrayList<>();
-    int kills = scale.rounds() + 2;
-    for (int kill = 1; kill <= kills; kill++) {
-      awaitWrite(cluster);
-      JsonNode leader = leader(cluster);
-      samples.add(
-          turns.take(
-              Experiment.FAILOVER,
-              kill,
-              0,
-              new Entrant(Subject.FLOTILLA, List.of(), _ -> kill(cluster, leader))));
-      String name = leader.path("name").asString();
-      cluster.processes.start(
-          name,
-          testbed.environment.flotilla("node", name, "--cluster=" + cluster.data()),
-          testbed.variables());
-      Await.until(
-          name + " is ready", LIMIT, () -> LocalHttp.isReady(leader.path("http").asString()));
-    }
+    turns.repeat(
+        scale.rounds() + 2,
+        kill -> {
+          awaitWrite(cluster);
+          JsonNode leader = leader(cluster);
+          samples.add(
+              turns.take(
+                  Experiment.FAILOVER,
+                  kill,
+                  0,
+                  new Entrant(Subject.FLOTILLA, "", List.of(), _ -> kill(cluster, leader))));
+          String name = leader.path("name").asString();
+          cluster.processes.start(
+              name,
+              testbed.environment.flotilla("node", name, "--cluster=" + cluster.data()),
+              testbed.variables());
+          Await.until(
+              name + " is ready", LIMIT, () -> LocalHttp.isReady(leader.path("http").asString()));
+        });
     turns.store(Experiment.FAILOVER, samples);
   }
 
@@ -80,23 +86,23 @@ record StartParts(Testbed testbed, Turns turns, Scale scale) {
   /** Each turn has the machine to itself. */
   void start() throws IOException, InterruptedException {
     List<Sample> samples = new ArrayList<>();
-    for (int round = 1; round <= scale.rounds(); round++) {
-      for (Subject subject : Turns.inOrder(round, List.of(Subject.FLOTILLA, Subject.ETCD))) {
-        testbed.keepOnly(Set.of());
-        boolean isEtcd = subject == Subject.ETCD;
-        Deployment cluster = testbed.get(isEtcd ? Kind.ETCD : Kind.FLOTILLA);
-        Wrk wrk =
-            new Wrk(
-                cluster.processes,
-                isEtcd ? cluster.etcdLeader() : cluster.address(),
-                isEtcd ? Wrk.JSON : Wrk.FORM,
-                Scale.KEYS,
-                Scale.VALUE_BYTES);
-        samples.add(
-            turns.take(
-                Experiment.FIRST_SECONDS, round, 10, new Entrant(subject, cluster, wrk::writes)));
-      }
-    }
+    turns.rotate(
+        List.of(Subject.FLOTILLA, Subject.ETCD),
+        (round, subject) -> {
+          boolean isEtcd = subject == Subject.ETCD;
+          Deployment cluster = testbed.get(isEtcd ? Kind.ETCD : Kind.FLOTILLA);
+          Wrk wrk =
+              new Wrk(
+                  cluster.processes,
+                  isEtcd ? cluster.etcdLeader() : cluster.address(),
+                  isEtcd ? Wrk.JSON : Wrk.FORM,
+                  Scale.KEYS,
+                  Scale.VALUE_BYTES);
+          samples.add(
+              turns.take(
+                  Experiment.FIRST_SECONDS, round, 10, new Entrant(subject, cluster, wrk::writes)));
+          testbed.keepOnly(Set.of());
+        });
     turns.store(Experiment.FIRST_SECONDS, samples);
   }
 }

@@ -1,17 +1,22 @@
 package dev.flotilla.bench.targets;
 
-import static dev.flotilla.bench.compare.client.FlotillaDrivers.STREAM;
+import static dev.flotilla.bench.client.FlotillaDrivers.STREAM;
 
-import dev.flotilla.bench.compare.client.EtcdDrivers;
-import dev.flotilla.bench.compare.client.FlotillaDrivers;
-import dev.flotilla.bench.compare.client.Trial.Cell;
+import dev.flotilla.bench.client.EtcdDrivers;
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Trial.Cell;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
-import dev.flotilla.bench.targets.Testbed.Kind;
-import dev.flotilla.bench.targets.Turns.Entrant;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,19 +40,20 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
     Entrant one = entrant(Subject.ONE_GROUP, Kind.FLOTILLA, STREAM, Mix.SET);
     Entrant many = entrant(Subject.MANY_GROUPS, Kind.MANY_GROUPS, STREAM, Mix.SET);
     List<Sample> samples = new ArrayList<>();
-    for (int round = 1; round <= scale.rounds(); round++) {
-      for (Entrant entrant : Turns.inOrder(round, List.of(many, one))) {
-        boolean isOne = entrant.subject() == Subject.ONE_GROUP;
-        if (isOne) {
-          cluster.pause(); // the heartbeats of so many groups would slow the other cluster down
-        }
-        samples.add(turns.take(Experiment.GROUP_WRITES, round, 4, entrant));
-        if (isOne) {
-          cluster.resume();
-          many.generator().run(scale.seconds(2)); // the client finds the new leaders
-        }
-      }
-    }
+    cluster.pause(); // the heartbeats of so many groups would slow the other clusters down
+    turns.rotate(
+        List.of(many, one),
+        (round, entrant) -> {
+          boolean isMany = entrant.subject() == Subject.MANY_GROUPS;
+          if (isMany) {
+            cluster.resume();
+            many.generator().run(scale.seconds(2)); // the client finds the new leaders
+          }
+          samples.add(turns.take(Experiment.GROUP_WRITES, round, 4, entrant));
+          if (isMany) {
+            cluster.pause();
+          }
+        });
     turns.store(Experiment.GROUP_WRITES, samples);
   }
 

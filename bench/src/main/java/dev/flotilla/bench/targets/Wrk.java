@@ -1,6 +1,8 @@
 package dev.flotilla.bench.targets;
 
-import dev.flotilla.bench.compare.server.Processes;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

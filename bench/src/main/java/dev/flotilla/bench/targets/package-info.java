@@ -1,7 +1,6 @@
 /**
- * {@code bench/run}: measures the project's targets for speed. Each {@code Part} takes its systems
- * from the {@code Testbed}, which starts and warms each only once, and gives them to {@code Turns},
- * which measures them one after the other and stores the samples.
+ * {@code bench/run} without a subcommand: measures the project's targets for speed. Each {@code
+ * Part} takes its systems from the testbed, which starts and warms each only once.
  */
 @NullMarked
 package dev.flotilla.bench.targets;

@@ -1,6 +1,6 @@
 package dev.flotilla.bench.fake;
 
-import dev.flotilla.bench.compare.client.SystemDrivers;
+import dev.flotilla.bench.client.SystemDrivers;
 import dev.flotilla.bench.driver.CallbackDriver;
 import dev.flotilla.bench.driver.CheckedAnswer;
 import dev.flotilla.bench.driver.Driver;

@@ -67,8 +67,23 @@ final class ResultFilesTest {
             against(Experiment.HTTP_WRITES, 0, new double[] {400}, new double[] {100}).samples());
     for (int round = 2; round <= 3; round++) {
       samples.add(
-          new Sample(Experiment.HTTP_WRITES, Subject.FLOTILLA, round, 4, 450, 1, 1, 0, 1, 1, 0));
-      samples.add(new Sample(Experiment.HTTP_WRITES, Subject.ETCD, round, 4, 50, 1, 1, 0, 1, 1, 1));
+          new Sample(
+              Experiment.HTTP_WRITES,
+              Subject.FLOTILLA,
+              round,
+              4,
+              450,
+              1,
+              1,
+              0,
+              1,
+              1,
+              0,
+              "",
+              Map.of()));
+      samples.add(
+          new Sample(
+              Experiment.HTTP_WRITES, Subject.ETCD, round, 4, 50, 1, 1, 0, 1, 1, 1, "", Map.of()));
     }
 
     assertThat(page(EMPTY.with(Experiment.HTTP_WRITES, samples)))
@@ -123,6 +138,24 @@ final class ResultFilesTest {
     assertThat(files.page()).hasContent("by hand\n");
   }
 
+  @Test
+  void storedResultsAreWrittenAgainAsTheyAre() throws IOException {
+    Path copy = folder.resolve("targets.jsonl");
+
+    ResultFiles.store(MANUAL.read(), copy);
+
+    assertThat(copy).hasSameBinaryContentAs(MANUAL.root().resolve("docs/benchmarks/targets.jsonl"));
+  }
+
+  @Test
+  void aFileOfAnotherKindIsRefusedByName() throws IOException {
+    Path path = Files.writeString(folder.resolve("odd.jsonl"), "not JSON\n");
+
+    assertThatThrownBy(() -> ResultFiles.read(path))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("odd.jsonl");
+  }
+
   private String page(StoredRun run) throws IOException {
     ResultFiles files = MANUAL.copyTo(folder);
     files.store(run);
@@ -137,9 +170,34 @@ final class ResultFilesTest {
     for (int i = 0; i < ours.length; i++) {
       samples.add(
           new Sample(
-              experiment, Subject.FLOTILLA, i + 1, 4, ours[i], 1, ours[i], failures, 50, 300, 0));
+              experiment,
+              Subject.FLOTILLA,
+              i + 1,
+              4,
+              ours[i],
+              1,
+              ours[i],
+              failures,
+              50,
+              300,
+              0,
+              "",
+              Map.of()));
       samples.add(
-          new Sample(experiment, Subject.ETCD, i + 1, 4, etcd[i], 1, etcd[i], 0, 50, 300, 0));
+          new Sample(
+              experiment,
+              Subject.ETCD,
+              i + 1,
+              4,
+              etcd[i],
+              1,
+              etcd[i],
+              0,
+              50,
+              300,
+              0,
+              "",
+              Map.of()));
     }
     return EMPTY.with(experiment, samples);
   }

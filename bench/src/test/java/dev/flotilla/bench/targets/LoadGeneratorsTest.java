@@ -3,8 +3,8 @@ package dev.flotilla.bench.targets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.bench.testbed.Reading;
 import java.io.IOException;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class LoadGeneratorsTest {
@@ -34,14 +34,5 @@ final class LoadGeneratorsTest {
         .hasMessageContaining("3 reads have not found");
     assertThatThrownBy(() -> Wrk.parse("unable to connect"))
         .hasMessageContaining("unable to connect");
-  }
-
-  @Test
-  void eachSystemIsFirstInOneRound() {
-    List<String> systems = List.of("a", "b", "c");
-
-    assertThat(List.of(1, 2, 3))
-        .extracting(round -> Turns.inOrder(round, systems).getFirst())
-        .isEqualTo(systems);
   }
 }

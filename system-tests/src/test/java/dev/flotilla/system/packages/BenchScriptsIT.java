@@ -31,6 +31,8 @@ final class BenchScriptsIT {
   private static final List<Script> OTHERS =
       List.of(
           new Script("bench/run --quick --only http --base-port PORT", "etcd"),
+          new Script(
+              "bench/run --only cost --quick --against \"$0\" --base-port PORT", "these ratios"),
           new Script("bench/micro/run LeaderStep -wi 0 -i 1 -f 1", "Score"),
           new Script("bench/micro/run --slow-disk", "thread"),
           new Script("bench/micro/run --engine 10000", "overwrite"),
@@ -46,16 +48,24 @@ final class BenchScriptsIT {
   @Test
   void everyScriptOfTheManualIsNamedHere() throws IOException {
     List<String> named =
-        Pattern.compile("bench/(\\w+/)?run( moves| --engine| --slow-disk)?")
+        Pattern.compile("bench/(\\w+/)?run( [a-z]+| --engine| --slow-disk| --only cost)?")
             .matcher(Files.readString(CHECKOUT.resolve("docs/bench.md")))
             .results()
             .map(MatchResult::group)
+            .map(BenchScriptsIT::script)
             .filter(script -> !LARGE.startsWith(script))
             .toList();
 
     assertThat(named)
         .isNotEmpty()
         .allMatch(script -> OTHERS.stream().anyMatch(other -> other.command.startsWith(script)));
+  }
+
+  /** Each subcommand of the runner has a script that only calls it. */
+  private static String script(String command) {
+    return command.equals("bench/run moves")
+        ? "bench/compare/run moves"
+        : command.replaceAll("^bench/run ([a-z]+)$", "bench/$1/run");
   }
 
   /** The exit code is left alone, because it also depends on processor times. */

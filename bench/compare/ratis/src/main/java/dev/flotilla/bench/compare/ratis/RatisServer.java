@@ -1,6 +1,6 @@
 package dev.flotilla.bench.compare.ratis;
 
-import dev.flotilla.bench.compare.client.SystemDrivers;
+import dev.flotilla.bench.client.SystemDrivers;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;

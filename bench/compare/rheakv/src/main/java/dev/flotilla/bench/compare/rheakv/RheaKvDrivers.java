@@ -1,6 +1,6 @@
 package dev.flotilla.bench.compare.rheakv;
 
-import dev.flotilla.bench.compare.client.SystemDrivers;
+import dev.flotilla.bench.client.SystemDrivers;
 import dev.flotilla.bench.driver.CallbackDriver;
 import dev.flotilla.bench.driver.Driver;
 import java.util.List;

@@ -1,0 +1,231 @@
+package dev.flotilla.bench.compare;
+
+import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.MarkdownText;
+import dev.flotilla.bench.report.Sample;
+import dev.flotilla.bench.report.StoredRun;
+import dev.flotilla.bench.server.BenchEnvironment;
+import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.JavaClient;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.Workspace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.core.JacksonException;
+
+/** Measures each system once in each round, alone, with new servers and empty directories. */
+@Command(
+    name = "compare",
+    description = {
+      "Measures Flotilla beside etcd, RheaKV, Ratis and Redis, and writes a page to bench/compare/target.",
+      "Each system runs alone, from an empty disk, with every answer synced to disk first. It gets two minutes of writes and half a minute of reads, and then --warmup before each figure. A run of everything takes about two hours; nothing else should run meanwhile."
+    })
+public final class CompareBenchmark extends Benchmark {
+  private static final int ATTEMPTS = 2;
+
+  /**
+   * What each system gets.
+   *
+   * @param outstanding the numbers of operations in flight
+   * @param writeSeconds of the first warm-up, divided among the client types, like those of reads
+   */
+  record Load(int keys, List<Integer> outstanding, double writeSeconds, double readSeconds) {}
+
+  @Mixin private Timing timing = new Timing(3, 10, 3);
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "SYSTEM",
+      showDefaultValue = CommandLine.Help.Visibility.NEVER,
+      description = "These systems only: flotilla, flotilla-3, etcd, rheakv, ratis, redis.")
+  private List<String> only = List.of();
+
+  @Option(
+      names = "--quick",
+      description = "A smoke test of a few minutes: one round, short warm-up, unreliable figures.")
+  private boolean quick;
+
+  private final IntFunction<List<SystemUnderTest>> systemsWithMemory;
+  private Load load;
+  private Set<String> installed = Set.of();
+  private int failedTrials;
+
+  public CompareBenchmark(Workspace workspace) {
+    this(workspace, Systems::all, new Load(Scale.KEYS, List.of(64, 256, 1), 120, 30));
+  }
+
+  CompareBenchmark(
+      Workspace workspace, IntFunction<List<SystemUnderTest>> systemsWithMemory, Load load) {
+    super(workspace, 28_080);
+    this.systemsWithMemory = systemsWithMemory;
+    this.load = load;
+  }
+
+  @Override
+  protected Scale plan() {
+    List<String> names = systems().stream().map(SystemUnderTest::name).toList();
+    require(names.containsAll(only), "--only knows " + String.join(", ", names) + ", not " + only);
+    if (quick) {
+      CommandLine.ParseResult given = spec.commandLine().getParseResult();
+      timing =
+          new Timing(
+              given.matchedOptionValue("--rounds", 1),
+              given.matchedOptionValue("--seconds", 2.0),
+              given.matchedOptionValue("--warmup", 1.0));
+      load = new Load(load.keys(), load.outstanding(), 6, 3);
+    }
+    return timing.scale();
+  }
+
+  private List<SystemUnderTest> systems() {
+    return systemsWithMemory.apply(memoryMib());
+  }
+
+  @Override
+  protected Map<String, Starter> programs() {
+    return systems().stream()
+        .filter(system -> only.isEmpty() || only.contains(system.name()))
+        .collect(Collectors.toMap(SystemUnderTest::name, SystemUnderTest::starter));
+  }
+
+  /** A system that has no version is not installed, and is left out. */
+  @Override
+  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
+    StoredRun empty = super.begin(testbed);
+    installed = empty.conditions().versions().keySet();
+    if (installed.isEmpty()) {
+      throw new IOException("nothing to measure");
+    }
+    return empty;
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    List<SystemUnderTest> present =
+        systems().stream().filter(system -> installed.contains(system.name())).toList();
+    int exitCode =
+        run(
+            builds,
+            (testbed, turns) ->
+                turns.rotate(present, (round, system) -> attempt(testbed, turns, round, system)));
+    if (failedTrials > 0) {
+      spec.commandLine()
+          .getErr()
+          .println("error: " + failedTrials + " trials without a result; see above");
+      return ExitCode.SOFTWARE;
+    }
+    return exitCode;
+  }
+
+  /** Stores the samples of a whole trial, or none. */
+  private void attempt(Testbed testbed, Turns turns, int round, SystemUnderTest system)
+      throws IOException, InterruptedException {
+    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
+      testbed.log.print("round %d of %d: %s", round, timing.rounds, system.name());
+      try {
+        turns.add(trial(testbed, turns, round, system));
+        return;
+      } catch (IOException | JacksonException e) {
+        if (testbed.isClosed()) {
+          throw e;
+        }
+        testbed.log.print("%s failed: %s%n%s", system.name(), e, testbed.tails());
+      } finally {
+        testbed.keepOnly(Set.of());
+      }
+    }
+    failedTrials++;
+  }
+
+  private List<Sample> trial(Testbed testbed, Turns turns, int round, SystemUnderTest system)
+      throws IOException, InterruptedException {
+    Deployment servers = testbed.start(Kind.SERVERS, system.starter());
+    JavaClient client =
+        JavaClient.start(
+            testbed,
+            servers,
+            system.starter().clientClassPath(testbed.environment),
+            JavaClient.plan(system.drivers(), servers, load.keys()));
+    List<Mix> workloads = List.of(Mix.SET, Mix.GET);
+    for (Mix work : workloads) {
+      double seconds = work == Mix.SET ? load.writeSeconds() : load.readSeconds();
+      for (SystemUnderTest.ClientType type : system.clientTypes()) {
+        client.run(
+            new Cell(type.name(), work, Scale.CLIENTS), 0, seconds / system.clientTypes().size());
+      }
+    }
+    List<Sample> samples = new ArrayList<>();
+    for (SystemUnderTest.ClientType type : system.clientTypes()) {
+      for (Mix work : workloads) {
+        Experiment experiment =
+            work == Mix.SET ? Experiment.COMPARED_WRITES : Experiment.COMPARED_READS;
+        for (int outstanding : load.outstanding()) {
+          Cell cell = new Cell(type.name(), work, outstanding);
+          Entrant entrant =
+              new Entrant(
+                  system.subject(),
+                  system.variant(type, outstanding),
+                  servers.pids(),
+                  _ -> client.run(cell, timing.warmup, timing.seconds));
+          samples.add(turns.take(experiment, round, timing.wholeSeconds(), entrant));
+        }
+      }
+    }
+    if (!servers.isWhole()) {
+      throw new IOException("a server has ended");
+    }
+    return samples;
+  }
+
+  /** A partial run must not replace the results of a complete one. */
+  @Override
+  protected Path folder() {
+    boolean isComplete = only.isEmpty() && !quick && against == null;
+    return workspace
+        .root()
+        .resolve("bench/compare/target")
+        .resolve(isComplete ? "complete" : "trial");
+  }
+
+  @Override
+  protected String remarks(StoredRun run) {
+    Map<String, String> versions = run.conditions().versions();
+    List<SystemUnderTest> measured =
+        systems().stream().filter(system -> versions.containsKey(system.name())).toList();
+    MarkdownText text = new MarkdownText();
+    text.paragraph("### How each system ran");
+    text.paragraph(
+        "Each system runs alone, from empty directories, with %,d keys and values of %d bytes. Each server in Java has a heap of %s. A write is answered after an fsync on a majority, and every read finds its key and is linearizable, unless it is said otherwise here.",
+        load.keys(), Scale.VALUE_BYTES, BenchEnvironment.SERVER_HEAP);
+    text.table(3, "system", "version", "setup");
+    measured.forEach(
+        system -> text.row(system.name(), versions.getOrDefault(system.name(), ""), system.what()));
+    measured.stream()
+        .map(SystemUnderTest::remark)
+        .filter(remark -> !remark.isEmpty())
+        .forEach(remark -> text.paragraph("%s", remark));
+    return text.toString();
+  }
+}

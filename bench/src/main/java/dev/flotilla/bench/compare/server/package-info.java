@@ -1,8 +1,0 @@
-/**
- * Starts and stops the servers of each system that is compared. Each server is a separate process
- * on the loopback address, with its data in a directory that is deleted afterwards.
- */
-@NullMarked
-package dev.flotilla.bench.compare.server;
-
-import org.jspecify.annotations.NullMarked;

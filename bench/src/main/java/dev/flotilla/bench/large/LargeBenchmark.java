@@ -1,0 +1,133 @@
+package dev.flotilla.bench.large;
+
+import dev.flotilla.bench.bulk.BulkKeys;
+import dev.flotilla.bench.report.LargePage;
+import dev.flotilla.bench.report.LargeResult;
+import dev.flotilla.bench.report.ResultFiles;
+import dev.flotilla.bench.server.Machine;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Converters;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Workspace;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.LocalDate;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** One large group. Its figures are those of two sizes, so it has no rounds. */
+@Command(
+    name = "large",
+    description = {
+      "Checks one large group against the memory of its processes.",
+      "Loads it, kills and restarts it, reads it back and copies it to a new member: first with a tenth of the keys, then with all.",
+      "Exit code 1 if a key is wrong, a process ends or exceeds its memory, or a phase needs more than ten times the processor time for ten times the keys.",
+      "A run of at least 10 million keys on three replicas is stored in docs/benchmarks. With --against, the builds run one after the other and nothing is stored."
+    })
+public final class LargeBenchmark extends Benchmark {
+  private static final int STORED_KEYS = 10_000_000;
+  private static final int STORED_REPLICAS = 3;
+
+  @Option(names = "--keys", description = "From 1,000 to a billion.")
+  private int keys = STORED_KEYS;
+
+  @Option(
+      names = "--value-bytes",
+      paramLabel = "SIZE",
+      converter = Converters.Bytes.class,
+      description = "At most 4,096.")
+  private int valueBytes = 100;
+
+  @Option(names = "--replicas", description = "From 1 to 5, without the new member.")
+  private int replicas = STORED_REPLICAS;
+
+  @Option(
+      names = "--hard-cap",
+      description = "Runs each process in a control group with that limit and no swap. Needs root.")
+  private boolean hardCap;
+
+  public LargeBenchmark(Workspace workspace) {
+    super(workspace, 26_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(keys >= 1_000 && keys <= 1_000_000_000, "--keys: from 1,000 to a billion");
+    require(valueBytes >= 1 && valueBytes <= 4_096, "--value-bytes: from 1 to 4,096");
+    require(replicas >= 1 && replicas <= 5, "--replicas: from 1 to 5");
+    return new Scale(1, false);
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    return run(builds, (testbed, _) -> check(testbed));
+  }
+
+  private void check(Testbed testbed) throws IOException, InterruptedException {
+    LargeResult result = runPhases(testbed);
+    print(LargePage.section(result));
+    if (keys >= STORED_KEYS
+        && replicas == STORED_REPLICAS
+        && against == null
+        && !testbed.isClosed()) {
+      ResultFiles files = new ResultFiles(workspace.root());
+      files.store(result);
+      files.render();
+    }
+    if (!result.violations().isEmpty()) {
+      throw new IOException(String.join("; ", result.violations()));
+    }
+  }
+
+  @Override
+  protected void report() throws IOException {
+    if (render) {
+      new ResultFiles(workspace.root()).render();
+    }
+  }
+
+  private LargeResult runPhases(Testbed testbed) throws IOException, InterruptedException {
+    LargeResult.Setup setup =
+        new LargeResult.Setup(
+            Machine.describe(testbed.environment.checkout()),
+            LocalDate.now(Clock.systemUTC()).toString(),
+            Machine.hardware(),
+            keys,
+            valueBytes,
+            new BulkKeys(valueBytes).bytes(keys),
+            replicas,
+            memoryMib(),
+            hardCap);
+    Processes processes = testbed.processes("large");
+    MeteredCluster cluster =
+        new MeteredCluster(
+            testbed.environment,
+            processes,
+            replicas,
+            setup.memoryMib(),
+            hardCap ? testbed.limits : null);
+    LargeRun run = new LargeRun(cluster, setup, testbed.log);
+    try {
+      run.run();
+      return new LargeResult(setup, run.steps(), "");
+    } catch (IOException | RuntimeException e) {
+      testbed.log.print("%serror: %s", processes.tails(), e);
+      return new LargeResult(setup, run.steps(), cause(cluster, e));
+    } finally {
+      testbed.discard(processes);
+    }
+  }
+
+  /** A process that has ended explains whatever failed after it. */
+  private static String cause(MeteredCluster cluster, Exception failure) {
+    try {
+      cluster.checkAlive();
+      return String.valueOf(failure.getMessage()).lines().findFirst().orElse("failed");
+    } catch (IOException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+}

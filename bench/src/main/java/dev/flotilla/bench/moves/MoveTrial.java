@@ -1,0 +1,176 @@
+package dev.flotilla.bench.moves;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import dev.flotilla.slot.Slots;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Fills a cluster, grows it under load and shrinks it without. Each client sets and gets random
+ * keys of its own, in equal parts, and checks that a get returns its last set.
+ */
+final class MoveTrial {
+  /** What clients saw of the requests that began in one part of the trial. */
+  static final class Period {
+    final Histogram micros = new ConcurrentHistogram(2);
+    final AtomicLongArray longestMicrosBySlot = new AtomicLongArray(Slots.COUNT);
+    final LongAdder errors = new LongAdder();
+    final AtomicReference<String> firstError = new AtomicReference<>("");
+    double seconds;
+
+    double perSecond() {
+      return micros.getTotalCount() / seconds;
+    }
+  }
+
+  record Result(Period before, Period during, double shrinkSeconds) {}
+
+  private interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private interface Work {
+    void run(int client, GrowingCluster.Client connection) throws IOException;
+  }
+
+  /** Of a key whose last set failed. */
+  private static final int UNKNOWN = -1;
+
+  private final GrowingCluster cluster;
+  private final int clients;
+  private final String padding;
+  private final int[] versions;
+  private volatile Period period = new Period();
+  private volatile boolean stopped;
+
+  MoveTrial(GrowingCluster cluster, int keys, int valueBytes, int clients) {
+    this.cluster = cluster;
+    this.clients = clients;
+    this.padding = "v".repeat(valueBytes);
+    this.versions = new int[keys];
+  }
+
+  static String key(int number) {
+    return "key-" + number;
+  }
+
+  static int slotOf(int number) {
+    return Slots.of(key(number).getBytes(US_ASCII));
+  }
+
+  private String value(int version) {
+    return (version + padding).substring(0, padding.length());
+  }
+
+  Result run(Duration warmup, Duration baseline) throws IOException, InterruptedException {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      join(start(threads, this::fill));
+      List<Future<?>> load = start(threads, this::load);
+      Period before;
+      Period during;
+      try {
+        Thread.sleep(warmup);
+        before = measure(() -> Thread.sleep(baseline));
+        during = measure(cluster::grow);
+      } finally {
+        stopped = true;
+      }
+      join(load);
+      double shrinkSeconds = measure(cluster::shrink).seconds;
+      join(start(threads, this::verify));
+      return new Result(before, during, shrinkSeconds);
+    }
+  }
+
+  private Period measure(Step step) throws IOException, InterruptedException {
+    Period measured = new Period();
+    period = measured;
+    long startNanos = System.nanoTime();
+    step.run();
+    measured.seconds = (System.nanoTime() - startNanos) / 1e9;
+    period = new Period();
+    return measured;
+  }
+
+  private List<Future<?>> start(ExecutorService threads, Work work) {
+    List<Future<?>> started = new ArrayList<>();
+    for (int i = 0; i < clients; i++) {
+      int client = i;
+      started.add(
+          threads.submit(() -> {
+            try (GrowingCluster.Client connection = cluster.connect()) {
+              work.run(client, connection);
+            }
+            return client;
+          }));
+    }
+    return started;
+  }
+
+  private static void join(List<Future<?>> started) throws IOException, InterruptedException {
+    try {
+      for (Future<?> client : started) {
+        client.get();
+      }
+    } catch (ExecutionException e) {
+      throw new IOException("a client failed: " + e.getCause(), e);
+    }
+  }
+
+  private void fill(int client, GrowingCluster.Client connection) throws IOException {
+    for (int number = client; number < versions.length; number += clients) {
+      connection.set(key(number), value(0));
+    }
+  }
+
+  private void verify(int client, GrowingCluster.Client connection) throws IOException {
+    for (int number = client; number < versions.length; number += clients) {
+      get(connection, number);
+    }
+  }
+
+  private void get(GrowingCluster.Client connection, int number) throws IOException {
+    String found = connection.get(key(number));
+    if (versions[number] != UNKNOWN && !found.equals(value(versions[number]))) {
+      throw new IOException("wrong value of " + key(number));
+    }
+  }
+
+  private void load(int client, GrowingCluster.Client connection) {
+    SplittableRandom random = new SplittableRandom(client);
+    int version = 0;
+    while (!stopped) {
+      int number = client + clients * random.nextInt(versions.length / clients);
+      Period current = period;
+      long startNanos = System.nanoTime();
+      try {
+        if (random.nextBoolean()) {
+          get(connection, number);
+        } else {
+          versions[number] = UNKNOWN;
+          connection.set(key(number), value(++version));
+          versions[number] = version;
+        }
+        long micros = (System.nanoTime() - startNanos) / 1_000;
+        current.micros.recordValue(micros);
+        current.longestMicrosBySlot.accumulateAndGet(slotOf(number), micros, Math::max);
+      } catch (IOException | RuntimeException e) {
+        current.errors.increment();
+        current.firstError.updateAndGet(first -> first.isEmpty() ? e.toString() : first);
+      }
+    }
+  }
+}

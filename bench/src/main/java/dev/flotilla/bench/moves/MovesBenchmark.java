@@ -1,0 +1,191 @@
+package dev.flotilla.bench.moves;
+
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.server.FlotillaStarter;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Converters;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.testbed.RunLog;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Workspace;
+import dev.flotilla.slot.Slots;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Moves the same slots in Flotilla and in Valkey. */
+@Command(
+    name = "moves",
+    description = {
+      "Adds a group under load and removes it without, in Flotilla and then in Valkey 9.",
+      "The load is measured for --seconds before the group is added. Exit code 1 when a request to Flotilla failed."
+    })
+public final class MovesBenchmark extends Benchmark {
+  private static final int VALKEY_PORTS = 100;
+
+  @Mixin private Timing timing = new Timing(1, 20, 60);
+
+  @Option(names = "--groups", description = "Groups before one is added.")
+  private int groups = 3;
+
+  @Option(names = "--keys", description = "Number of keys.")
+  private int keys = 1_000_000;
+
+  @Option(
+      names = "--value-bytes",
+      paramLabel = "SIZE",
+      converter = Converters.Bytes.class,
+      description = "Length of the values.")
+  private int valueBytes = 128;
+
+  @Option(names = "--clients", description = "Concurrent clients.")
+  private int clients = 64;
+
+  @Option(names = "--valkey", description = "Valkey's server; an empty name leaves Valkey out.")
+  private String valkey = "valkey-server";
+
+  private boolean requestFailed;
+
+  public MovesBenchmark(Workspace workspace) {
+    super(workspace, 28_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(
+        groups >= 1 && groups <= 16 && clients >= 1 && keys >= clients && valueBytes >= 16,
+        "It needs 1 to 16 groups, a key for each client and values of 16 bytes.");
+    return timing.scale();
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    int exitCode =
+        run(
+            builds,
+            (testbed, turns) ->
+                turns.repeat(timing.rounds, round -> trials(testbed, turns, round)));
+    return requestFailed ? ExitCode.SOFTWARE : exitCode;
+  }
+
+  /** Flotilla is always first, because Valkey takes its slot tables. */
+  private void trials(Testbed testbed, Turns turns, int round)
+      throws IOException, InterruptedException {
+    Deployment deployment = testbed.start(Kind.SERVERS, new FlotillaStarter(groups, memoryMib()));
+    List<Integer> before;
+    List<Integer> after;
+    try (FlotillaCluster flotilla =
+        new FlotillaCluster(deployment.address(), deployment.processes.directory())) {
+      MoveTrial.Result result = trial(flotilla);
+      requestFailed |= result.before().errors.sum() + result.during().errors.sum() > 0;
+      before = flotilla.before();
+      after = flotilla.after();
+      new Outcome(turns, testbed.log, round, Subject.FLOTILLA, before, after)
+          .store(result, flotilla.pausesMillis(), keys, valueBytes);
+    }
+    testbed.keepOnly(Set.of());
+    if (!valkey.isEmpty()) {
+      Processes processes = testbed.processes("valkey");
+      ValkeyCluster cluster =
+          new ValkeyCluster(before, after, testbed.environment.basePort() + VALKEY_PORTS);
+      cluster.start(valkey, processes);
+      new Outcome(turns, testbed.log, round, Subject.VALKEY, before, after)
+          .store(trial(cluster), List.of(), keys, valueBytes);
+      testbed.discard(processes);
+    }
+  }
+
+  private MoveTrial.Result trial(GrowingCluster cluster) throws IOException, InterruptedException {
+    return new MoveTrial(cluster, keys, valueBytes, clients)
+        .run(Timing.duration(timing.warmup), Timing.duration(timing.seconds));
+  }
+
+  /** Turns one system's trial into samples. */
+  private record Outcome(
+      Turns turns,
+      RunLog log,
+      int round,
+      Subject system,
+      List<Integer> before,
+      List<Integer> after) {
+
+    void store(MoveTrial.Result result, List<Long> pausesMillis, int keys, int valueBytes)
+        throws IOException {
+      turns.add(Experiment.MOVES, round, system, "before", reading(result.before()));
+      turns.add(
+          Experiment.MOVES,
+          round,
+          system,
+          "during",
+          with(reading(result.during()), "logged pause", pausesMillis, 1));
+      int[] moved = IntStream.range(0, keys).filter(key -> moves(MoveTrial.slotOf(key))).toArray();
+      double megabytes =
+          IntStream.of(moved).mapToLong(key -> MoveTrial.key(key).length() + valueBytes).sum()
+              / 1e6;
+      double seconds = result.shrinkSeconds();
+      turns.add(
+          Experiment.MOVES_BACK,
+          round,
+          system,
+          "",
+          new Reading(moved.length / seconds, seconds, 0, 0, 0, 0)
+              .with("slots", (double) movingSlots().count())
+              .with("keys", moved.length)
+              .with("MB", megabytes)
+              .with("MB a second", megabytes / seconds));
+    }
+
+    private boolean moves(int slot) {
+      return !before.get(slot).equals(after.get(slot));
+    }
+
+    private IntStream movingSlots() {
+      return IntStream.range(0, Slots.COUNT).filter(this::moves);
+    }
+
+    private Reading reading(MoveTrial.Period period) {
+      if (period.errors.sum() > 0) {
+        log.print("the first error: %s", period.firstError.get());
+      }
+      Reading reading =
+          new Reading(
+              period.perSecond(),
+              period.seconds,
+              0,
+              period.micros.getValueAtPercentile(50) / 1e3,
+              period.micros.getValueAtPercentile(99) / 1e3,
+              period.errors.sum());
+      List<Long> longest =
+          movingSlots()
+              .mapToObj(period.longestMicrosBySlot::get)
+              .filter(micros -> micros > 0)
+              .sorted()
+              .toList();
+      return with(reading, "longest request of a moving slot", longest, 1e3);
+    }
+
+    private static Reading with(Reading reading, String name, List<Long> sorted, double perMilli) {
+      return sorted.isEmpty()
+          ? reading
+          : reading
+              .with(name + ": p50, ms", sorted.get(sorted.size() / 2) / perMilli)
+              .with(
+                  name + ": p99, ms",
+                  sorted.get(Math.ceilDiv(sorted.size() * 99, 100) - 1) / perMilli)
+              .with(name + ": worst, ms", sorted.getLast() / perMilli);
+    }
+  }
+}

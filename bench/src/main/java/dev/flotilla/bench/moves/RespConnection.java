@@ -1,0 +1,76 @@
+package dev.flotilla.bench.moves;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A blocking connection to a Valkey server on this machine, for ASCII text. */
+final class RespConnection implements AutoCloseable {
+  private static final int TIMEOUT_MILLIS = 10_000;
+
+  private final Socket socket;
+  private final InputStream in;
+
+  RespConnection(int port) throws IOException {
+    socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
+    in = new BufferedInputStream(socket.getInputStream());
+  }
+
+  /**
+   * Returns the reply as text: an error begins with "-", and an array's items are joined by spaces.
+   */
+  String call(List<String> command) throws IOException {
+    StringBuilder request = new StringBuilder("*").append(command.size()).append("\r\n");
+    for (String word : command) {
+      request.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+    }
+    socket.getOutputStream().write(request.toString().getBytes(US_ASCII));
+    return reply();
+  }
+
+  private String reply() throws IOException {
+    String line = line();
+    return switch (line.charAt(0)) {
+      case '$' -> {
+        int length = Integer.parseInt(line.substring(1));
+        yield length < 0 ? "" : new String(in.readNBytes(length), US_ASCII) + line();
+      }
+      case '*' -> {
+        List<String> items = new ArrayList<>();
+        for (int left = Integer.parseInt(line.substring(1)); left > 0; left--) {
+          items.add(reply());
+        }
+        yield String.join(" ", items);
+      }
+      case '-' -> line;
+      default -> line.substring(1);
+    };
+  }
+
+  private String line() throws IOException {
+    StringBuilder line = new StringBuilder();
+    for (int next = in.read(); next != '\n'; next = in.read()) {
+      if (next < 0) {
+        throw new EOFException("the server closed the connection");
+      }
+      if (next != '\r') {
+        line.append((char) next);
+      }
+    }
+    return line.toString();
+  }
+
+  @Override
+  public void close() throws IOException {
+    socket.close();
+  }
+}

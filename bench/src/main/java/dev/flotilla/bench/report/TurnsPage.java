@@ -1,0 +1,132 @@
+package dev.flotilla.bench.report;
+
+import static dev.flotilla.bench.report.MarkdownText.figure;
+import static dev.flotilla.bench.report.MarkdownText.format;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+
+/** Writes the turns of any benchmark as tables, and compares those of two builds. */
+public final class TurnsPage {
+  /** Of the columns that {@link #figures} fills. */
+  static final List<String> HEADS =
+      List.of(
+          "turns",
+          "a second",
+          "p50, ms",
+          "p99, ms",
+          "processor, µs",
+          "written, bytes",
+          "others",
+          "failed");
+
+  private TurnsPage() {}
+
+  /** A table for each experiment, with a row for each of its entrants. */
+  public static String section(StoredRun run) {
+    StoredRun.Conditions conditions = run.conditions();
+    MarkdownText text = new MarkdownText();
+    text.paragraph("## Flotilla `%s`", conditions.commit());
+    text.paragraph(
+        "Measured on %s. Servers and load generators share one machine: %s, with %s. Flotilla's `memory` is %s. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.",
+        conditions.date(), conditions.machine(), conditions.java(), conditions.memory());
+    long disturbed = run.samples().stream().filter(Sample::wasDisturbed).count();
+    if (disturbed > 0) {
+      text.paragraph(
+          "Turns that are left out, because waiting servers disturbed them: %d.", disturbed);
+    }
+    for (Experiment experiment : Experiment.values()) {
+      table(text, experiment, run.byEntrant(experiment));
+    }
+    return text.toString();
+  }
+
+  private static void table(
+      MarkdownText text, Experiment experiment, Map<String, List<Sample>> rows) {
+    if (rows.isEmpty()) {
+      return;
+    }
+    List<String> details = details(rows);
+    List<String> heads = new ArrayList<>(HEADS);
+    heads.add("rate against the first row");
+    heads.addAll(details);
+    text.table(1, cells(List.of(experiment.title()), heads));
+    List<Sample> first = rows.values().iterator().next();
+    rows.forEach((entrant, turns) -> {
+      List<String> figures = new ArrayList<>(figures(turns));
+      figures.add(turns.equals(first) ? "–" : ratio(turns, first, Sample::perSecond));
+      details.forEach(name -> figures.add(median(turns, sample -> sample.detail(name))));
+      text.row(cells(List.of(entrant), figures));
+    });
+  }
+
+  /** Each figure of one build, divided by that of the other. */
+  public static String comparison(StoredRun ours, StoredRun theirs) {
+    MarkdownText text = new MarkdownText();
+    text.paragraph(
+        "## `%s` against `%s`", ours.conditions().commit(), theirs.conditions().commit());
+    text.paragraph(
+        "Each turn of the first is divided by the second's turn of the same round. A figure is the median of these ratios, with the lowest and the highest in brackets.");
+    for (Experiment experiment : Experiment.values()) {
+      Map<String, List<Sample>> rows = ours.byEntrant(experiment);
+      Map<String, List<Sample>> others = theirs.byEntrant(experiment);
+      Map<String, ToDoubleFunction<Sample>> columns = new LinkedHashMap<>();
+      columns.put("processor time", Sample::cpuMicros);
+      columns.put("rate", Sample::perSecond);
+      columns.put("p99", Sample::p99Millis);
+      details(rows).forEach(name -> columns.put(name, sample -> sample.detail(name)));
+      if (!rows.isEmpty()) {
+        text.table(1, cells(List.of(experiment.title()), List.copyOf(columns.keySet())));
+      }
+      rows.forEach((entrant, turns) -> {
+        List<Sample> against = others.getOrDefault(entrant, List.of());
+        text.row(
+            cells(
+                List.of(entrant),
+                columns.values().stream().map(figure -> ratio(turns, against, figure)).toList()));
+      });
+    }
+    return text.toString();
+  }
+
+  /** Of one entrant. */
+  static List<String> figures(List<Sample> turns) {
+    Spread p99 = Spread.of(turns, Sample::p99Millis);
+    return List.of(
+        format("%d × %.0f s", turns.size(), Spread.of(turns, Sample::seconds).median()),
+        Spread.of(turns, Sample::perSecond).text(),
+        median(turns, Sample::p50Millis),
+        p99.highest() > 0 ? p99.text() : "–",
+        median(turns, Sample::cpuMicros),
+        format("%,.0f", Spread.of(turns, Sample::writtenBytes).median()),
+        format("%.0f %%", 100 * Spread.of(turns, Sample::idleCores).median()),
+        format("%,d", turns.stream().mapToLong(Sample::failures).sum()));
+  }
+
+  static String[] cells(List<String> labels, List<String> figures) {
+    return Stream.concat(labels.stream(), figures.stream()).toArray(String[]::new);
+  }
+
+  private static List<String> details(Map<String, List<Sample>> rows) {
+    return rows.values().stream()
+        .flatMap(List::stream)
+        .flatMap(sample -> sample.details().keySet().stream())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  private static String median(List<Sample> turns, ToDoubleFunction<Sample> figure) {
+    double median = Spread.of(turns, figure).median();
+    return median > 0 ? figure(median) : "–";
+  }
+
+  private static String ratio(
+      List<Sample> turns, List<Sample> against, ToDoubleFunction<Sample> figure) {
+    return Spread.ofRatios(turns, against, figure).map(Spread::text).orElse("–");
+  }
+}

@@ -1,0 +1,62 @@
+package dev.flotilla.bench.runner;
+
+import dev.flotilla.bench.compare.CompareBenchmark;
+import dev.flotilla.bench.large.LargeBenchmark;
+import dev.flotilla.bench.moves.MovesBenchmark;
+import dev.flotilla.bench.scenarios.BackupBenchmark;
+import dev.flotilla.bench.scenarios.ScaleBenchmark;
+import dev.flotilla.bench.scenarios.TransferBenchmark;
+import dev.flotilla.bench.scenarios.WatchingBenchmark;
+import dev.flotilla.bench.targets.TargetsBenchmark;
+import dev.flotilla.bench.testbed.Workspace;
+import java.nio.file.Path;
+import java.util.Arrays;
+import picocli.CommandLine;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.ParameterException;
+
+/** The program that {@code bench/run} starts after the build. */
+public final class RunnerMain {
+  private static final int WORKSPACE_ARGUMENTS = 4;
+  private static final int USAGE_WIDTH = 104;
+
+  private RunnerMain() {}
+
+  /** The first arguments are the members of a {@link Workspace}, and the others are the user's. */
+  public static void main(String[] arguments) {
+    Workspace workspace =
+        new Workspace(
+            Path.of(arguments[0]), Path.of(arguments[1]), Path.of(arguments[2]), arguments[3]);
+    System.exit(
+        commandLine(workspace)
+            .execute(Arrays.copyOfRange(arguments, WORKSPACE_ARGUMENTS, arguments.length)));
+  }
+
+  static CommandLine commandLine(Workspace workspace) {
+    return new CommandLine(new TargetsBenchmark(workspace))
+        .addSubcommand(new LargeBenchmark(workspace))
+        .addSubcommand(new CompareBenchmark(workspace))
+        .addSubcommand(new MovesBenchmark(workspace))
+        .addSubcommand(new ScaleBenchmark(workspace))
+        .addSubcommand(new TransferBenchmark(workspace))
+        .addSubcommand(new WatchingBenchmark(workspace))
+        .addSubcommand(new BackupBenchmark(workspace))
+        .setCaseInsensitiveEnumValuesAllowed(true)
+        .setOverwrittenOptionsAllowed(true)
+        .setUsageHelpWidth(USAGE_WIDTH)
+        .setExecutionStrategy(RunnerMain::execute)
+        .setExecutionExceptionHandler((e, line, _) -> {
+          line.getErr().println("error: " + e.getMessage());
+          return ExitCode.SOFTWARE;
+        });
+  }
+
+  /** An option before a subcommand would be one of the targets, and have no effect. */
+  private static int execute(CommandLine.ParseResult parsed) {
+    if (parsed.hasSubcommand() && !parsed.matchedOptions().isEmpty()) {
+      throw new ParameterException(
+          parsed.commandSpec().commandLine(), "Options follow the name of the command.");
+    }
+    return new CommandLine.RunLast().execute(parsed);
+  }
+}

@@ -1,0 +1,158 @@
+package dev.flotilla.bench.scenarios;
+
+import dev.flotilla.bench.report.MarkdownText;
+import dev.flotilla.bench.report.Sample;
+import dev.flotilla.bench.report.Spread;
+import dev.flotilla.bench.report.StoredRun;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Converters;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Workspace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options of a {@link BackupRun}, and the verdicts on its targets. */
+@Command(
+    name = "backup",
+    description = {
+      "Measures backups: their speed beside export and import, their memory, increments, and what backup run costs writes.",
+      "The target is a folder on the nodes' disk, without encryption. The default size needs about 12 GB there. Times include the start of the command's JVM."
+    })
+public final class BackupBenchmark extends Benchmark {
+  private static final int MAX_MEMORY_MIB = 512;
+
+  @Mixin private Timing timing = new Timing(3, 20, 45);
+
+  @Option(names = "--keys", description = "At least 100.")
+  private int keys = 3_000_000;
+
+  @Option(
+      names = "--value-bytes",
+      paramLabel = "SIZE",
+      converter = Converters.Bytes.class,
+      description = "Of random letters and digits.")
+  private int valueBytes = 256;
+
+  @Option(names = "--groups", description = "Each of three nodes in processes of their own.")
+  private int groups = 3;
+
+  @Option(
+      names = "--clients",
+      description = "That write over the native stream as fast as they can.")
+  private int clients = 64;
+
+  @Option(
+      names = "--save",
+      paramLabel = "DIR",
+      description = "A new folder that gets the two backups at the end.")
+  private @Nullable Path save;
+
+  public BackupBenchmark(Workspace workspace) {
+    super(workspace, 24_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(keys >= BackupRun.CHANGED_STEP, "--keys: at least " + BackupRun.CHANGED_STEP);
+    require(
+        valueBytes >= 1 && groups >= 1 && clients >= 1,
+        "--value-bytes, --groups and --clients: at least 1");
+    return timing.scale();
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    return run(
+        builds,
+        (testbed, turns) -> {
+          Processes commands = testbed.processes("commands");
+          Path backups =
+              new BackupRun(testbed, turns, commands, timing, keys, valueBytes, groups, clients)
+                  .run();
+          if (save != null && testbed.environment.checkout().equals(workspace.root())) {
+            // Unlike Files.move, it can move a folder to another disk.
+            commands.run(
+                "mv",
+                List.of("mv", "-T", backups.toString(), save.toAbsolutePath().toString()),
+                Map.of(),
+                Duration.ofHours(1));
+          }
+        });
+  }
+
+  @Override
+  protected String remarks(StoredRun run) {
+    Map<String, List<Sample>> turns =
+        run.samples().stream().collect(Collectors.groupingBy(Sample::variant));
+    if (!turns.containsKey(BackupRun.RESTORE)) {
+      return ""; // it has ended early
+    }
+    Function<String, List<Sample>> all = variant -> turns.getOrDefault(variant, List.of());
+    Sample first = all.apply(BackupRun.FIRST).getFirst();
+    Sample second = all.apply(BackupRun.SECOND).getFirst();
+    Sample restore = all.apply(BackupRun.RESTORE).getFirst();
+    double up = all.apply(BackupRun.UP).getFirst().seconds();
+    double imported = all.apply(BackupRun.IMPORT).getFirst().seconds();
+    double exported = all.apply(BackupRun.EXPORT).getFirst().seconds();
+    List<Sample> with = all.apply(BackupRun.WITH);
+    List<Sample> without = all.apply(BackupRun.WITHOUT);
+
+    MarkdownText text = new MarkdownText();
+    text.table(1, "what", "result", "target", "verdict");
+    atLeast(text, "export / backup, in time", exported / first.seconds(), 5);
+    atLeast(text, "(up + import) / up --restore, in time", (up + imported) / restore.seconds(), 5);
+    if (restore.seconds() > up) {
+      atLeast(
+          text, "import / (up --restore - up), in time", imported / (restore.seconds() - up), 5);
+    }
+    atMost(text, "peak memory of backup create, MiB", first.detail(BackupRun.PEAK), MAX_MEMORY_MIB);
+    atMost(text, "peak memory of backup run, MiB", highest(with, BackupRun.PEAK), MAX_MEMORY_MIB);
+    atMost(text, "peak memory of restore, MiB", restore.detail(BackupRun.PEAK), MAX_MEMORY_MIB);
+    atMost(
+        text,
+        "second backup / first, in bytes sent",
+        second.detail(BackupRun.SENT) / first.detail(BackupRun.SENT),
+        0.2);
+    Spread.ofRatios(with, without, Sample::perSecond)
+        .ifPresent(ratio ->
+            atLeast(
+                text, "writes a second with backup run / without, median", ratio.median(), 0.9));
+    Spread.ofRatios(with, without, Sample::p99Millis)
+        .ifPresent(
+            ratio -> atMost(text, "p99 with backup run / without, median", ratio.median(), 1.5));
+    atMost(text, "greatest lag of the archive, s", highest(with, BackupRun.LAG), 10);
+    return text.toString();
+  }
+
+  private static double highest(List<Sample> turns, String detail) {
+    return Spread.of(turns, sample -> sample.detail(detail)).highest();
+  }
+
+  private static void atLeast(MarkdownText text, String what, double result, double limit) {
+    text.row(
+        what,
+        MarkdownText.figure(result),
+        "≥ " + MarkdownText.figure(limit),
+        result >= limit ? "met" : "missed");
+  }
+
+  private static void atMost(MarkdownText text, String what, double result, double limit) {
+    text.row(
+        what,
+        MarkdownText.figure(result),
+        "≤ " + MarkdownText.figure(limit),
+        result <= limit ? "met" : "missed");
+  }
+}

@@ -1,0 +1,301 @@
+package dev.flotilla.bench.scenarios;
+
+import dev.flotilla.bench.bulk.BulkKeys;
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Sample;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.ProcessUsage;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.JavaClient;
+import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
+import java.io.File;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Imports, exports and backs up one cluster, writes to it with and without {@code backup run}, and
+ * restores it.
+ *
+ * @param commands their directory has the files and the backups, and outlives the cluster
+ */
+record BackupRun(
+    Testbed testbed,
+    Turns turns,
+    Processes commands,
+    Timing timing,
+    int keys,
+    int valueBytes,
+    int groups,
+    int clients) {
+  /** Every so many keys, one is changed between the two backups. */
+  static final int CHANGED_STEP = 100;
+
+  // The variants of its samples.
+  static final String UP = "up";
+  static final String IMPORT = "import";
+  static final String EXPORT = "export";
+  static final String FIRST = "backup create";
+  static final String SECOND = "backup create after 1 % changed";
+  static final String RESTORE = "up --restore";
+  static final String WITHOUT = "without backup run";
+  static final String WITH = "with backup run";
+
+  // Their details.
+  static final String PEAK = "command's peak memory, MiB";
+  static final String SENT = "sent, MiB";
+  static final String LAG = "greatest lag, s";
+
+  private static final String TIME = "time, s";
+  private static final double MIB = 1 << 20;
+  private static final double LEAD_IN_SECONDS = 3;
+  private static final Duration MEMORY_PERIOD = Duration.ofMillis(50);
+  private static final Duration LAG_PERIOD = Duration.ofMillis(250);
+  private static final Duration COMMAND_LIMIT = Duration.ofHours(2);
+
+  /** The name of a segment ends with the time of its newest cut. */
+  private static final Pattern SEGMENT = Pattern.compile(".*-.*-.*-(\\d+)");
+
+  /** Returns the folder with the two backups. */
+  Path run() throws IOException, InterruptedException {
+    Path all = linesForImport("all.jsonl", 1, 0);
+    Path changed = linesForImport("changed.jsonl", CHANGED_STEP, keys);
+    Path backups = file("backups");
+    Deployment cluster = start(Experiment.EMPTY_START, UP, 1, "--groups=" + groups);
+    copy(
+        cluster,
+        IMPORT,
+        _ -> command(cluster, file("output"), "import", "--partial", all.toString()));
+    copy(cluster, EXPORT, _ -> command(cluster, all, "export"));
+    copy(cluster, FIRST, _ -> backUp(cluster, backups));
+    command(cluster, file("output"), "import", "--partial", changed.toString());
+    copy(cluster, SECOND, _ -> backUp(cluster, backups));
+    compareWrites(cluster);
+    testbed.keepOnly(Set.of());
+
+    Deployment restored =
+        start(Experiment.COPIES, RESTORE, keys, "--groups=" + groups, "--restore=" + backups);
+    int last = keys - 1;
+    command(restored, file("output"), "get", key(last));
+    if (!Files.readString(file("output"))
+        .strip()
+        .equals(value(last % CHANGED_STEP == 0 ? last + keys : last))) {
+      throw new IOException("the restored cluster has another " + key(last));
+    }
+    testbed.keepOnly(Set.of());
+    return backups;
+  }
+
+  private Path file(String name) {
+    return commands.directory().resolve(name);
+  }
+
+  private static String key(int number) {
+    return "key-%08d".formatted(number);
+  }
+
+  private String value(int number) {
+    return new BulkKeys(valueBytes).value(number);
+  }
+
+  /**
+   * @param shift of the values' numbers from those of the keys
+   */
+  private Path linesForImport(String name, int step, int shift) throws IOException {
+    try (Writer lines = Files.newBufferedWriter(file(name))) {
+      for (int number = 0; number < keys; number += step) {
+        lines.write(
+            "{\"key\":\"" + key(number) + "\",\"value\":\"" + value(number + shift) + "\"}\n");
+      }
+    }
+    return file(name);
+  }
+
+  /** Measures a start, and the memory of the restore that the supervisor may run during it. */
+  private Deployment start(Experiment experiment, String variant, int operations, String... options)
+      throws IOException, InterruptedException {
+    Supplier<Stream<ProcessHandle>> restores =
+        () ->
+            ProcessHandle.current()
+                .descendants()
+                .filter(
+                    process -> process.info().commandLine().orElse("").contains("Main restore "));
+    turns.single(
+        experiment,
+        new Entrant(
+            Subject.FLOTILLA,
+            variant,
+            List.of(),
+            _ -> {
+              AtomicLong peak = new AtomicLong();
+              long startNanos = System.nanoTime();
+              try (Repeated _ =
+                  new Repeated(
+                      LAG_PERIOD,
+                      () -> restores.get().forEach(process -> note(peak, process.pid())))) {
+                testbed.up(options);
+                return timed(operations, startNanos, peak);
+              }
+            }));
+    return testbed.get(Kind.SERVERS);
+  }
+
+  private void copy(Deployment cluster, String variant, Reading.Generator command)
+      throws IOException, InterruptedException {
+    turns.single(Experiment.COPIES, new Entrant(variant, cluster, command));
+  }
+
+  private Reading backUp(Deployment cluster, Path target) throws IOException, InterruptedException {
+    Reading reading =
+        command(cluster, file("output"), "backup", "create", target.toString(), "--output=json");
+    JsonNode sent =
+        JsonMapper.shared().readTree(Files.readString(file("output"))).findPath("sentBytes");
+    return reading.with(SENT, sent.asLong() / MIB);
+  }
+
+  private List<String> flotilla(Deployment cluster, String... arguments) {
+    List<String> command = testbed.environment.flotilla(arguments);
+    command.add("--cluster=" + cluster.data());
+    return command;
+  }
+
+  /** Runs a command that handles all keys to its end. */
+  private Reading command(Deployment cluster, Path output, String... arguments)
+      throws IOException, InterruptedException {
+    AtomicLong peak = new AtomicLong();
+    long startNanos = System.nanoTime();
+    Process process = commands.startInto(output, arguments[0], flotilla(cluster, arguments));
+    try (Repeated _ = new Repeated(MEMORY_PERIOD, () -> note(peak, process.pid()))) {
+      if (!process.waitFor(COMMAND_LIMIT) || process.exitValue() != 0) {
+        throw new IOException("flotilla " + String.join(" ", arguments) + " has failed");
+      }
+      return timed(keys, startNanos, peak);
+    }
+  }
+
+  private static void note(AtomicLong peakBytes, long pid) {
+    peakBytes.accumulateAndGet(ProcessUsage.of(pid).peakBytes(), Math::max);
+  }
+
+  private static Reading timed(int operations, long startNanos, AtomicLong peakBytes) {
+    Reading reading = Reading.of(operations, startNanos, 0);
+    return reading.with(TIME, reading.seconds()).with(PEAK, peakBytes.get() / MIB);
+  }
+
+  private void compareWrites(Deployment cluster) throws IOException, InterruptedException {
+    JavaClient client = JavaClient.writer(testbed, cluster, valueBytes);
+    Cell writes = new Cell(FlotillaDrivers.STREAM, Mix.SET, clients);
+    client.run(writes, timing.warmup, 1);
+    Reading.Generator load =
+        _ -> client.run(writes, LEAD_IN_SECONDS, timing.seconds).requireNoFailures();
+    turns.rotate(
+        List.of(WITHOUT, WITH),
+        (round, variant) ->
+            turns.add(
+                List.of(
+                    variant.equals(WITH)
+                        ? whileArchiving(cluster, round, load)
+                        : take(round, new Entrant(WITHOUT, cluster, load)))));
+  }
+
+  private Sample take(int round, Entrant entrant) throws IOException, InterruptedException {
+    return turns.take(Experiment.ARCHIVING, round, timing.wholeSeconds(), entrant);
+  }
+
+  /** The turn begins when the service has completed its first backup. */
+  private Sample whileArchiving(Deployment cluster, int round, Reading.Generator load)
+      throws IOException, InterruptedException {
+    Processes processes = testbed.processes("archive");
+    Path target = processes.directory().resolve("target");
+    Path log = processes.log("service");
+    Process service =
+        processes.start(
+            "service",
+            flotilla(
+                cluster,
+                "backup",
+                "run",
+                target.toString(),
+                "--spool=" + processes.directory().resolve("spool")),
+            Map.of());
+    Await.until(
+        "backup run has a backup",
+        () -> {
+          if (!service.isAlive()) {
+            throw new IOException("backup run has ended");
+          }
+          return Files.readString(log).contains("is complete");
+        });
+    Sample sample =
+        take(
+            round,
+            new Entrant(
+                WITH,
+                cluster,
+                seconds -> {
+                  AtomicLong lagMillis = new AtomicLong();
+                  long startMillis = System.currentTimeMillis();
+                  // An archive without any segment has lagged since the load began.
+                  try (Repeated _ =
+                      new Repeated(
+                          LAG_PERIOD,
+                          () ->
+                              lagMillis.accumulateAndGet(
+                                  System.currentTimeMillis()
+                                      - newestCut(target).orElse(startMillis),
+                                  Math::max))) {
+                    return load.run(seconds)
+                        .with(LAG, lagMillis.get() / 1e3)
+                        .with(PEAK, ProcessUsage.of(service.pid()).peakBytes() / MIB);
+                  }
+                }));
+    processes.close();
+    Files.readAllLines(log).stream()
+        .filter(line -> line.contains("gap") || line.contains("failed"))
+        .forEach(line -> testbed.log.print("%s", line));
+    // After a single backup the nodes no longer keep their logs for the service.
+    command(cluster, file("output"), "backup", "create", target.toString());
+    testbed.discard(processes);
+    return sample;
+  }
+
+  /** All that was written before this time, in milliseconds since 1970, is in the archive. */
+  private static OptionalLong newestCut(Path target) {
+    return children(target.toFile())
+        .flatMap(generation -> children(new File(generation, "log")))
+        .flatMap(BackupRun::children)
+        .map(segment -> SEGMENT.matcher(segment.getName()))
+        .filter(Matcher::matches)
+        .mapToLong(name -> Long.parseLong(name.group(1)))
+        .max();
+  }
+
+  /** Unlike a walk, it does not fail when the service renames a file meanwhile. */
+  private static Stream<File> children(File folder) {
+    return Stream.ofNullable(folder.listFiles()).flatMap(Arrays::stream);
+  }
+}

@@ -1,0 +1,101 @@
+package dev.flotilla.bench.scenarios;
+
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.server.ControlGroups;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.JavaClient;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.Workspace;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+
+/** A control group for each node lets the cores of one machine stand in for many machines. */
+@Command(
+    name = "scale",
+    description = {
+      "Measures how writes grow with groups, when each node is held to the same share of a core.",
+      "Each turn starts a cluster, and warms it up for --warmup times its groups without the limit, and for half of --warmup under it. Exit code 78 without permission to make control groups."
+    })
+public final class ScaleBenchmark extends Benchmark {
+  private static final int BAD_CONFIGURATION = 78;
+
+  /** The kernel allows no quota below a millisecond. */
+  private static final int MIN_SHARE = 5;
+
+  @Mixin private Timing timing = new Timing(3, 20, 45);
+
+  @Option(
+      names = "--groups",
+      split = "[ ,]+",
+      splitSynopsisLabel = ",",
+      defaultValue = "1,2,3,6",
+      paramLabel = "N",
+      description = "The numbers of groups, each on three nodes of its own.")
+  private List<Integer> groups = List.of();
+
+  @Option(names = "--share", paramLabel = "PERCENT", description = "Of one core, for each node.")
+  private int share = 8;
+
+  @Option(names = "--clients", description = "For each group, over the native stream.")
+  private int clients = 64;
+
+  public ScaleBenchmark(Workspace workspace) {
+    super(workspace, 21_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(groups.stream().allMatch(count -> count >= 1), "--groups: at least 1");
+    require(share >= MIN_SHARE, "--share: at least " + MIN_SHARE);
+    require(clients >= 1, "--clients: at least 1");
+    return timing.scale();
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    try (ControlGroups probe = new ControlGroups()) {
+      probe.limitProcessor(share);
+    } catch (IOException e) {
+      spec.commandLine().getErr().println("error: " + e.getMessage());
+      return BAD_CONFIGURATION;
+    }
+    return run(
+        builds,
+        (testbed, turns) ->
+            turns.rotate(groups, (round, count) -> turn(testbed, turns, round, count)));
+  }
+
+  private void turn(Testbed testbed, Turns turns, int round, int count)
+      throws IOException, InterruptedException {
+    Deployment cluster = testbed.up("--groups=" + count);
+    JavaClient client = JavaClient.writer(testbed, cluster, Scale.VALUE_BYTES);
+    Cell writes = new Cell(FlotillaDrivers.STREAM, Mix.SET, clients * count);
+    // All nodes share the cores that one group has for itself.
+    client.run(writes, timing.warmup * count, 1);
+    for (JsonNode node : cluster.clusterFile().path("nodes")) {
+      testbed.limits.limitProcessor(share, node.required("pid").asLong());
+    }
+    String variant = "%d × 3 nodes at %d %%".formatted(count, share);
+    Entrant entrant =
+        new Entrant(
+            variant,
+            cluster,
+            _ -> client.run(writes, timing.warmup / 2, timing.seconds).requireNoFailures());
+    turns.add(List.of(turns.take(Experiment.SCALING, round, timing.wholeSeconds(), entrant)));
+    testbed.keepOnly(Set.of());
+  }
+}

@@ -1,0 +1,103 @@
+package dev.flotilla.bench.scenarios;
+
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.load.Pace;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Converters;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.JavaClient;
+import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.Workspace;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** A steady rate of form posts, with and without transfers of leadership. */
+@Command(
+    name = "transfer",
+    description = {
+      "Measures what planned transfers of leadership cost requests.",
+      "Nine nodes in processes of their own, three groups, and the balancer. Latency counts from when a request was due."
+    })
+public final class TransferBenchmark extends Benchmark {
+  private static final Cell WRITES = new Cell(FlotillaDrivers.FORM, Mix.SET, Scale.CLIENTS);
+  private static final double LEAD_IN_SECONDS = 2;
+  private static final Pattern DONE = Pattern.compile("\"done\" *: *true");
+
+  @Mixin private Timing timing = new Timing(3, 60, 60);
+
+  @Option(names = "--rate", description = "Form SETs that are due in a second.")
+  private double rate = 500;
+
+  @Option(
+      names = "--every",
+      paramLabel = "TIME",
+      converter = Converters.PositiveSeconds.class,
+      description = "Between two transfers.")
+  private double every = 2;
+
+  public TransferBenchmark(Workspace workspace) {
+    super(workspace, 22_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(rate > 0, "--rate: more than 0");
+    return timing.scale();
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    return run(builds, this::compare);
+  }
+
+  private void compare(Testbed testbed, Turns turns) throws IOException, InterruptedException {
+    Deployment cluster = testbed.up();
+    JavaClient client = JavaClient.writer(testbed, cluster, Scale.VALUE_BYTES);
+    Pace pace = JavaClient.openLoop(rate);
+    client.run(WRITES, pace, timing.warmup, 1);
+    Reading.Generator load = _ -> client.run(WRITES, pace, LEAD_IN_SECONDS, timing.seconds);
+    turns.measure(
+        Experiment.TRANSFERS,
+        timing.wholeSeconds(),
+        List.of(
+            new Entrant("without transfers", cluster, load),
+            new Entrant(
+                "with transfers", cluster, seconds -> withTransfers(cluster, load, seconds))));
+  }
+
+  /** Asks one node after the other to transfer all groups that it leads. */
+  private Reading withTransfers(Deployment cluster, Reading.Generator load, int seconds)
+      throws IOException, InterruptedException {
+    List<String> nodes = new ArrayList<>(cluster.nodeAddresses());
+    AtomicLong transfers = new AtomicLong();
+    Reading reading;
+    try (Repeated _ =
+        new Repeated(
+            Timing.duration(every),
+            () -> {
+              String answer = LocalHttp.send("POST", nodes.getFirst(), "/step-down", "").body();
+              transfers.addAndGet(DONE.matcher(answer).results().count());
+              Collections.rotate(nodes, -1);
+            })) {
+      reading = load.run(seconds);
+    }
+    return reading.with("transfers", transfers.doubleValue());
+  }
+}

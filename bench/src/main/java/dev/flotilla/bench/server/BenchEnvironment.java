@@ -1,0 +1,123 @@
+package dev.flotilla.bench.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Paths, ports and JVM options for a benchmark on this machine.
+ *
+ * @param root of the sources that the runner and the other systems are built from
+ * @param checkout of the Flotilla that is measured
+ * @param basePort other systems and Flotilla's HTTP use ports from {@code basePort + 100};
+ *     Flotilla's gRPC ports start at {@code basePort - 779}
+ */
+public record BenchEnvironment(Path root, Path checkout, int basePort) {
+  /** Of each server's JVM, as in {@code -Xmx}. */
+  public static final String SERVER_HEAP = "512m";
+
+  /** The JDK that runs every JVM. */
+  private static final Path JAVA_HOME = Path.of(System.getProperty("java.home", ""));
+
+  private static final String CLIENT_HEAP = "1g";
+
+  /** JVM options required by the various versions of Netty, protobuf and RocksDB. */
+  private static final List<String> ACCESS =
+      List.of(
+          "--enable-native-access=ALL-UNNAMED",
+          "--sun-misc-unsafe-memory-access=allow",
+          "--add-opens=java.base/java.nio=ALL-UNNAMED",
+          "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+          "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn");
+
+  // Name prefixes of the load generator's jars, which every client needs.
+  private static final List<String> CLIENT_JARS =
+      List.of("flotilla-bench-", "HdrHistogram-", "jackson-", "picocli-", "jspecify-");
+
+  /**
+   * The JVM command for another system's server. Uses G1, which gave RheaKV and Ratis more
+   * throughput than the serial and parallel collectors.
+   */
+  public List<String> serverJvm(String classPath) {
+    return jvm(SERVER_HEAP, classPath, "-XX:+UseTransparentHugePages", "-XX:+UseG1GC");
+  }
+
+  /** The JVM command for clients. Uses the serial collector, as the servers share the cores. */
+  public List<String> clientJvm(String classPath) {
+    return jvm(CLIENT_HEAP, classPath, "-XX:+UseSerialGC");
+  }
+
+  /** A list that the caller completes with the main class and its arguments. */
+  private static List<String> jvm(String heap, String classPath, String... options) {
+    List<String> command = new ArrayList<>(List.of(JAVA_HOME.resolve("bin/java").toString()));
+    command.addAll(List.of(options));
+    command.addAll(ACCESS);
+    command.addAll(List.of("-Xms" + heap, "-Xmx" + heap, "-cp", classPath));
+    return command;
+  }
+
+  /** The command {@code flotilla} of the checkout, as a list that the caller may complete. */
+  public List<String> flotilla(String... arguments) {
+    List<String> command = new ArrayList<>(List.of(checkout.resolve("flotilla").toString()));
+    command.addAll(List.of(arguments));
+    return command;
+  }
+
+  /** The class path of Flotilla's own jars. */
+  public String flotillaClassPath() {
+    return lib() + "/*";
+  }
+
+  /**
+   * The class path of a separately built system plus the load generator. Excludes Flotilla's other
+   * libraries, whose versions would conflict.
+   */
+  public String classPathOf(String name) throws IOException {
+    Path target = targetOf(name);
+    List<String> entries = new ArrayList<>();
+    entries.add(target.resolve("classes").toString());
+    entries.add(target.resolve("lib") + "/*");
+    try (Stream<Path> jars = Files.list(lib())) {
+      jars.filter(jar -> CLIENT_JARS.stream().anyMatch(jar.getFileName().toString()::startsWith))
+          .map(Path::toString)
+          .sorted()
+          .forEach(entries::add);
+    }
+    return String.join(":", entries);
+  }
+
+  /**
+   * The version in the name of a jar that the system was built with.
+   *
+   * @throws IOException when it is not built
+   */
+  public String versionOf(String name, String artifact) throws IOException {
+    // Requires a digit, because this name may be a prefix of another artifact's name.
+    Pattern jar = Pattern.compile(Pattern.quote(artifact) + "-([0-9].*)\\.jar");
+    Path jars = targetOf(name).resolve("lib");
+    if (Files.isDirectory(jars)) {
+      try (Stream<Path> files = Files.list(jars)) {
+        for (Path file : files.toList()) {
+          Matcher matcher = jar.matcher(file.getFileName().toString());
+          if (matcher.matches()) {
+            return matcher.group(1);
+          }
+        }
+      }
+    }
+    throw new IOException("bench/compare/" + name + " is not built; bench/compare/run builds it");
+  }
+
+  private Path targetOf(String name) {
+    return root.resolve("bench/compare").resolve(name).resolve("target");
+  }
+
+  private Path lib() {
+    return root.resolve("bench/target/flotilla/lib");
+  }
+}

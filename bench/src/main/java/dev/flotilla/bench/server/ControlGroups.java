@@ -1,0 +1,102 @@
+package dev.flotilla.bench.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Holds processes to a limit of memory or of processor time, as a container does. */
+public final class ControlGroups implements AutoCloseable {
+  private static final Path MOUNT = Path.of("/sys/fs/cgroup");
+
+  /** Short, so that a process that has used its share waits for milliseconds only. */
+  private static final int PERIOD_MICROS = 20_000;
+
+  private static final AtomicInteger NUMBERS = new AtomicInteger();
+
+  private final boolean isVersion2 = Files.exists(MOUNT.resolve("cgroup.controllers"));
+  private final List<Path> made = new ArrayList<>();
+
+  /**
+   * Makes a group whose limit includes the page cache, and that has no swap. The kernel kills a
+   * process that needs more.
+   *
+   * @return a command that enters the group before it runs the given one
+   */
+  public List<String> limitMemory(long bytes, List<String> command) throws IOException {
+    Path group = make("memory");
+    String limit = Long.toString(bytes);
+    Files.writeString(group.resolve(isVersion2 ? "memory.max" : "memory.limit_in_bytes"), limit);
+    Path swap = group.resolve(isVersion2 ? "memory.swap.max" : "memory.memsw.limit_in_bytes");
+    if (Files.exists(swap)) {
+      Files.writeString(swap, isVersion2 ? "0" : limit);
+    } else if (Files.readAllLines(Path.of("/proc/swaps")).size() > 1) {
+      throw new IOException("this machine has swap, and the kernel cannot limit it");
+    }
+    List<String> confined =
+        new ArrayList<>(
+            List.of(
+                "sh",
+                "-c",
+                "echo $$ >\"$0\" && exec \"$@\"",
+                group.resolve("cgroup.procs").toString()));
+    confined.addAll(command);
+    return confined;
+  }
+
+  /** Makes a group with this percentage of one core, and moves running processes into it. */
+  public void limitProcessor(int percent, long... pids) throws IOException {
+    Path group = make("cpu");
+    int quota = PERIOD_MICROS * percent / 100;
+    if (isVersion2) {
+      Files.writeString(group.resolve("cpu.max"), quota + " " + PERIOD_MICROS);
+    } else {
+      Files.writeString(group.resolve("cpu.cfs_period_us"), Integer.toString(PERIOD_MICROS));
+      Files.writeString(group.resolve("cpu.cfs_quota_us"), Integer.toString(quota));
+    }
+    for (long pid : pids) {
+      Files.writeString(group.resolve("cgroup.procs"), Long.toString(pid));
+    }
+  }
+
+  private synchronized Path make(String controller) throws IOException {
+    Path parent = parent(controller);
+    String name =
+        "flotilla-bench-" + ProcessHandle.current().pid() + "-" + NUMBERS.incrementAndGet();
+    try {
+      made.add(Files.createDirectory(parent.resolve(name)));
+      return made.getLast();
+    } catch (IOException e) {
+      throw new IOException("cannot make a control group under " + parent + ": " + e, e);
+    }
+  }
+
+  /**
+   * The groups are made below this process's own, so that its limits hold for them too. In version
+   * 2 a group that has processes cannot have limited children, so they go beside it.
+   */
+  private Path parent(String controller) throws IOException {
+    String own =
+        Files.readAllLines(Path.of("/proc/self/cgroup")).stream()
+            .filter(line ->
+                line.matches(isVersion2 ? "0::.*" : "\\d+:(\\w+,)*" + controller + "[,:].*"))
+            .map(line -> line.substring(line.indexOf('/') + 1))
+            .findFirst()
+            .orElseThrow(
+                () -> new IOException("the control groups have no controller " + controller));
+    return isVersion2
+        ? MOUNT.resolve(own).resolve(own.isEmpty() ? "" : "..").normalize()
+        : MOUNT.resolve(controller).resolve(own);
+  }
+
+  /** Removes the groups. Their processes must have ended. */
+  @Override
+  public synchronized void close() throws IOException {
+    for (Path group : made) {
+      Files.deleteIfExists(group);
+    }
+    made.clear();
+  }
+}

@@ -1,0 +1,91 @@
+package dev.flotilla.bench.server;
+
+import dev.flotilla.bench.ClusterDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Starts Flotilla with {@code flotilla up --processes}: three node processes per group and one
+ * balancer. The balancer's address comes first in the result.
+ *
+ * @param portOffset of the balancer's port from the base port
+ * @param options of {@code up}
+ * @param variables for all processes
+ */
+public record FlotillaStarter(int portOffset, List<String> options, Map<String, String> variables)
+    implements Starter {
+
+  /** The cluster's data directory, in the directory of its processes. */
+  public static final String DATA = "data";
+
+  private static final int PORTS = 300;
+  private static final long PAUSE_MILLIS = 150;
+  private static final String NAME = "up";
+  // The supervisor prints this once every group has a leader. A client that connects earlier may
+  // not discover all groups.
+  private static final String READY = "\"ready\":true";
+
+  /** Groups on nodes of their own, with the same heap as the other systems in Java. */
+  public FlotillaStarter(int groups, int memoryMib) {
+    this(
+        PORTS,
+        List.of("--groups=" + groups),
+        Map.of(
+            "FLOTILLA_MEMORY",
+            memoryMib + "MiB",
+            "FLOTILLA_JAVA_OPTS",
+            "-Xms%1$s -Xmx%1$s".formatted(BenchEnvironment.SERVER_HEAP)));
+  }
+
+  @Override
+  public String version(BenchEnvironment environment) throws IOException, InterruptedException {
+    return Loopback.firstLine(
+        "git", "git", "-C", environment.checkout().toString(), "describe", "--always");
+  }
+
+  @Override
+  public Servers start(BenchEnvironment environment, Processes processes)
+      throws IOException, InterruptedException {
+    int port = environment.basePort() + portOffset;
+    Loopback.checkFree(port);
+    Path data = processes.directory().resolve(DATA);
+    List<String> command =
+        environment.flotilla(
+            "up",
+            "--processes",
+            "--nodes-per-group=3",
+            "--base-port=" + port,
+            "--data-dir=" + data,
+            "--output=json");
+    command.addAll(options);
+    Process supervisor = processes.start(NAME, command, variables);
+    Await.until(
+        "Flotilla is ready",
+        () -> {
+          if (supervisor.waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
+            throw new IOException("Flotilla did not start");
+          }
+          return Files.readString(processes.log(NAME)).contains(READY);
+        });
+    return servers(data);
+  }
+
+  private static Servers servers(Path data) throws IOException {
+    ClusterDirectory cluster = ClusterDirectory.read(data);
+    List<Long> pids = new ArrayList<>(List.of(cluster.balancer().pid()));
+    List<String> addresses = new ArrayList<>(List.of(cluster.balancer().http()));
+    for (ClusterDirectory.Node node : cluster.nodes()) {
+      pids.add(node.pid());
+      addresses.add(node.grpc());
+    }
+    if (pids.contains(0L)) {
+      throw new IOException("a process of Flotilla is down");
+    }
+    return new Servers(cluster.cluster(), addresses, pids);
+  }
+}

@@ -1,0 +1,64 @@
+package dev.flotilla.bench.server;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
+
+/** Single HTTP requests to the servers of a benchmark. */
+public final class LocalHttp {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final HttpClient CLIENT =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  private LocalHttp() {}
+
+  /**
+   * @param address host:port
+   * @param json the body; may be empty
+   */
+  public static HttpResponse<String> send(String method, String address, String path, String json)
+      throws IOException, InterruptedException {
+    return CLIENT.send(
+        request(address, path)
+            .header("Content-Type", "application/json")
+            .method(method, HttpRequest.BodyPublishers.ofString(json))
+            .build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Reads an endless answer and discards it, until the result is cancelled. */
+  public static Future<?> follow(String address, String path) {
+    return CLIENT.sendAsync(request(address, path).build(), HttpResponse.BodyHandlers.discarding());
+  }
+
+  private static HttpRequest.Builder request(String address, String path) {
+    return HttpRequest.newBuilder(URI.create("http://" + address + path)).timeout(TIMEOUT);
+  }
+
+  /** What a node says about its replica of the group g1; a missing node if it has none. */
+  public static JsonNode replicaStatus(String node) throws IOException, InterruptedException {
+    return JsonMapper.shared()
+        .readTree(send("GET", node, "/raft/status?hash=true", "").body())
+        .path("groups")
+        .valueStream()
+        .filter(replica -> replica.path("group").asString().equals("g1"))
+        .findFirst()
+        .orElse(MissingNode.getInstance());
+  }
+
+  /** Whether a node or balancer listens and says that it is ready. */
+  public static boolean isReady(String address) throws InterruptedException {
+    try {
+      return send("GET", address, "/readyz", "").statusCode() == 200;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,68 @@
+package dev.flotilla.bench.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Describes where a run takes place, and what it runs. */
+public final class Machine {
+  private Machine() {}
+
+  /** One line on processors, memory and kernel. */
+  public static String hardware() throws IOException {
+    String memory = field("/proc/meminfo", "MemTotal").replaceAll("[^0-9]", "");
+    return "%d cores (%s), %d GiB of memory, Linux %s"
+        .formatted(
+            Runtime.getRuntime().availableProcessors(),
+            field("/proc/cpuinfo", "model name"),
+            Math.round(Long.parseLong("0" + memory) / (double) (1 << 20)),
+            // The rest of the kernel version names its distributor.
+            System.getProperty("os.version").replaceAll("^(\\d+\\.\\d+).*", "$1"));
+  }
+
+  public static String java() {
+    return System.getProperty("java.vm.name") + " " + System.getProperty("java.vm.version");
+  }
+
+  /** The checkout's commit, with the suffix {@code -dirty} if its code has been changed. */
+  public static String commit(Path root) throws IOException, InterruptedException {
+    String commit =
+        Loopback.firstLine("git", "git", "-C", root.toString(), "rev-parse", "--short=8", "HEAD");
+    if (!commit.matches("[0-9a-f]+")) {
+      throw new IOException("results name their commit, and git says: " + commit);
+    }
+    return hasCodeOf(root, commit) ? commit : commit + "-dirty";
+  }
+
+  /** Its commit, or the name of its folder if it is a copy without a history. */
+  public static String describe(Path checkout) throws IOException, InterruptedException {
+    return Files.exists(checkout.resolve(".git"))
+        ? commit(checkout)
+        : String.valueOf(checkout.getFileName());
+  }
+
+  /** Whether the checkout differs from the commit in its manual and its results at most. */
+  public static boolean hasCodeOf(Path root, String commit)
+      throws IOException, InterruptedException {
+    return Loopback.firstLine(
+            "git",
+            "git",
+            "-C",
+            root.toString(),
+            "diff",
+            "--name-only",
+            commit,
+            "--",
+            ":!docs",
+            ":!*.md")
+        .isEmpty();
+  }
+
+  private static String field(String file, String name) throws IOException {
+    return Files.readAllLines(Path.of(file)).stream()
+        .filter(line -> line.startsWith(name))
+        .map(line -> line.substring(line.indexOf(':') + 1).strip())
+        .findFirst()
+        .orElse("unknown");
+  }
+}

@@ -1,0 +1,178 @@
+package dev.flotilla.bench.server;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Starts servers that are configured only by command-line arguments. */
+public abstract sealed class PlainServers implements Starter {
+  /** The same environment that Flotilla's start script sets. */
+  private static final Map<String, String> VARIABLES =
+      Map.of("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
+
+  private final int count;
+  private final int portOffset;
+
+  /**
+   * @param portOffset offset of the first server's port from the base port
+   */
+  private PlainServers(int count, int portOffset) {
+    this.count = count;
+    this.portOffset = portOffset;
+  }
+
+  /**
+   * Returns the command line of one server.
+   *
+   * @param number from 0
+   * @param directory for its data
+   * @param addresses of all servers
+   */
+  abstract List<String> command(
+      BenchEnvironment environment, int number, String directory, List<String> addresses)
+      throws IOException;
+
+  @Override
+  public Servers start(BenchEnvironment environment, Processes processes) throws IOException {
+    List<String> addresses = Loopback.addresses(environment.basePort() + portOffset, count);
+    List<Long> pids = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String directory = processes.directory().resolve("n" + i).toString();
+      List<String> command = command(environment, i, directory, addresses);
+      pids.add(processes.start("n" + i, command, VARIABLES).pid());
+    }
+    return new Servers("", addresses, pids);
+  }
+
+  /**
+   * etcd with default settings except storage quota and logging. It syncs its log before it
+   * acknowledges a write; reads are linearizable.
+   */
+  public static final class Etcd extends PlainServers {
+    private static final int MEMBERS = 3;
+    private static final int PEER_PORT_OFFSET = 110;
+
+    // etcd keeps all revisions until compaction, so a run can exceed the default quota of 2 GiB.
+    private static final long QUOTA_BYTES = 8L << 30;
+
+    public Etcd() {
+      super(MEMBERS, 100);
+    }
+
+    @Override
+    public String version(BenchEnvironment environment) throws IOException, InterruptedException {
+      return Loopback.firstLine("etcd-server", "etcd", "--version").replace("etcd Version: ", "");
+    }
+
+    @Override
+    List<String> command(
+        BenchEnvironment environment, int number, String directory, List<String> addresses) {
+      String client = "http://" + addresses.get(number);
+      return List.of(
+          "etcd",
+          "--name=n" + number,
+          "--data-dir=" + directory,
+          "--listen-client-urls=" + client,
+          "--advertise-client-urls=" + client,
+          "--listen-peer-urls=" + peer(environment, number),
+          "--initial-advertise-peer-urls=" + peer(environment, number),
+          "--initial-cluster="
+              + IntStream.range(0, MEMBERS)
+                  .mapToObj(i -> "n" + i + "=" + peer(environment, i))
+                  .collect(Collectors.joining(",")),
+          "--initial-cluster-state=new",
+          "--initial-cluster-token=compare",
+          "--quota-backend-bytes=" + QUOTA_BYTES,
+          "--logger=zap",
+          "--log-level=error");
+    }
+
+    private static String peer(BenchEnvironment environment, int number) {
+      return "http://" + Loopback.HOST + ":" + (environment.basePort() + PEER_PORT_OFFSET + number);
+    }
+  }
+
+  /**
+   * A single Redis server without replicas. It syncs its append-only file before it replies.
+   * Snapshots are off, because that file already holds all data.
+   */
+  public static final class Redis extends PlainServers {
+    public Redis() {
+      super(1, 200);
+    }
+
+    @Override
+    public String version(BenchEnvironment environment) throws IOException, InterruptedException {
+      // Redis server v=7.0.15 sha=...
+      return Loopback.firstLine("redis-server", "redis-server", "--version")
+          .replaceAll(".*\\bv=(\\S+).*", "$1");
+    }
+
+    @Override
+    List<String> command(
+        BenchEnvironment environment, int number, String directory, List<String> addresses) {
+      String port = addresses.getFirst().substring(Loopback.HOST.length() + 1);
+      return List.of(
+          "redis-server",
+          "--bind",
+          Loopback.HOST,
+          "--port",
+          port,
+          "--appendonly",
+          "yes",
+          "--appendfsync",
+          "always",
+          "--save",
+          "",
+          "--daemonize",
+          "no");
+    }
+  }
+
+  /** Three servers of a Java system that has its own build under {@code bench/compare}. */
+  public static final class Java extends PlainServers {
+    public static final Java RHEAKV =
+        new Java(
+            "rheakv", "dev.flotilla.bench.compare.rheakv.RheaKvServer", "jraft-rheakv-core", 210);
+
+    private final String name;
+    private final String mainClass;
+    private final String artifact;
+
+    /**
+     * @param name directory under {@code bench/compare}
+     * @param mainClass of a server; its arguments are a directory, the server's number counting
+     *     from 0, and the addresses of all
+     * @param artifact Maven artifact whose version is reported as the system's
+     */
+    public Java(String name, String mainClass, String artifact, int ports) {
+      super(3, ports);
+      this.name = name;
+      this.mainClass = mainClass;
+      this.artifact = artifact;
+    }
+
+    @Override
+    public String version(BenchEnvironment environment) throws IOException {
+      return environment.versionOf(name, artifact);
+    }
+
+    @Override
+    public String clientClassPath(BenchEnvironment environment) throws IOException {
+      return environment.classPathOf(name);
+    }
+
+    @Override
+    List<String> command(
+        BenchEnvironment environment, int number, String directory, List<String> addresses)
+        throws IOException {
+      List<String> command = environment.serverJvm(environment.classPathOf(name));
+      command.addAll(List.of(mainClass, directory, Integer.toString(number)));
+      command.addAll(addresses);
+      return command;
+    }
+  }
+}

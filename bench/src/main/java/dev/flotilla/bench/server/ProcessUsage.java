@@ -1,0 +1,72 @@
+package dev.flotilla.bench.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.function.Supplier;
+
+/**
+ * What processes have used since their start, as Linux counts it.
+ *
+ * @param writtenBytes sent to the disk, by the log and by the storage engine alike
+ * @param peakBytes the highest resident memory of a single process
+ */
+public record ProcessUsage(long cpuNanos, long writtenBytes, long peakBytes) {
+  public static final ProcessUsage NONE = new ProcessUsage(0, 0, 0);
+
+  private static final long QUIET_MILLIS = 200;
+  private static final double QUIET_CORES = 0.2;
+
+  /** A process that has ended counts as {@link #NONE}. */
+  public static ProcessUsage of(Collection<Long> pids) {
+    return pids.stream().map(ProcessUsage::of).reduce(NONE, ProcessUsage::plus);
+  }
+
+  public static ProcessUsage of(long pid) {
+    return new ProcessUsage(
+        ProcessHandle.of(pid)
+            .flatMap(process -> process.info().totalCpuDuration())
+            .orElse(Duration.ZERO)
+            .toNanos(),
+        field(pid, "io", "write_bytes:"),
+        field(pid, "status", "VmHWM:") << 10);
+  }
+
+  /** Waits, at most for the limit, until the processes have finished their background work. */
+  public static void awaitQuiet(Supplier<ProcessUsage> usage, Duration limit)
+      throws InterruptedException {
+    for (long waited = 0; waited < limit.toMillis(); waited += QUIET_MILLIS) {
+      long before = usage.get().cpuNanos;
+      Thread.sleep(QUIET_MILLIS);
+      if (usage.get().cpuNanos - before <= QUIET_CORES * QUIET_MILLIS * 1e6) {
+        return;
+      }
+    }
+  }
+
+  public ProcessUsage plus(ProcessUsage other) {
+    return new ProcessUsage(
+        cpuNanos + other.cpuNanos,
+        writtenBytes + other.writtenBytes,
+        Math.max(peakBytes, other.peakBytes));
+  }
+
+  /** The usage since an earlier reading. The peak stays that since the start. */
+  public ProcessUsage since(ProcessUsage earlier) {
+    return new ProcessUsage(
+        cpuNanos - earlier.cpuNanos, writtenBytes - earlier.writtenBytes, peakBytes);
+  }
+
+  private static long field(long pid, String file, String name) {
+    try {
+      return Files.readAllLines(Path.of("/proc/" + pid, file)).stream()
+          .filter(line -> line.startsWith(name))
+          .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
+          .sum();
+    } catch (IOException e) {
+      return 0; // it has ended
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Starts and stops the servers of each system that is measured. Each server is a separate process
+ * on the loopback address, with its data in a directory that is deleted afterwards.
+ */
+@NullMarked
+package dev.flotilla.bench.server;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,43 @@
+package dev.flotilla.bench.targets;
+
+import dev.flotilla.bench.bulk.BulkKeys;
+import dev.flotilla.bench.bulk.BulkLoader;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The processor time of a SET and of a GET, as form posts through a balancer and three nodes. It is
+ * made for a comparison of two builds, so its turns are short and many.
+ */
+record CostPart(Testbed testbed, Turns turns, Scale scale) {
+  private static final int SECONDS = 4;
+
+  void cost() throws IOException, InterruptedException {
+    Deployment cluster = testbed.get(Kind.FLOTILLA);
+    int keys = scale.count(Scale.KEYS);
+    BulkLoader.overHttp(cluster.address(), new BulkKeys(Scale.VALUE_BYTES)).load(0, keys);
+    Wrk forms = new Wrk(cluster.processes, cluster.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
+    // The reads come between the writes, because they make the JVMs compile shared code again.
+    turns.warmUp(cluster, "the first writes", 8, forms::writes);
+    turns.warmUp(cluster, EtcdParts.HTTP_READS, 12, forms::checkedReads);
+    turns.warmUp(cluster, EtcdParts.HTTP_WRITES, 36, forms::writes);
+    turns.warmUp(cluster, "checked reads", 4, forms::checkedReads);
+    measure(Experiment.GET_COST, new Entrant(Subject.FLOTILLA, cluster, forms::reads));
+    measure(Experiment.SET_COST, new Entrant(Subject.FLOTILLA, cluster, forms::writes));
+  }
+
+  private void measure(Experiment experiment, Entrant flotilla)
+      throws IOException, InterruptedException {
+    turns.repeat(
+        2 * scale.rounds(),
+        round -> turns.add(List.of(turns.take(experiment, round, SECONDS, flotilla))));
+  }
+}

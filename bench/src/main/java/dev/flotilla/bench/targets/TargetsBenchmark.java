@@ -1,0 +1,224 @@
+package dev.flotilla.bench.targets;
+
+import dev.flotilla.bench.report.ResultFiles;
+import dev.flotilla.bench.report.StoredRun;
+import dev.flotilla.bench.server.Machine;
+import dev.flotilla.bench.server.PlainServers;
+import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.RunLog;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Workspace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Option;
+
+/** The targets for speed, whose results are those of the manual. */
+@Command(
+    name = "bench/run",
+    description = {
+      "Measures the targets for speed and the README's table, stores the results in docs/benchmarks, and writes docs/benchmarks.md and that table. The commands below measure other things.",
+      "It takes 35 to 60 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is a result."
+    })
+public final class TargetsBenchmark extends Benchmark {
+  private static final Duration LIMIT_PER_ROUND = Duration.ofMinutes(8);
+
+  /** In the order in which they run. The first needs a cluster that holds no keys yet. */
+  enum Part {
+    SIZE,
+    BATCHES,
+    GROUPS,
+    STREAM,
+    HTTP,
+    GRPC,
+    KUBERNETES,
+    RIVALS,
+    FAILOVER,
+    START,
+    /** Runs only if it is named, and is no part of the manual. */
+    COST;
+
+    /** The systems that it takes over from the parts before it. */
+    Set<Kind> inherits() {
+      return switch (this) {
+        case SIZE, START, COST -> Set.of();
+        case BATCHES -> Set.of(Kind.FLOTILLA, Kind.LARGE_DATA);
+        case GROUPS, STREAM, FAILOVER -> Set.of(Kind.FLOTILLA);
+        case HTTP, GRPC, KUBERNETES, RIVALS -> Set.of(Kind.FLOTILLA, Kind.ETCD);
+      };
+    }
+  }
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "PART",
+      description =
+          "Repeats these parts, and keeps the other results, which must be of the same code: size, batches, groups, stream, http, grpc, kubernetes, rivals, failover, start. The part cost, the processor time of a SET and a GET, runs only if it is named and leaves the manual alone.",
+      showDefaultValue = CommandLine.Help.Visibility.NEVER)
+  private List<Part> only = List.of();
+
+  @Option(
+      names = "--quick",
+      description =
+          "Tries the parts with one short round and few keys, and writes to bench/target/trial. Its figures mean nothing.")
+  private boolean quick;
+
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      description = "Turns of each system in each experiment; at least 3.")
+  private int rounds = 3;
+
+  public TargetsBenchmark(Workspace workspace) {
+    super(workspace, 25_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(rounds >= 3, "--rounds: a spread needs at least 3");
+    return new Scale(quick ? 1 : rounds, quick);
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    Scale scale = plan();
+    List<String> failed = new ArrayList<>();
+    for (Part part : Part.values()) {
+      if (isChosen(part)
+          && !builds.run(
+              RunLog.label(part),
+              LIMIT_PER_ROUND.multipliedBy(scale.rounds()),
+              (testbed, turns) -> run(part, testbed, turns, scale))) {
+        failed.add(RunLog.label(part));
+      }
+    }
+    if (failed.isEmpty()) {
+      return ExitCode.OK;
+    }
+    spec.commandLine()
+        .getErr()
+        .println("error: parts have failed; repeat them with --only " + String.join(",", failed));
+    return ExitCode.SOFTWARE;
+  }
+
+  private boolean isChosen(Part part) {
+    return only.isEmpty() ? part != Part.COST : only.contains(part);
+  }
+
+  private void run(Part part, Testbed testbed, Turns turns, Scale scale)
+      throws IOException, InterruptedException {
+    testbed.keepOnly(part.inherits());
+    JavaClients clients = new JavaClients(testbed, scale);
+    DataParts data = new DataParts(testbed, turns, scale);
+    StreamParts stream = new StreamParts(testbed, turns, clients, scale);
+    EtcdParts etcd = new EtcdParts(testbed, turns, clients, scale, workspace.kubeApiServer());
+    StartParts starts = new StartParts(testbed, turns, scale);
+    switch (part) {
+      case SIZE -> data.size();
+      case BATCHES -> data.batches();
+      case GROUPS -> stream.groups();
+      case STREAM -> stream.stream();
+      case HTTP -> etcd.http();
+      case GRPC -> etcd.grpc();
+      case KUBERNETES -> etcd.kubernetes();
+      case RIVALS -> stream.rivals();
+      case FAILOVER -> starts.failover();
+      case START -> starts.start();
+      case COST -> new CostPart(testbed, turns, scale).cost();
+    }
+  }
+
+  @Override
+  protected Map<String, Starter> programs() {
+    Map<String, Starter> programs = new TreeMap<>();
+    if (!only.equals(List.of(Part.COST))) {
+      programs.put("etcd", new PlainServers.Etcd());
+    }
+    if (isChosen(Part.RIVALS)) {
+      programs.put("RheaKV", PlainServers.Java.RHEAKV);
+    }
+    if (isChosen(Part.KUBERNETES)) {
+      programs.put("kube-apiserver", new KubernetesStarter(workspace.kubeApiServer(), "", 0));
+    }
+    return programs;
+  }
+
+  /** A page never mixes the figures of two commits, or of two settings. */
+  @Override
+  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
+    StoredRun empty = super.begin(testbed);
+    if (quick || !writesPages()) {
+      return empty;
+    }
+    Machine.commit(workspace.root()); // fails without a history: the manual names its commit
+    StoredRun stored = pages().read();
+    if (only.isEmpty() || stored.samples().isEmpty()) {
+      return empty;
+    }
+    StoredRun.Conditions before = stored.conditions();
+    require(
+        Machine.hasCodeOf(workspace.root(), before.commit())
+            && before.memory().equals(memory)
+            && before.machine().equals(Machine.hardware()),
+        "--only: the stored results are of commit %s with --memory %s on %s. Measure all parts."
+            .formatted(before.commit(), before.memory(), before.machine()));
+    Map<String, String> versions = new TreeMap<>(before.versions());
+    versions.putAll(empty.conditions().versions());
+    return new StoredRun(
+        new StoredRun.Conditions(
+            before.commit(), before.date(), before.machine(), Machine.java(), memory, versions),
+        stored.samples());
+  }
+
+  /** The manual's pages have no place for a second build, nor for the part cost. */
+  private boolean writesPages() {
+    return against == null && !only.contains(Part.COST);
+  }
+
+  /** Those of the manual, or a copy of them. */
+  private ResultFiles pages() throws IOException {
+    ResultFiles manual = new ResultFiles(workspace.root());
+    return quick ? manual.copyTo(workspace.root().resolve("bench/target/trial")) : manual;
+  }
+
+  @Override
+  protected Path folder() {
+    return workspace.root().resolve("bench/target/results/targets");
+  }
+
+  @Override
+  protected void store(StoredRun results, Path file) throws IOException {
+    if (writesPages()) {
+      ResultFiles pages = pages();
+      pages.store(results);
+      pages.render();
+    } else {
+      super.store(results, file);
+    }
+  }
+
+  @Override
+  protected void report() throws IOException {
+    if (writesPages()) {
+      ResultFiles pages = pages();
+      pages.render();
+      written(pages.page());
+    } else {
+      super.report();
+    }
+  }
+}

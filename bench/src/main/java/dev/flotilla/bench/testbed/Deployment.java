@@ -1,0 +1,110 @@
+package dev.flotilla.bench.testbed;
+
+import dev.flotilla.bench.client.EtcdDrivers;
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.FlotillaStarter;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.server.Starter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The running servers of one system, and what has been done to them. */
+public final class Deployment {
+  private static final Duration ELECTION_LIMIT = Duration.ofMinutes(1);
+
+  public final Processes processes;
+  public final Starter.Servers servers;
+
+  /** The loads and warm-ups that need not be repeated. */
+  public final Set<String> done = new HashSet<>();
+
+  /** Set by whoever first needs it. */
+  public @Nullable JavaClient client;
+
+  Deployment(Processes processes, Starter.Servers servers) {
+    this.processes = processes;
+    this.servers = servers;
+  }
+
+  public List<Long> pids() {
+    return servers.pids();
+  }
+
+  public boolean isWhole() {
+    return pids().stream().allMatch(pid -> ProcessHandle.of(pid).isPresent());
+  }
+
+  /** Stops all of Flotilla's processes where they are. */
+  public void pause() throws IOException, InterruptedException {
+    signal("STOP");
+  }
+
+  /** Lets them go on, and waits until every group has a leader again. */
+  public void resume() throws IOException, InterruptedException {
+    signal("CONT");
+    for (String address : nodeAddresses()) {
+      Await.until(address + " is ready", ELECTION_LIMIT, () -> LocalHttp.isReady(address));
+    }
+  }
+
+  private void signal(String name) throws IOException, InterruptedException {
+    String pids = pids().stream().map(String::valueOf).collect(Collectors.joining(" "));
+    processes.run(
+        "kill", List.of("sh", "-c", "kill -" + name + " " + pids), Map.of(), ELECTION_LIMIT);
+  }
+
+  /** The host:port of Flotilla's balancer, or of the only server. */
+  public String address() {
+    return servers.addresses().getFirst();
+  }
+
+  /** Flotilla's data directory. */
+  public Path data() {
+    return processes.directory().resolve(FlotillaStarter.DATA);
+  }
+
+  /** Flotilla's list of its processes. */
+  public JsonNode clusterFile() throws IOException {
+    return JsonMapper.shared().readTree(Files.readString(data().resolve("cluster.json")));
+  }
+
+  /** The host:port at which each of Flotilla's nodes serves HTTP. */
+  public List<String> nodeAddresses() throws IOException {
+    return clusterFile()
+        .path("nodes")
+        .valueStream()
+        .map(node -> node.path("http").asString())
+        .toList();
+  }
+
+  /** The host:port at which Flotilla serves etcd's clients. */
+  public String etcdPort() throws IOException {
+    return clusterFile().path("balancer").required("etcd").asString();
+  }
+
+  /** The host:port of etcd's leader, once there is one. */
+  public String etcdLeader() throws IOException, InterruptedException {
+    Await.until(
+        "etcd has a leader",
+        ELECTION_LIMIT,
+        () -> {
+          try {
+            return !EtcdDrivers.leader(servers.addresses()).isEmpty();
+          } catch (IOException e) {
+            return false;
+          }
+        });
+    return EtcdDrivers.leader(servers.addresses());
+  }
+}

@@ -1,0 +1,43 @@
+package dev.flotilla.bench.testbed;
+
+import java.time.Duration;
+import picocli.CommandLine.Option;
+
+/** The options of a benchmark whose turns all have the same length. Times are in seconds. */
+public final class Timing {
+  @Option(names = "--rounds", paramLabel = "N", description = "Turns of each entrant.")
+  public int rounds;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.PositiveSeconds.class,
+      description = "Of each turn: seconds, or a duration such as 2m.")
+  public double seconds;
+
+  @Option(
+      names = "--warmup",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "Of load that is not measured.")
+  public double warmup;
+
+  public Timing(int rounds, double seconds, double warmup) {
+    this.rounds = rounds;
+    this.seconds = seconds;
+    this.warmup = warmup;
+  }
+
+  public Scale scale() {
+    return new Scale(rounds, false);
+  }
+
+  /** The length of a turn, as {@link Turns} takes it. */
+  public int wholeSeconds() {
+    return (int) Math.ceil(seconds);
+  }
+
+  public static Duration duration(double seconds) {
+    return Duration.ofNanos((long) (seconds * 1e9));
+  }
+}

@@ -1,0 +1,61 @@
+package dev.flotilla.bench.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.client.Trial.Measured;
+import dev.flotilla.bench.driver.Driver;
+import dev.flotilla.bench.fake.InMemoryDrivers;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.load.Pace;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(value = 60, unit = TimeUnit.SECONDS)
+final class TrialTest {
+
+  private final InMemoryDrivers system = new InMemoryDrivers();
+  private final Set<String> clientTypes = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger starting = new AtomicInteger(2);
+
+  private Driver.Factory drivers(String clientType) throws IOException {
+    if (starting.getAndDecrement() > 0) {
+      throw new IOException("nobody listens yet");
+    }
+    clientTypes.add(clientType);
+    return system.factory(clientType, "", List.of());
+  }
+
+  @Test
+  void everyCellIsMeasuredOnceTheSystemAnswers() throws Exception {
+    List<Cell> cells =
+        List.of(
+            new Cell("a", Mix.SET, 4),
+            new Cell("a", Mix.GET, 4),
+            new Cell("b", Mix.GET, 2),
+            new Cell("b", Mix.SET, 1));
+    List<Measured> results = new ArrayList<>();
+    Trial trial = new Trial(this::drivers, 100, 16);
+    trial.load("a");
+    for (Cell cell : cells) {
+      results.add(trial.measure(cell, Pace.CLOSED, 0.01, 0.05));
+    }
+
+    assertThat(results)
+        .allSatisfy(measured -> {
+          assertThat(measured.operations()).isPositive();
+          assertThat(measured.failures()).isZero();
+          assertThat(measured.operationsPerSecond()).isPositive();
+          assertThat(measured.p99Micros()).isGreaterThanOrEqualTo(measured.p50Micros());
+        });
+    assertThat(system.store).as("the keys and the first one").hasSize(101);
+    assertThat(clientTypes).containsExactlyInAnyOrder("a", "b");
+  }
+}
