@@ -1,0 +1,58 @@
+package dev.flotilla.proto.operation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * An operation stands in its message, its description and its execution, and all code between them
+ * passes it on unseen. One operation is the sample, because its name is a rare word.
+ */
+final class DefinedOnceTest {
+  /** The protocols, the client's public classes and the simulator name operations by nature. */
+  private static final List<String> FOLDERS =
+      List.of(
+          "proto/src/main",
+          "kv-fsm/src/main",
+          "control/src/main",
+          "backup/src/main",
+          "server/src/main",
+          "client/src/main/java/dev/flotilla/client/routing",
+          "load-balancer/src/main/java/dev/flotilla/balancer/gate");
+
+  private static final String PROTOCOL = "exchange.proto";
+
+  @Test
+  void touchStandsInThreeFiles() throws IOException {
+    List<String> naming = new ArrayList<>();
+    for (String folder : FOLDERS) {
+      try (Stream<Path> files = Files.walk(repository().resolve(folder))) {
+        for (Path file : files.filter(Files::isRegularFile).toList()) {
+          String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+          if (text.toLowerCase(Locale.ROOT).contains("touch") && !file.endsWith(PROTOCOL)) {
+            naming.add(file.getFileName().toString());
+          }
+        }
+      }
+    }
+
+    assertThat(naming)
+        .as("files with the word \"touch\", even in a comment; ask CommandOperation instead")
+        .containsExactlyInAnyOrder("kv.proto", "CommandOperation.java", "ExpiryOperation.java");
+  }
+
+  private static Path repository() {
+    return Stream.iterate(Path.of("").toAbsolutePath(), at -> at != null, Path::getParent)
+        .filter(at -> Files.isDirectory(at.resolve("kv-fsm")))
+        .findFirst()
+        .orElseThrow();
+  }
+}
