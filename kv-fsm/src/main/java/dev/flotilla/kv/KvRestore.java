@@ -4,7 +4,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.move.Transfers;
 import dev.flotilla.kv.record.RecordKind;
-import dev.flotilla.kv.record.StoredValue;
+import dev.flotilla.kv.record.RecordValue;
 import dev.flotilla.kv.state.StateDigest;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.slot.SlotRange;
@@ -80,7 +80,7 @@ public record KvRestore(
   private void copy(
       byte[] key, byte[] stored, long oldClockMillis, KvState state, BulkWriter writer) {
     RecordKind kind = RecordKind.of(key);
-    StoredValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
+    RecordValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
     state.count(kind.countedKeys(), kind.countedBytes(key, value));
     kind.forEachIndexKey(key, value, writer::index);
     state.addToDigest(StateDigest.change(key, null, value.bytes()));

@@ -3,7 +3,7 @@ package dev.flotilla.kv;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordKind;
-import dev.flotilla.kv.record.StoredValue;
+import dev.flotilla.kv.record.RecordValue;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.StateDigest;
@@ -60,7 +60,7 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
       }
       digest += StateDigest.change(key, null, value);
       RecordKind kind = RecordKind.of(key);
-      StoredValue stored = kind.parse(value);
+      RecordValue stored = kind.parse(value);
       keys += kind.countedKeys();
       keyBytes += kind.countedBytes(key, stored);
       kind.forEachIndexKey(key, stored, this::expect);

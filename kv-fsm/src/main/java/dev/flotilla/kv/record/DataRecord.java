@@ -21,7 +21,7 @@ public record DataRecord(
     long expiresAtMillis,
     byte[] bytes,
     int valueOffset)
-    implements StoredValue {
+    implements RecordValue {
 
   public static DataRecord parse(byte[] bytes) {
     RecordReader reader = new RecordReader(bytes, RecordFormat.VERSION);

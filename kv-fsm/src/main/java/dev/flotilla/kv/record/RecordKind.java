@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public enum RecordKind {
   SLOT_REVISION(0x00) {
     @Override
-    public StoredValue parse(byte[] bytes) {
+    public RecordValue parse(byte[] bytes) {
       return new Bookkeeping(bytes, 0);
     }
 
@@ -22,7 +22,7 @@ public enum RecordKind {
 
   SESSION(0x10) {
     @Override
-    public StoredValue parse(byte[] bytes) {
+    public RecordValue parse(byte[] bytes) {
       return new Bookkeeping(bytes, Session.indexedAtMillis(bytes));
     }
 
@@ -39,7 +39,7 @@ public enum RecordKind {
 
   DATA(0x20) {
     @Override
-    public StoredValue parse(byte[] bytes) {
+    public RecordValue parse(byte[] bytes) {
       return DataRecord.parse(bytes);
     }
 
@@ -49,7 +49,7 @@ public enum RecordKind {
     }
 
     @Override
-    public long countedBytes(byte[] key, StoredValue value) {
+    public long countedBytes(byte[] key, RecordValue value) {
       return (long) KeyCodec.userKeyBytes(key) + value.valueBytes();
     }
 
@@ -59,7 +59,7 @@ public enum RecordKind {
     }
 
     @Override
-    public StoredValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
+    public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
       DataRecord record = DataRecord.parse(bytes);
       return ttlShiftMillis != 0 && record.expiresAtMillis() > oldClockMillis
           ? record.withExpiry(record.changeRevision(), record.expiresAtMillis() + ttlShiftMillis)
@@ -105,7 +105,7 @@ public enum RecordKind {
     return kind;
   }
 
-  public abstract StoredValue parse(byte[] bytes);
+  public abstract RecordValue parse(byte[] bytes);
 
   /** What one record adds to the group's number of keys. */
   public int countedKeys() {
@@ -113,7 +113,7 @@ public enum RecordKind {
   }
 
   /** What the record adds to the group's size of keys and values. */
-  public long countedBytes(byte[] key, StoredValue value) {
+  public long countedBytes(byte[] key, RecordValue value) {
     return 0;
   }
 
@@ -123,7 +123,7 @@ public enum RecordKind {
   }
 
   /** Visits the keys of the record's entries in all indexes. */
-  public final void forEachIndexKey(byte[] key, StoredValue value, Consumer<byte[]> action) {
+  public final void forEachIndexKey(byte[] key, RecordValue value, Consumer<byte[]> action) {
     byte[] indexKey = indexKey(key);
     if (indexKey != null) {
       action.accept(indexKey);
@@ -143,7 +143,7 @@ public enum RecordKind {
    *
    * @param ttlShiftMillis postpones the deadlines of keys that were live at {@code oldClockMillis}
    */
-  public StoredValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
+  public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
     return parse(bytes);
   }
 
@@ -153,7 +153,7 @@ public enum RecordKind {
   }
 
   /** A value that holds nothing of a user's. */
-  private record Bookkeeping(byte[] bytes, long expiresAtMillis) implements StoredValue {
+  private record Bookkeeping(byte[] bytes, long expiresAtMillis) implements RecordValue {
     @Override
     public int valueBytes() {
       return 0;

@@ -42,7 +42,7 @@ public final class RecordStore {
    * @param after null to delete
    * @return the change of the digest
    */
-  public long replace(byte[] key, @Nullable StoredValue before, @Nullable StoredValue after) {
+  public long replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     RecordKind kind = RecordKind.of(key);
     if (before != null) {
       state.count(-kind.countedKeys(), -kind.countedBytes(key, before));

@@ -1,7 +1,7 @@
 package dev.flotilla.kv.record;
 
 /** The value of a record, as {@link RecordKind#parse} has read it. */
-public interface StoredValue {
+public interface RecordValue {
   /** As it is stored. */
   byte[] bytes();
 
