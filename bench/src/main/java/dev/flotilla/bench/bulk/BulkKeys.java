@@ -43,6 +43,11 @@ public record BulkKeys(int valueBytes) {
     return new String(value);
   }
 
+  /** A key with the value of any number, as a line for {@code flotilla import}. */
+  public String importLine(String key, int number) {
+    return "{\"key\":\"" + key + "\",\"value\":\"" + value(number) + "\"}\n";
+  }
+
   /** The bytes of the first keys and their values. */
   public long bytes(int keys) {
     return (long) keys * (PREFIX.length() + DIGITS + valueBytes);

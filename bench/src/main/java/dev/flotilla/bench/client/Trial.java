@@ -14,14 +14,15 @@ import dev.flotilla.bench.load.Pace;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Puts load on one system with its drivers, and measures one cell at a time. */
-public final class Trial {
+/** Puts load on one system from this JVM, with drivers that check every answer. */
+public final class Trial implements TurnClient {
 
   private static final long FIRST_WRITE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -29,6 +30,9 @@ public final class Trial {
   // One client thread saturates a two-core machine. More would take CPU time from the servers.
   private static final int THREADS = 1;
   private static final long SEED = 1;
+
+  /** In an open loop, so many operations may wait for a free client. */
+  private static final int BACKLOG = 1_000_000;
 
   /**
    * One benchmark case.
@@ -52,35 +56,14 @@ public final class Trial {
       int valueBytes,
       boolean loadsKeys) {}
 
-  /**
-   * The result of one benchmark case.
-   *
-   * @param operations that succeeded in the measured time
-   * @param seconds the measured time
-   * @param p50Micros median latency in microseconds
-   * @param failures operations that did not succeed in that time
-   * @param clientCpuMicros processor time of the client process, per operation
-   */
-  public record Measured(
-      long operations,
-      double seconds,
-      double p50Micros,
-      double p99Micros,
-      double p999Micros,
-      double maxMicros,
-      long failures,
-      double clientCpuMicros) {
-
-    public double operationsPerSecond() {
-      return operations / seconds;
+  public static Trial of(Plan plan) throws IOException {
+    try {
+      SystemDrivers drivers =
+          (SystemDrivers) Class.forName(plan.drivers()).getConstructor().newInstance();
+      return new Trial(type -> drivers.factory(type, plan.cluster(), plan.servers()), plan);
+    } catch (ReflectiveOperationException e) {
+      throw new IOException("the drivers cannot be loaded: " + e, e);
     }
-  }
-
-  static Trial of(Plan plan) throws ReflectiveOperationException {
-    SystemDrivers drivers =
-        (SystemDrivers) Class.forName(plan.drivers()).getConstructor().newInstance();
-    DriverFactories factories = type -> drivers.factory(type, plan.cluster(), plan.servers());
-    return new Trial(factories, plan.keys(), plan.valueBytes());
   }
 
   /** Makes the drivers of a client type. */
@@ -92,17 +75,38 @@ public final class Trial {
   private final DriverFactories factories;
   private final Dataset data;
   private long seed = SEED;
+  private boolean lacksKeys;
 
-  Trial(DriverFactories factories, int keys, int valueBytes) {
+  Trial(DriverFactories factories, Plan plan) {
     this.factories = factories;
-    this.data = new Dataset("bench-", keys, valueBytes);
+    this.data = new Dataset("bench-", plan.keys(), plan.valueBytes());
+    this.lacksKeys = plan.loadsKeys();
   }
 
-  /** Writes every key once. */
-  void load(String clientType) throws IOException, InterruptedException {
-    awaitFirstAnswer(clientType);
-    new LoadRun(_ -> {}, System::nanoTime)
-        .load(factories.factory(clientType), THREADS, OperationSource.everyKey(data, SEED));
+  @Override
+  public Reading take(Turn turn) throws IOException, InterruptedException {
+    LoadRun run = new LoadRun(_ -> {}, System::nanoTime);
+    if (lacksKeys) {
+      awaitFirstAnswer(turn.cell().shape());
+      run.load(
+          factories.factory(turn.cell().shape()), THREADS, OperationSource.everyKey(data, SEED));
+      lacksKeys = false;
+    }
+    LoadResult result = run.run(plan(turn));
+    Histogram nanos = result.stats().latencies();
+    double seconds = result.measuredNanos() / 1e9;
+    return new Reading(
+        nanos.getTotalCount() / seconds,
+        seconds,
+        turn.leadInSeconds(),
+        nanos.getValueAtPercentile(50) / 1e6,
+        nanos.getValueAtPercentile(99) / 1e6,
+        result.stats().failureCount() + result.stats().notStarted(),
+        Map.of(
+            "p99.9, ms", nanos.getValueAtPercentile(99.9) / 1e6,
+            "slowest, ms", nanos.getMaxValue() / 1e6,
+            "client's processor, µs",
+                result.clientCpuNanos() / 1e3 / Math.max(1, nanos.getTotalCount())));
   }
 
   /** Waits until a write succeeds, because a new cluster may not have a leader yet. */
@@ -135,37 +139,15 @@ public final class Trial {
     }
   }
 
-  Measured measure(Cell cell, Pace pace, double warmupSeconds, double seconds)
-      throws IOException, InterruptedException {
-    LoadResult result =
-        new LoadRun(_ -> {}, System::nanoTime).run(plan(cell, pace, warmupSeconds, seconds));
-    Histogram latencies = result.stats().latencies();
-    double operations = Math.max(1, latencies.getTotalCount());
-    return new Measured(
-        latencies.getTotalCount(),
-        rounded(result.measuredNanos() / 1e9),
-        rounded(latencies.getValueAtPercentile(50) / 1e3),
-        rounded(latencies.getValueAtPercentile(99) / 1e3),
-        rounded(latencies.getValueAtPercentile(99.9) / 1e3),
-        rounded(latencies.getMaxValue() / 1e3),
-        result.stats().failureCount() + result.stats().notStarted(),
-        rounded(result.clientCpuNanos() / 1e3 / operations));
-  }
-
-  private LoadPlan plan(Cell cell, Pace pace, double warmupSeconds, double seconds)
-      throws IOException {
+  private LoadPlan plan(Turn turn) throws IOException {
     return new LoadPlan(
-        factories.factory(cell.shape()),
-        cell.outstanding(),
+        factories.factory(turn.cell().shape()),
+        turn.cell().outstanding(),
         THREADS,
-        OperationSource.mixed(cell.work(), Distribution.UNIFORM, data, seed++),
-        pace,
+        OperationSource.mixed(turn.cell().work(), Distribution.UNIFORM, data, seed++),
+        turn.rate() > 0 ? new Pace(turn.rate(), false, BACKLOG) : Pace.CLOSED,
         SEED,
-        (long) (warmupSeconds * 1e9),
-        Math.max(1, (long) (seconds * 1e9)));
-  }
-
-  private static double rounded(double value) {
-    return Math.round(value * 1e3) / 1e3;
+        (long) (turn.leadInSeconds() * 1e9),
+        Math.max(1, (long) (turn.seconds() * 1e9)));
   }
 }

@@ -1,8 +1,6 @@
 package dev.flotilla.bench.client;
 
 import dev.flotilla.bench.client.Trial.Cell;
-import dev.flotilla.bench.client.Trial.Measured;
-import dev.flotilla.bench.load.Pace;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -16,30 +14,20 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public interface TurnClient {
 
-  /** One measurement. */
-  record Turn(Cell cell, Pace pace, double warmupSeconds, double seconds) {}
+  /**
+   * One measurement.
+   *
+   * @param rate of an open loop, in operations a second; 0 for a closed loop
+   */
+  record Turn(Cell cell, double rate, double leadInSeconds, double seconds) {}
 
   /** The first turn writes every key before it begins, if the plan says so. */
-  Measured take(Turn turn) throws IOException, InterruptedException;
+  Reading take(Turn turn) throws IOException, InterruptedException;
 
-  static TurnClient inThisJvm(Trial.Plan plan) throws IOException {
-    try {
-      Trial trial = Trial.of(plan);
-      return new TurnClient() {
-        private boolean loaded = !plan.loadsKeys();
-
-        @Override
-        public Measured take(Turn turn) throws IOException, InterruptedException {
-          if (!loaded) {
-            trial.load(turn.cell().shape());
-            loaded = true;
-          }
-          return trial.measure(turn.cell(), turn.pace(), turn.warmupSeconds(), turn.seconds());
-        }
-      };
-    } catch (ReflectiveOperationException e) {
-      throw new IOException("the drivers cannot be loaded: " + e, e);
-    }
+  /** A closed loop. */
+  default Reading run(Cell cell, double leadInSeconds, double seconds)
+      throws IOException, InterruptedException {
+    return take(new Turn(cell, 0, leadInSeconds, seconds));
   }
 
   /**
@@ -54,7 +42,7 @@ public interface TurnClient {
       for (String line = results.readLine(); line != null; line = results.readLine()) {
         // Libraries print to the same stream.
         if (line.startsWith("{")) {
-          return JsonMapper.shared().readValue(line, Measured.class);
+          return JsonMapper.shared().readValue(line, Reading.class);
         }
       }
       throw new IOException("the client process has ended");
@@ -67,7 +55,7 @@ public interface TurnClient {
     JsonMapper json = JsonMapper.shared();
     try (BufferedReader turns =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-      TurnClient client = inThisJvm(json.readValue(arguments[0], Trial.Plan.class));
+      TurnClient client = Trial.of(json.readValue(arguments[0], Trial.Plan.class));
       for (String line = turns.readLine(); line != null; line = turns.readLine()) {
         System.out.println(json.writeValueAsString(client.take(json.readValue(line, Turn.class))));
       }

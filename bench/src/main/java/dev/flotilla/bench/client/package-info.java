@@ -1,6 +1,6 @@
 /**
- * The client process of a comparison: one JVM that loads the keys, warms a system up and measures
- * it with each kind of client. It is the same for every system; only the drivers differ.
+ * Load from Java: a client that loads the keys and then takes one turn after the other, in the
+ * runner's JVM or in its own. It is the same for every system; only the drivers differ.
  */
 @NullMarked
 package dev.flotilla.bench.client;

@@ -1,6 +1,7 @@
 package dev.flotilla.bench.compare;
 
 import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.MarkdownText;
@@ -11,7 +12,6 @@ import dev.flotilla.bench.server.Starter;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.JavaClient;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
@@ -162,12 +162,9 @@ public final class CompareBenchmark extends Benchmark {
   private List<Sample> trial(Testbed testbed, Turns turns, int round, SystemUnderTest system)
       throws IOException, InterruptedException {
     Deployment servers = testbed.start(Kind.SERVERS, system.starter());
-    JavaClient client =
-        JavaClient.start(
-            testbed,
-            servers,
-            system.starter().clientClassPath(testbed.environment),
-            JavaClient.plan(system.drivers(), servers, load.keys()));
+    String classPath = system.starter().clientClassPath(testbed.environment);
+    TurnClient client =
+        testbed.client(servers, classPath, servers.plan(system.drivers(), load.keys()));
     List<Mix> workloads = List.of(Mix.SET, Mix.GET);
     for (Mix work : workloads) {
       double seconds = work == Mix.SET ? load.writeSeconds() : load.readSeconds();

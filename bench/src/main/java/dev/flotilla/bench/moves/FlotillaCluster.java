@@ -1,18 +1,14 @@
 package dev.flotilla.bench.moves;
 
 import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.LocalHttp;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.StoredValue;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -24,10 +20,7 @@ import tools.jackson.databind.json.JsonMapper;
 final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   private static final String GROUP = "added";
   private static final Pattern PAUSE = Pattern.compile("event=move-done .* pause_ms=(\\d+)");
-  private static final JsonMapper JSON = JsonMapper.builder().build();
 
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final String balancer;
   private final Path directory;
   private final FlotillaClient client;
@@ -39,10 +32,10 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
    * @param directory holds the nodes' logs
    */
   FlotillaCluster(String balancer, Path directory) throws IOException, InterruptedException {
-    this.balancer = "http://" + balancer;
+    this.balancer = balancer;
     this.directory = directory;
     before = owners();
-    client = FlotillaClient.connect(this.balancer);
+    client = FlotillaClient.connect("http://" + balancer);
   }
 
   /** The group of each slot at the start. */
@@ -82,7 +75,7 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
 
   @Override
   public void grow() throws IOException, InterruptedException {
-    send("POST", "/api/groups", "{\"name\":\"" + GROUP + "\"}");
+    LocalHttp.call("POST", balancer, "/api/groups", "{\"name\":\"" + GROUP + "\"}");
     Await.until("the group has its slots", () -> progress().path("done").asBoolean());
     after = owners();
     pausesMillis = loggedPauses();
@@ -91,7 +84,7 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   /** Does not wait for the empty group's removal, which moves nothing. */
   @Override
   public void shrink() throws IOException, InterruptedException {
-    send("DELETE", "/api/groups/" + GROUP, "");
+    LocalHttp.call("DELETE", balancer, "/api/groups/" + GROUP, "");
     Await.until(
         "the group has no slots",
         () -> {
@@ -102,26 +95,14 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
 
   private JsonNode progress() throws IOException, InterruptedException {
     Thread.sleep(200); // each call asks every node for its status
-    return JSON.readTree(send("GET", "/api/groups", "")).path("progress");
+    return JsonMapper.shared()
+        .readTree(LocalHttp.call("GET", balancer, "/api/groups", ""))
+        .path("progress");
   }
 
   private List<Integer> owners() throws IOException, InterruptedException {
-    return ClusterLayout.parseFrom(send("GET", "/v1/layout", "")).getSlotOwnersList();
-  }
-
-  private byte[] send(String method, String path, String json)
-      throws IOException, InterruptedException {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(balancer + path))
-            .timeout(Duration.ofSeconds(30))
-            .header("Content-Type", "application/json")
-            .method(method, HttpRequest.BodyPublishers.ofString(json))
-            .build();
-    HttpResponse<byte[]> response = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
-    if (response.statusCode() != 200) {
-      throw new IOException(path + ": " + new String(response.body(), StandardCharsets.UTF_8));
-    }
-    return response.body();
+    return ClusterLayout.parseFrom(LocalHttp.call("GET", balancer, "/v1/layout", ""))
+        .getSlotOwnersList();
   }
 
   private List<Long> loggedPauses() throws IOException {
@@ -141,6 +122,5 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   @Override
   public void close() {
     client.close();
-    http.close();
   }
 }

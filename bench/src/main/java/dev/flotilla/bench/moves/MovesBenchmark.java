@@ -1,5 +1,6 @@
 package dev.flotilla.bench.moves;
 
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.FlotillaStarter;
@@ -8,7 +9,6 @@ import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Converters;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.RunLog;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;

@@ -96,13 +96,14 @@ public final class TurnsPage {
   /** Of one entrant. */
   static List<String> figures(List<Sample> turns) {
     Spread p99 = Spread.of(turns, Sample::p99Millis);
+    boolean hasUsage = Spread.of(turns, Sample::cpuMicros).highest() > 0;
     return List.of(
         format("%d × %.0f s", turns.size(), Spread.of(turns, Sample::seconds).median()),
         Spread.of(turns, Sample::perSecond).text(),
         median(turns, Sample::p50Millis),
         p99.highest() > 0 ? p99.text() : "–",
         median(turns, Sample::cpuMicros),
-        format("%,.0f", Spread.of(turns, Sample::writtenBytes).median()),
+        hasUsage ? format("%,.0f", Spread.of(turns, Sample::writtenBytes).median()) : "–",
         format("%.0f %%", 100 * Spread.of(turns, Sample::idleCores).median()),
         format("%,d", turns.stream().mapToLong(Sample::failures).sum()));
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.bench.scenarios;
 
+import dev.flotilla.bench.bulk.BulkKeys;
 import dev.flotilla.bench.report.MarkdownText;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Spread;
@@ -79,7 +80,15 @@ public final class BackupBenchmark extends Benchmark {
         (testbed, turns) -> {
           Processes commands = testbed.processes("commands");
           Path backups =
-              new BackupRun(testbed, turns, commands, timing, keys, valueBytes, groups, clients)
+              new BackupRun(
+                      testbed,
+                      turns,
+                      commands,
+                      timing,
+                      keys,
+                      new BulkKeys(valueBytes),
+                      groups,
+                      clients)
                   .run();
           if (save != null && testbed.environment.checkout().equals(workspace.root())) {
             // Unlike Files.move, it can move a folder to another disk.

@@ -2,17 +2,16 @@ package dev.flotilla.bench.scenarios;
 
 import dev.flotilla.bench.bulk.BulkKeys;
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
-import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.Await;
 import dev.flotilla.bench.server.ProcessUsage;
 import dev.flotilla.bench.server.Processes;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.JavaClient;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
@@ -30,7 +29,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
+import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -49,7 +48,7 @@ record BackupRun(
     Processes commands,
     Timing timing,
     int keys,
-    int valueBytes,
+    BulkKeys values,
     int groups,
     int clients) {
   /** Every so many keys, one is changed between the two backups. */
@@ -73,8 +72,8 @@ record BackupRun(
   private static final String TIME = "time, s";
   private static final double MIB = 1 << 20;
   private static final double LEAD_IN_SECONDS = 3;
-  private static final Duration MEMORY_PERIOD = Duration.ofMillis(50);
-  private static final Duration LAG_PERIOD = Duration.ofMillis(250);
+  private static final Duration FAST_PERIOD = Duration.ofMillis(50);
+  private static final Duration SLOW_PERIOD = Duration.ofMillis(250);
   private static final Duration COMMAND_LIMIT = Duration.ofHours(2);
 
   /** The name of a segment ends with the time of its newest cut. */
@@ -86,13 +85,10 @@ record BackupRun(
     Path changed = linesForImport("changed.jsonl", CHANGED_STEP, keys);
     Path backups = file("backups");
     Deployment cluster = start(Experiment.EMPTY_START, UP, 1, "--groups=" + groups);
-    copy(
-        cluster,
-        IMPORT,
-        _ -> command(cluster, file("output"), "import", "--partial", all.toString()));
+    copy(cluster, IMPORT, _ -> importLines(cluster, all));
     copy(cluster, EXPORT, _ -> command(cluster, all, "export"));
     copy(cluster, FIRST, _ -> backUp(cluster, backups));
-    command(cluster, file("output"), "import", "--partial", changed.toString());
+    importLines(cluster, changed);
     copy(cluster, SECOND, _ -> backUp(cluster, backups));
     compareWrites(cluster);
     testbed.keepOnly(Set.of());
@@ -101,9 +97,8 @@ record BackupRun(
         start(Experiment.COPIES, RESTORE, keys, "--groups=" + groups, "--restore=" + backups);
     int last = keys - 1;
     command(restored, file("output"), "get", key(last));
-    if (!Files.readString(file("output"))
-        .strip()
-        .equals(value(last % CHANGED_STEP == 0 ? last + keys : last))) {
+    String expected = values.value(last % CHANGED_STEP == 0 ? last + keys : last);
+    if (!Files.readString(file("output")).strip().equals(expected)) {
       throw new IOException("the restored cluster has another " + key(last));
     }
     testbed.keepOnly(Set.of());
@@ -118,18 +113,13 @@ record BackupRun(
     return "key-%08d".formatted(number);
   }
 
-  private String value(int number) {
-    return new BulkKeys(valueBytes).value(number);
-  }
-
   /**
    * @param shift of the values' numbers from those of the keys
    */
   private Path linesForImport(String name, int step, int shift) throws IOException {
     try (Writer lines = Files.newBufferedWriter(file(name))) {
       for (int number = 0; number < keys; number += step) {
-        lines.write(
-            "{\"key\":\"" + key(number) + "\",\"value\":\"" + value(number + shift) + "\"}\n");
+        lines.write(values.importLine(key(number), number + shift));
       }
     }
     return file(name);
@@ -138,30 +128,29 @@ record BackupRun(
   /** Measures a start, and the memory of the restore that the supervisor may run during it. */
   private Deployment start(Experiment experiment, String variant, int operations, String... options)
       throws IOException, InterruptedException {
-    Supplier<Stream<ProcessHandle>> restores =
-        () ->
-            ProcessHandle.current()
-                .descendants()
-                .filter(
-                    process -> process.info().commandLine().orElse("").contains("Main restore "));
-    turns.single(
-        experiment,
-        new Entrant(
-            Subject.FLOTILLA,
-            variant,
-            List.of(),
-            _ -> {
-              AtomicLong peak = new AtomicLong();
-              long startNanos = System.nanoTime();
-              try (Repeated _ =
-                  new Repeated(
-                      LAG_PERIOD,
-                      () -> restores.get().forEach(process -> note(peak, process.pid())))) {
-                testbed.up(options);
-                return timed(operations, startNanos, peak);
-              }
-            }));
+    Reading.Generator up =
+        _ -> {
+          long startNanos = System.nanoTime();
+          try (Gauge peak = new Gauge(SLOW_PERIOD, BackupRun::peakOfRestore)) {
+            testbed.up(options);
+            return timed(operations, startNanos, peak);
+          }
+        };
+    turns.single(experiment, new Entrant(Subject.FLOTILLA, variant, List.of(), up));
     return testbed.get(Kind.SERVERS);
+  }
+
+  private static long peakOfRestore() {
+    return ProcessHandle.current()
+        .descendants()
+        .filter(process -> process.info().commandLine().orElse("").contains("Main restore "))
+        .mapToLong(process -> ProcessUsage.of(process.pid()).peakBytes())
+        .sum();
+  }
+
+  private Reading importLines(Deployment cluster, Path file)
+      throws IOException, InterruptedException {
+    return command(cluster, file("output"), "import", "--partial", file.toString());
   }
 
   private void copy(Deployment cluster, String variant, Reading.Generator command)
@@ -186,10 +175,9 @@ record BackupRun(
   /** Runs a command that handles all keys to its end. */
   private Reading command(Deployment cluster, Path output, String... arguments)
       throws IOException, InterruptedException {
-    AtomicLong peak = new AtomicLong();
     long startNanos = System.nanoTime();
     Process process = commands.startInto(output, arguments[0], flotilla(cluster, arguments));
-    try (Repeated _ = new Repeated(MEMORY_PERIOD, () -> note(peak, process.pid()))) {
+    try (Gauge peak = new Gauge(FAST_PERIOD, () -> ProcessUsage.of(process.pid()).peakBytes())) {
       if (!process.waitFor(COMMAND_LIMIT) || process.exitValue() != 0) {
         throw new IOException("flotilla " + String.join(" ", arguments) + " has failed");
       }
@@ -197,51 +185,41 @@ record BackupRun(
     }
   }
 
-  private static void note(AtomicLong peakBytes, long pid) {
-    peakBytes.accumulateAndGet(ProcessUsage.of(pid).peakBytes(), Math::max);
-  }
-
-  private static Reading timed(int operations, long startNanos, AtomicLong peakBytes) {
+  private static Reading timed(int operations, long startNanos, Gauge peakBytes) {
     Reading reading = Reading.of(operations, startNanos, 0);
-    return reading.with(TIME, reading.seconds()).with(PEAK, peakBytes.get() / MIB);
+    return reading.with(TIME, reading.seconds()).with(PEAK, peakBytes.highest() / MIB);
   }
 
   private void compareWrites(Deployment cluster) throws IOException, InterruptedException {
-    JavaClient client = JavaClient.writer(testbed, cluster, valueBytes);
+    TurnClient client = testbed.writer(cluster, values.valueBytes());
     Cell writes = new Cell(FlotillaDrivers.STREAM, Mix.SET, clients);
     client.run(writes, timing.warmup, 1);
     Reading.Generator load =
         _ -> client.run(writes, LEAD_IN_SECONDS, timing.seconds).requireNoFailures();
     turns.rotate(
         List.of(WITHOUT, WITH),
-        (round, variant) ->
-            turns.add(
-                List.of(
-                    variant.equals(WITH)
-                        ? whileArchiving(cluster, round, load)
-                        : take(round, new Entrant(WITHOUT, cluster, load)))));
+        (round, variant) -> {
+          if (variant.equals(WITH)) {
+            takeWhileArchiving(cluster, round, load);
+          } else {
+            take(round, new Entrant(WITHOUT, cluster, load));
+          }
+        });
   }
 
-  private Sample take(int round, Entrant entrant) throws IOException, InterruptedException {
-    return turns.take(Experiment.ARCHIVING, round, timing.wholeSeconds(), entrant);
+  private void take(int round, Entrant entrant) throws IOException, InterruptedException {
+    turns.add(List.of(turns.take(Experiment.ARCHIVING, round, timing.wholeSeconds(), entrant)));
   }
 
   /** The turn begins when the service has completed its first backup. */
-  private Sample whileArchiving(Deployment cluster, int round, Reading.Generator load)
+  private void takeWhileArchiving(Deployment cluster, int round, Reading.Generator load)
       throws IOException, InterruptedException {
     Processes processes = testbed.processes("archive");
     Path target = processes.directory().resolve("target");
     Path log = processes.log("service");
-    Process service =
-        processes.start(
-            "service",
-            flotilla(
-                cluster,
-                "backup",
-                "run",
-                target.toString(),
-                "--spool=" + processes.directory().resolve("spool")),
-            Map.of());
+    String spool = "--spool=" + processes.directory().resolve("spool");
+    List<String> command = flotilla(cluster, "backup", "run", target.toString(), spool);
+    Process service = processes.start("service", command, Map.of());
     Await.until(
         "backup run has a backup",
         () -> {
@@ -250,29 +228,20 @@ record BackupRun(
           }
           return Files.readString(log).contains("is complete");
         });
-    Sample sample =
-        take(
-            round,
-            new Entrant(
-                WITH,
-                cluster,
-                seconds -> {
-                  AtomicLong lagMillis = new AtomicLong();
-                  long startMillis = System.currentTimeMillis();
-                  // An archive without any segment has lagged since the load began.
-                  try (Repeated _ =
-                      new Repeated(
-                          LAG_PERIOD,
-                          () ->
-                              lagMillis.accumulateAndGet(
-                                  System.currentTimeMillis()
-                                      - newestCut(target).orElse(startMillis),
-                                  Math::max))) {
-                    return load.run(seconds)
-                        .with(LAG, lagMillis.get() / 1e3)
-                        .with(PEAK, ProcessUsage.of(service.pid()).peakBytes() / MIB);
-                  }
-                }));
+    Reading.Generator watched =
+        seconds -> {
+          // An archive without any segment has lagged since the load began.
+          long startMillis = System.currentTimeMillis();
+          try (Gauge lag =
+              new Gauge(
+                  SLOW_PERIOD,
+                  () -> System.currentTimeMillis() - newestCut(target).orElse(startMillis))) {
+            return load.run(seconds)
+                .with(LAG, lag.highest() / 1e3)
+                .with(PEAK, ProcessUsage.of(service.pid()).peakBytes() / MIB);
+          }
+        };
+    take(round, new Entrant(WITH, cluster, watched));
     processes.close();
     Files.readAllLines(log).stream()
         .filter(line -> line.contains("gap") || line.contains("failed"))
@@ -280,7 +249,6 @@ record BackupRun(
     // After a single backup the nodes no longer keep their logs for the service.
     command(cluster, file("output"), "backup", "create", target.toString());
     testbed.discard(processes);
-    return sample;
   }
 
   /** All that was written before this time, in milliseconds since 1970, is in the archive. */
@@ -297,5 +265,25 @@ record BackupRun(
   /** Unlike a walk, it does not fail when the service renames a file meanwhile. */
   private static Stream<File> children(File folder) {
     return Stream.ofNullable(folder.listFiles()).flatMap(Arrays::stream);
+  }
+
+  /** Reads a figure again and again, and keeps the highest. */
+  private static final class Gauge implements AutoCloseable {
+    private final AtomicLong highest = new AtomicLong();
+    private final Repeated readings;
+
+    Gauge(Duration period, LongSupplier figure) {
+      readings =
+          new Repeated(period, () -> highest.accumulateAndGet(figure.getAsLong(), Math::max));
+    }
+
+    long highest() {
+      return highest.get();
+    }
+
+    @Override
+    public void close() throws IOException {
+      readings.close();
+    }
   }
 }

@@ -2,13 +2,13 @@ package dev.flotilla.bench.scenarios;
 
 import dev.flotilla.bench.client.FlotillaDrivers;
 import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.server.ControlGroups;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.JavaClient;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
@@ -82,7 +82,7 @@ public final class ScaleBenchmark extends Benchmark {
   private void turn(Testbed testbed, Turns turns, int round, int count)
       throws IOException, InterruptedException {
     Deployment cluster = testbed.up("--groups=" + count);
-    JavaClient client = JavaClient.writer(testbed, cluster, Scale.VALUE_BYTES);
+    TurnClient client = testbed.writer(cluster, Scale.VALUE_BYTES);
     Cell writes = new Cell(FlotillaDrivers.STREAM, Mix.SET, clients * count);
     // All nodes share the cores that one group has for itself.
     client.run(writes, timing.warmup * count, 1);

@@ -1,17 +1,16 @@
 package dev.flotilla.bench.scenarios;
 
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
-import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.server.LocalHttp;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Converters;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.JavaClient;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
@@ -69,10 +68,10 @@ public final class TransferBenchmark extends Benchmark {
 
   private void compare(Testbed testbed, Turns turns) throws IOException, InterruptedException {
     Deployment cluster = testbed.up();
-    JavaClient client = JavaClient.writer(testbed, cluster, Scale.VALUE_BYTES);
-    Pace pace = JavaClient.openLoop(rate);
-    client.run(WRITES, pace, timing.warmup, 1);
-    Reading.Generator load = _ -> client.run(WRITES, pace, LEAD_IN_SECONDS, timing.seconds);
+    TurnClient client = testbed.writer(cluster, Scale.VALUE_BYTES);
+    client.take(new TurnClient.Turn(WRITES, rate, timing.warmup, 1));
+    Reading.Generator load =
+        _ -> client.take(new TurnClient.Turn(WRITES, rate, LEAD_IN_SECONDS, timing.seconds));
     turns.measure(
         Experiment.TRANSFERS,
         timing.wholeSeconds(),

@@ -1,7 +1,9 @@
 package dev.flotilla.bench.scenarios;
 
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.client.Trial.Cell;
+import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.server.LocalHttp;
@@ -11,8 +13,6 @@ import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Converters;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.JavaClient;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
@@ -82,7 +82,7 @@ public final class WatchingBenchmark extends Benchmark {
         Loopback.firstLine(
             "dash", "sh", "-c", "p=$(command -v \"$0\") && realpath -qes \"$p\"", browser);
     Deployment cluster = testbed.up();
-    JavaClient client = JavaClient.writer(testbed, cluster, Scale.VALUE_BYTES);
+    TurnClient client = testbed.writer(cluster, Scale.VALUE_BYTES);
     Cell forms = new Cell(FlotillaDrivers.FORM, Mix.SET, clients);
     Cell stream = new Cell(FlotillaDrivers.STREAM, Mix.SET, clients);
     client.run(forms, timing.warmup, 1);

@@ -5,6 +5,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import tools.jackson.databind.JsonNode;
@@ -25,12 +26,29 @@ public final class LocalHttp {
    */
   public static HttpResponse<String> send(String method, String address, String path, String json)
       throws IOException, InterruptedException {
+    return send(method, address, path, json, HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Returns the body of the answer, whose status must be 200. */
+  public static byte[] call(String method, String address, String path, String json)
+      throws IOException, InterruptedException {
+    HttpResponse<byte[]> response =
+        send(method, address, path, json, HttpResponse.BodyHandlers.ofByteArray());
+    if (response.statusCode() != 200) {
+      throw new IOException(path + ": " + new String(response.body(), StandardCharsets.UTF_8));
+    }
+    return response.body();
+  }
+
+  private static <T> HttpResponse<T> send(
+      String method, String address, String path, String json, HttpResponse.BodyHandler<T> body)
+      throws IOException, InterruptedException {
     return CLIENT.send(
         request(address, path)
             .header("Content-Type", "application/json")
             .method(method, HttpRequest.BodyPublishers.ofString(json))
             .build(),
-        HttpResponse.BodyHandlers.ofString());
+        body);
   }
 
   /** Reads an endless answer and discards it, until the result is cancelled. */

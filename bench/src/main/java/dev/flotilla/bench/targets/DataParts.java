@@ -2,10 +2,10 @@ package dev.flotilla.bench.targets;
 
 import dev.flotilla.bench.bulk.BulkKeys;
 import dev.flotilla.bench.bulk.BulkLoader;
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
@@ -105,8 +105,7 @@ record DataParts(Testbed testbed, Turns turns, Scale scale) {
     Path file = cluster.processes.directory().resolve("keys.jsonl");
     try (Writer lines = Files.newBufferedWriter(file)) {
       for (int number = first; number < first + keys; number++) {
-        lines.write(
-            "{\"key\":\"" + KEYS.key(number) + "\",\"value\":\"" + KEYS.value(number) + "\"}\n");
+        lines.write(KEYS.importLine(KEYS.key(number), number));
       }
     }
     List<String> command =

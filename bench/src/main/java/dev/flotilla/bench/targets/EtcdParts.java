@@ -5,15 +5,13 @@ import com.google.protobuf.MessageLite;
 import dev.flotilla.bench.bulk.BulkKeys;
 import dev.flotilla.bench.client.EtcdDrivers;
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.client.Trial.Cell;
 import dev.flotilla.bench.load.Mix;
-import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.JavaClient;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
@@ -79,7 +77,7 @@ record EtcdParts(
             .mapToDouble(Sample::perSecond)
             .sorted()
             .toArray();
-    Pace half = JavaClient.openLoop(rates[rates.length / 2] / 2);
+    double half = rates[rates.length / 2] / 2;
     // At the full rate, so that the load generator's own code is compiled.
     turns.warmUp(
         flotilla, "the form driver", 4, clients.load(Kind.FLOTILLA, FlotillaDrivers.FORM, Mix.SET));
@@ -93,9 +91,9 @@ record EtcdParts(
             new Entrant(Subject.ETCD, etcd, openLoop(Kind.ETCD, EtcdDrivers.JSON, half))));
   }
 
-  private Reading.Generator openLoop(Kind kind, String clientType, Pace pace)
+  private Reading.Generator openLoop(Kind kind, String clientType, double rate)
       throws IOException, InterruptedException {
-    return clients.load(kind, new Cell(clientType, Mix.SET, Scale.CLIENTS), pace, 1);
+    return clients.load(kind, new Cell(clientType, Mix.SET, Scale.CLIENTS), rate, 1);
   }
 
   void grpc() throws IOException, InterruptedException {

@@ -1,8 +1,8 @@
 package dev.flotilla.bench.targets;
 
 import com.google.protobuf.MessageLite;
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 import java.nio.ByteBuffer;

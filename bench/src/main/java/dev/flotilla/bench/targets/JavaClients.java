@@ -2,14 +2,12 @@ package dev.flotilla.bench.targets;
 
 import dev.flotilla.bench.client.EtcdDrivers;
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.client.Trial;
 import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
-import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.server.PlainServers;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.JavaClient;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
@@ -29,38 +27,32 @@ record JavaClients(Testbed testbed, Scale scale) {
     return load(
         kind,
         new Trial.Cell(clientType, work, Scale.CLIENTS),
-        Pace.CLOSED,
+        0,
         clientType.endsWith("separate") ? SEPARATE_LEAD_IN_SECONDS : LEAD_IN_SECONDS);
   }
 
-  /** The first turn on a system writes all keys. */
-  Reading.Generator load(Kind kind, Trial.Cell cell, Pace pace, double leadInSeconds)
+  /** The first turn on a system writes all keys. A rate above 0 makes an open loop. */
+  Reading.Generator load(Kind kind, Trial.Cell cell, double rate, double leadInSeconds)
       throws IOException, InterruptedException {
-    JavaClient client = client(kind);
-    return seconds -> client.run(cell, pace, leadInSeconds, seconds);
+    TurnClient client = client(kind);
+    return seconds -> client.take(new TurnClient.Turn(cell, rate, leadInSeconds, seconds));
   }
 
-  private JavaClient client(Kind kind) throws IOException, InterruptedException {
+  private TurnClient client(Kind kind) throws IOException, InterruptedException {
     Deployment system = testbed.get(kind);
+    int keys = scale.count(Scale.KEYS);
     if (system.client == null) {
       system.client =
           switch (kind) {
             case RHEAKV ->
-                JavaClient.start(
-                    testbed,
+                testbed.client(
                     system,
                     PlainServers.Java.RHEAKV.clientClassPath(testbed.environment),
-                    plan(RHEAKV_DRIVERS, system));
-            case ETCD ->
-                new JavaClient(TurnClient.inThisJvm(plan(EtcdDrivers.class.getName(), system)));
-            default ->
-                new JavaClient(TurnClient.inThisJvm(plan(FlotillaDrivers.class.getName(), system)));
+                    system.plan(RHEAKV_DRIVERS, keys));
+            case ETCD -> Trial.of(system.plan(EtcdDrivers.class.getName(), keys));
+            default -> Trial.of(system.plan(FlotillaDrivers.class.getName(), keys));
           };
     }
     return system.client;
-  }
-
-  private Trial.Plan plan(String drivers, Deployment system) {
-    return JavaClient.plan(drivers, system, scale.count(Scale.KEYS));
   }
 }

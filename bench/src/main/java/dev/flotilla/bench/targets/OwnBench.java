@@ -1,9 +1,9 @@
 package dev.flotilla.bench.targets;
 
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package dev.flotilla.bench.targets;
 
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.Await;
 import dev.flotilla.bench.server.LocalHttp;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;

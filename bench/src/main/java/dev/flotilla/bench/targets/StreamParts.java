@@ -4,14 +4,13 @@ import static dev.flotilla.bench.client.FlotillaDrivers.STREAM;
 
 import dev.flotilla.bench.client.EtcdDrivers;
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.client.Trial.Cell;
 import dev.flotilla.bench.load.Mix;
-import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.testbed.Deployment;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
@@ -95,7 +94,7 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
     List<Entrant> alone = new ArrayList<>();
     for (Rival rival : RIVALS) {
       Reading.Generator load =
-          clients.load(rival.kind(), new Cell(rival.shared(), Mix.SET, 1), Pace.CLOSED, 0.1);
+          clients.load(rival.kind(), new Cell(rival.shared(), Mix.SET, 1), 0, 0.1);
       alone.add(new Entrant(rival.subject(), testbed.get(rival.kind()), load));
     }
     turns.measure(Experiment.SINGLE_WRITE, 1, alone);

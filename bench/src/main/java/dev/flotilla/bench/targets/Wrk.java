@@ -1,7 +1,7 @@
 package dev.flotilla.bench.targets;
 
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.testbed.Reading;
 import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 import java.io.InputStream;

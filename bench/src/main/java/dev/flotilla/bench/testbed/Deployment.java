@@ -1,6 +1,8 @@
 package dev.flotilla.bench.testbed;
 
 import dev.flotilla.bench.client.EtcdDrivers;
+import dev.flotilla.bench.client.Trial;
+import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.server.Await;
 import dev.flotilla.bench.server.FlotillaStarter;
 import dev.flotilla.bench.server.LocalHttp;
@@ -30,7 +32,7 @@ public final class Deployment {
   public final Set<String> done = new HashSet<>();
 
   /** Set by whoever first needs it. */
-  public @Nullable JavaClient client;
+  public @Nullable TurnClient client;
 
   Deployment(Processes processes, Starter.Servers servers) {
     this.processes = processes;
@@ -62,6 +64,12 @@ public final class Deployment {
     String pids = pids().stream().map(String::valueOf).collect(Collectors.joining(" "));
     processes.run(
         "kill", List.of("sh", "-c", "kill -" + name + " " + pids), Map.of(), ELECTION_LIMIT);
+  }
+
+  /** For a client of these servers whose first turn writes all keys. */
+  public Trial.Plan plan(String drivers, int keys) {
+    return new Trial.Plan(
+        drivers, servers.cluster(), servers.addresses(), keys, Scale.VALUE_BYTES, true);
   }
 
   /** The host:port of Flotilla's balancer, or of the only server. */

@@ -1,5 +1,8 @@
 package dev.flotilla.bench.testbed;
 
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.Trial;
+import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.ControlGroups;
 import dev.flotilla.bench.server.FlotillaStarter;
@@ -15,6 +18,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Starts each system when a benchmark first asks for it, and keeps it until it is told otherwise.
@@ -113,6 +117,25 @@ public final class Testbed implements AutoCloseable {
       discard(processes);
       throw e;
     }
+  }
+
+  /** Starts a client process with the drivers on this class path. It ends with the servers. */
+  public TurnClient client(Deployment system, String classPath, Trial.Plan plan)
+      throws IOException {
+    List<String> command = environment.clientJvm(classPath);
+    command.addAll(
+        List.of(TurnClient.class.getName(), JsonMapper.shared().writeValueAsString(plan)));
+    return TurnClient.in(system.processes.startToRead("client", command));
+  }
+
+  /** Starts a client process that only writes to Flotilla, and therefore loads no keys first. */
+  public TurnClient writer(Deployment flotilla, int valueBytes) throws IOException {
+    Starter.Servers servers = flotilla.servers;
+    String drivers = FlotillaDrivers.class.getName();
+    Trial.Plan plan =
+        new Trial.Plan(
+            drivers, servers.cluster(), servers.addresses(), Scale.KEYS, valueBytes, false);
+    return client(flotilla, environment.flotillaClassPath(), plan);
   }
 
   /** An empty directory, for processes that the caller starts. */

@@ -1,5 +1,6 @@
 package dev.flotilla.bench.testbed;
 
+import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
@@ -123,12 +124,10 @@ public final class Turns {
   }
 
   /** Measures and stores work that can be done only once, in turn with the other build. */
-  public Sample single(Experiment experiment, Entrant entrant)
+  public void single(Experiment experiment, Entrant entrant)
       throws IOException, InterruptedException {
     handover.pass();
-    Sample sample = takeWhenQuiet(experiment, 1, 0, entrant);
-    add(List.of(sample));
-    return sample;
+    add(List.of(takeWhenQuiet(experiment, 1, 0, entrant)));
   }
 
   private Sample takeWhenQuiet(Experiment experiment, int round, int seconds, Entrant entrant)

@@ -1,5 +1,6 @@
 package dev.flotilla.bench.testbed;
 
+import dev.flotilla.bench.client.Reading;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,13 +3,10 @@ package dev.flotilla.bench.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.bench.client.Trial.Cell;
-import dev.flotilla.bench.client.Trial.Measured;
 import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.fake.InMemoryDrivers;
 import dev.flotilla.bench.load.Mix;
-import dev.flotilla.bench.load.Pace;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,20 +38,14 @@ final class TrialTest {
             new Cell("a", Mix.GET, 4),
             new Cell("b", Mix.GET, 2),
             new Cell("b", Mix.SET, 1));
-    List<Measured> results = new ArrayList<>();
-    Trial trial = new Trial(this::drivers, 100, 16);
-    trial.load("a");
-    for (Cell cell : cells) {
-      results.add(trial.measure(cell, Pace.CLOSED, 0.01, 0.05));
-    }
+    Trial trial = new Trial(this::drivers, new Trial.Plan("", "", List.of(), 100, 16, true));
 
-    assertThat(results)
-        .allSatisfy(measured -> {
-          assertThat(measured.operations()).isPositive();
-          assertThat(measured.failures()).isZero();
-          assertThat(measured.operationsPerSecond()).isPositive();
-          assertThat(measured.p99Micros()).isGreaterThanOrEqualTo(measured.p50Micros());
-        });
+    for (Cell cell : cells) {
+      Reading reading = trial.run(cell, 0.01, 0.05);
+      assertThat(reading.failures()).isZero();
+      assertThat(reading.perSecond()).isPositive();
+      assertThat(reading.p99Millis()).isGreaterThanOrEqualTo(reading.p50Millis());
+    }
     assertThat(system.store).as("the keys and the first one").hasSize(101);
     assertThat(clientTypes).containsExactlyInAnyOrder("a", "b");
   }

@@ -35,6 +35,12 @@ final class TurnsPageTest {
   }
 
   @Test
+  void usageThatWasNotMeasuredHasNoFigures() {
+    assertThat(TurnsPage.section(run("abc", turn(1, "one", 100, 0, 0))))
+        .contains("| 2.00 (2.00–2.00) | – | – | 0 % |");
+  }
+
+  @Test
   void twoBuildsAreComparedRoundByRound() {
     // The ratio of the medians of the processor time would be 1.5.
     StoredRun ours =

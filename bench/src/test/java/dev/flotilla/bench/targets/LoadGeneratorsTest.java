@@ -3,7 +3,7 @@ package dev.flotilla.bench.targets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.bench.testbed.Reading;
+import dev.flotilla.bench.client.Reading;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

@@ -2,6 +2,7 @@ package dev.flotilla.bench.testbed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.bench.client.Reading;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

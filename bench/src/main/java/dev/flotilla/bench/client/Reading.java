@@ -1,4 +1,4 @@
-package dev.flotilla.bench.testbed;
+package dev.flotilla.bench.client;
 
 import java.io.IOException;
 import java.util.Map;
