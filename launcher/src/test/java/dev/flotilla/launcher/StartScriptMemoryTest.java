@@ -2,8 +2,13 @@ package dev.flotilla.launcher;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.OperatingSystemMXBean;
+import dev.flotilla.text.InvalidValueException;
+import dev.flotilla.text.Sizes;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -91,11 +96,104 @@ final class StartScriptMemoryTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"511MiB", "0g", "8", "1.5GiB", "-1GiB", "much", "99999999999999999999GiB"})
+      strings = {
+        "511MiB",
+        "0g",
+        "8",
+        "0.4GiB",
+        "0%",
+        "101%",
+        "0.000001%",
+        "-1GiB",
+        "much",
+        "99999999999999999999GiB"
+      })
   void aWrongSizeIsABadConfiguration(String memory) throws Exception {
     Started started = start(Map.of("FLOTILLA_MEMORY", memory), "node");
     assertThat(started.exitCode()).isEqualTo(78);
     assertThat(started.lines()).singleElement().asString().startsWith("error: memory: expected");
+  }
+
+  /** Sizes with their MiB, rounded down. Those with 0 are no sizes. */
+  @ParameterizedTest
+  @CsvSource({
+    "512M, 512",
+    "512MB, 512",
+    "512mb, 512",
+    "512Mi, 512",
+    "1G, 1024",
+    "1gIb, 1024",
+    "' 2 GiB ', 2048",
+    "'2GiB\r', 2048",
+    "'2\tg', 2048",
+    "1.5GiB, 1536",
+    ".75g, 768",
+    "0.999999G, 1023",
+    "08.09G, 8284",
+    "1TiB, 1048576",
+    "600000k, 585",
+    "1073741824, 1024",
+    "1073741823B, 1023",
+    "1073741824 bytes, 1024",
+    "999999999GiB, 1023999998976",
+    "8388607.999999T, 8796093022206",
+    "8388608T, 0",
+    "17179869185G, 0",
+    "1073741824.0, 0",
+    "1.0000001G, 0",
+    "1.G, 0",
+    ".G, 0",
+    "G, 0",
+    "'1,5G', 0",
+    "1e9, 0",
+    "+1G, 0",
+    "1GiBs, 0",
+    "1 G B, 0",
+    "1iB, 0",
+    "1P, 0",
+    "0x40000000, 0",
+    "' ', 0"
+  })
+  void theScriptReadsSizesAsTheJvmDoes(String size, long mebibytes) throws Exception {
+    Started started = start(Map.of("FLOTILLA_MEMORY", size), "node");
+    if (mebibytes == 0) {
+      assertThatThrownBy(() -> Sizes.parse(size)).isInstanceOf(InvalidValueException.class);
+      assertThat(started.exitCode()).isEqualTo(78);
+      assertThat(started.lines()).singleElement().asString().contains("such as 512MiB", size);
+    } else {
+      assertThat(Sizes.parse(size) >> 20).isEqualTo(mebibytes);
+      assertThat(started.lines()).contains("-Dflotilla.memory=" + mebibytes);
+    }
+  }
+
+  @Test
+  void aPercentageIsAShareOfWhatTheProcessMayHave() throws Exception {
+    long all = mebibytes("100%");
+    var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+
+    assertThat(all).isEqualTo(system.getTotalMemorySize() >> 20);
+    assertThat(mebibytes("75%")).isEqualTo(all * 3 / 4);
+    assertThat(mebibytes("87.5 %\r")).isEqualTo(all * 7 / 8);
+  }
+
+  private long mebibytes(String memory) throws Exception {
+    String option = "-Dflotilla.memory=";
+    return start(Map.of(), "node", "--memory", memory).lines().stream()
+        .filter(line -> line.startsWith(option))
+        .mapToLong(line -> Long.parseLong(line.substring(option.length())))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--processes, 128m",
+    "--processes=Yes, 128m",
+    "--processes=on, 128m",
+    "--processes=off, 1g"
+  })
+  void aSupervisorIsSmallHoweverItsFlagIsWritten(String flag, String heap) throws Exception {
+    assertThat(start(Map.of(), "up", flag).lines()).contains("-Xmx" + heap);
   }
 
   private Started start(Map<String, String> variables, String... arguments) throws Exception {

@@ -14,7 +14,7 @@ public final class InvalidValueException extends IllegalArgumentException {
    * @param form what is expected, as in {@code a duration such as 2s}
    * @param why empty when the form says enough
    */
-  InvalidValueException(String form, String text, String why) {
+  public InvalidValueException(String form, String text, String why) {
     super("expected " + form + ", " + found(text, why));
     this.found = found(text, why);
     this.why = why;

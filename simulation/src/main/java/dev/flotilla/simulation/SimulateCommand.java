@@ -6,6 +6,7 @@ import dev.flotilla.simulation.Scenarios.Profile;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.text.Booleans;
 import java.io.PrintWriter;
 import java.util.EnumSet;
 import java.util.List;
@@ -94,6 +95,7 @@ public final class SimulateCommand implements Callable<Integer> {
   public static void main(String... arguments) {
     System.exit(
         new CommandLine(new SimulateCommand())
+            .registerConverter(boolean.class, Booleans::parse)
             .setCommandName("flotilla simulate")
             .execute(arguments));
   }

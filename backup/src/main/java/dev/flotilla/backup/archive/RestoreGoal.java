@@ -1,8 +1,9 @@
 package dev.flotilla.backup.archive;
 
 import dev.flotilla.backup.format.ObjectNames;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
+import dev.flotilla.text.InvalidValueException;
+import dev.flotilla.text.Times;
+import java.time.Instant;
 
 /** The point that an operator asks for. */
 public sealed interface RestoreGoal {
@@ -19,25 +20,27 @@ public sealed interface RestoreGoal {
   record End() implements RestoreGoal {}
 
   /**
-   * Reads {@code end}, a backup's id, or a time. A time must name its zone, because a guess could
-   * be hours off.
+   * Reads {@code end}, {@code latest}, a backup's id, or a time.
    *
+   * @param now from which a time such as {@code -5m} counts
    * @throws IllegalArgumentException with a message for operators
    */
-  static RestoreGoal parse(String text) {
-    if (text.equals("end")) {
+  static RestoreGoal parse(String text, Instant now) {
+    String value = text.strip();
+    if (value.equalsIgnoreCase("end")) {
       return new End();
     }
-    if (ObjectNames.BACKUP_ID.matcher(text).matches()) {
-      return new Backup(text);
+    if (value.equalsIgnoreCase("latest")) {
+      return new NewestCut();
+    }
+    if (ObjectNames.BACKUP_ID.matcher(value).matches()) {
+      return new Backup(value);
     }
     try {
-      return new Time(OffsetDateTime.parse(text.replace(' ', 'T')).toInstant().toEpochMilli());
-    } catch (DateTimeParseException | ArithmeticException e) {
+      return new Time(Times.parse(value, now).toEpochMilli());
+    } catch (InvalidValueException e) {
       throw new IllegalArgumentException(
-          "'%s' is neither 'end', nor the id of a backup, nor a time with its zone, such as 2026-03-01T14:04:00Z or 2026-03-01T15:04+01:00"
-              .formatted(text),
-          e);
+          "expected latest, end, the id of a backup, or " + Times.FORM + ", " + e.found(), e);
     }
   }
 }

@@ -9,6 +9,7 @@ import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.progress.ProgressMeter;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -37,10 +38,25 @@ public final class Pruner {
    * @param liveChain the chain that the service is extending
    */
   public RetentionPlan prune(Duration keep, Supplier<String> liveChain) throws IOException {
-    long horizon = Math.max(0, session.source().record().getMetaMillis() - keep.toMillis());
+    return pruneBefore(cutOff(keep), liveChain);
+  }
+
+  /** The start of the period that ends now, by the cluster's clock. */
+  public Instant cutOff(Duration keep) throws IOException {
+    return Instant.ofEpochMilli(
+        Math.max(0, session.source().record().getMetaMillis() - keep.toMillis()));
+  }
+
+  /** Keeps every restorable time from the cut-off on, and the newest backup. */
+  public RetentionPlan pruneBefore(Instant cutOff) throws IOException {
+    return pruneBefore(cutOff, () -> "");
+  }
+
+  private RetentionPlan pruneBefore(Instant cutOff, Supplier<String> liveChain) throws IOException {
     Generation found = session.read();
     // Asked after the listing, so that no chain in it is newer.
-    return carryOut(found, RetentionPlan.keepingFrom(found, horizon, liveChain.get()));
+    return carryOut(
+        found, RetentionPlan.keepingFrom(found, cutOff.toEpochMilli(), liveChain.get()));
   }
 
   /** Deletes one backup of the writer's generation, or the whole of another generation. */

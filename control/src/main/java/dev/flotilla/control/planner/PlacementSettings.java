@@ -2,16 +2,19 @@ package dev.flotilla.control.planner;
 
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.proto.control.v1.Placement;
-import dev.flotilla.text.Units;
+import dev.flotilla.text.Booleans;
+import dev.flotilla.text.Durations;
+import dev.flotilla.text.InvalidValueException;
+import dev.flotilla.text.Sizes;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,35 +26,60 @@ public final class PlacementSettings {
   public static final PlacementSettings DEFAULT = new PlacementSettings(new TreeMap<>());
 
   private static final Duration LONGEST = Duration.ofDays(365);
+  private static final String STORED_DURATION = "\\d{1,12}\\s*(us|ms|s|m|h)";
+  private static final String STORED_SIZE = "\\d{1,15}\\s*(B|KiB|MiB|GiB)?";
 
-  /** The values that a setting may have. */
-  private record Form(String words, Predicate<String> allows) {
+  /**
+   * The values that a setting may have. The planner may run on a node of release 0.3, so they are
+   * stored in the forms that it reads.
+   *
+   * @param stored the text to store for a value; empty when the setting cannot have it
+   */
+  private record Form(String words, Function<String, Optional<String>> stored) {
     static final Form WAIT =
         new Form(
             "a duration such as 30s or 10m, of at most a year",
             text ->
-                Units.parseDuration(text)
+                Optional.of(Durations.parse(text))
                     .filter(wait -> wait.isPositive() && wait.compareTo(LONGEST) <= 0)
-                    .isPresent());
-    static final Form SIZE = new Form(Units.BYTES_FORM, text -> Units.parseBytes(text).isPresent());
-
-    static Form oneOf(String... values) {
-      return new Form(String.join(" or ", values), List.of(values)::contains);
-    }
+                    .flatMap(wait -> firstOf(STORED_DURATION, text, Durations.formatShort(wait))));
+    static final Form SIZE =
+        new Form(Sizes.FORM, text -> firstOf(STORED_SIZE, text, Sizes.format(Sizes.parse(text))));
+    static final Form BOOLEAN =
+        new Form(Booleans.FORM, text -> Optional.of(Boolean.toString(Booleans.parse(text))));
+    static final Form AUTO_OR_BOOLEAN =
+        new Form(
+            "auto or " + Booleans.FORM,
+            text ->
+                text.equalsIgnoreCase("auto") ? Optional.of("auto") : BOOLEAN.stored.apply(text));
 
     static Form number(int min, int max) {
       return new Form(
           "a whole number from %s to %s".formatted(min, max),
           text ->
-              text.matches("\\d{1,9}")
-                  && Integer.parseInt(text) >= min
-                  && Integer.parseInt(text) <= max);
+              firstOf("\\d{1,9}", text)
+                  .filter(digits ->
+                      Integer.parseInt(digits) >= min && Integer.parseInt(digits) <= max));
+    }
+
+    private static Optional<String> firstOf(String pattern, String... texts) {
+      return Stream.of(texts).filter(text -> text.matches(pattern)).findFirst();
+    }
+
+    String read(String text) {
+      try {
+        return stored
+            .apply(text.strip())
+            .orElseThrow(() -> new InvalidValueException(words, text, ""));
+      } catch (InvalidValueException e) {
+        throw new IllegalArgumentException("expected " + words + ", " + e.found(), e);
+      }
     }
   }
 
-  @SuppressWarnings("ImmutableEnumChecker") // a form's predicate has no state
+  @SuppressWarnings("ImmutableEnumChecker") // a form's function has no state
   private enum Key {
-    PAUSED("false", Form.oneOf("true", "false")),
+    PAUSED("false", Form.BOOLEAN),
     DEAD_AFTER("10m", Form.WAIT),
     DEGRADED_AFTER("30s", Form.WAIT),
     RECOVERED_AFTER("5m", Form.WAIT),
@@ -61,7 +89,7 @@ public final class PlacementSettings {
     MAX_MOVES("8", Form.number(1, 1_000)),
     MAX_DISK_PERCENT("80", Form.number(1, 100)),
     MAX_REPLICAS("0", Form.number(0, 65_535)),
-    BALANCE_BYTES("auto", Form.oneOf("auto", "true", "false")),
+    BALANCE_BYTES("auto", Form.AUTO_OR_BOOLEAN),
     MIN_UNEVEN_BYTES("256MiB", Form.SIZE);
 
     final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -110,11 +138,8 @@ public final class PlacementSettings {
                         .collect(
                             Collectors.joining(
                                 ", ", "there is no such setting; expected one of ", ""))));
-    if (!known.form.allows.test(value.strip())) {
-      throw new IllegalArgumentException("expected " + known.form.words);
-    }
     SortedMap<String, String> changed = new TreeMap<>(given);
-    changed.put(key, value.strip());
+    changed.put(key, known.form.read(value));
     return new PlacementSettings(changed);
   }
 
@@ -137,11 +162,11 @@ public final class PlacementSettings {
   }
 
   private Duration duration(Key key) {
-    return Units.parseDuration(value(key)).orElseThrow();
+    return Durations.parse(value(key));
   }
 
   public boolean paused() {
-    return Boolean.parseBoolean(value(Key.PAUSED));
+    return Booleans.parse(value(Key.PAUSED));
   }
 
   /** The health settings with the waits that operators set here. */
@@ -186,6 +211,6 @@ public final class PlacementSettings {
   }
 
   long minUnevenBytes() {
-    return Units.parseBytes(value(Key.MIN_UNEVEN_BYTES)).orElseThrow();
+    return Sizes.parse(value(Key.MIN_UNEVEN_BYTES));
   }
 }

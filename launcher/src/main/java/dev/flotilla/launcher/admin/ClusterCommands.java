@@ -10,7 +10,7 @@ import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.status.ClusterTable;
@@ -204,7 +204,7 @@ public interface ClusterCommands {
               names = "--timeout",
               paramLabel = "TIME",
               defaultValue = "20s",
-              converter = DurationConverter.class,
+              converter = FlagValues.Wait.class,
               description = "How long to poll, as in 20s. Default: 20s.")
           Duration timeout)
       throws InterruptedException {
@@ -262,7 +262,7 @@ public interface ClusterCommands {
               names = "--every",
               paramLabel = "TIME",
               defaultValue = "1s",
-              converter = DurationConverter.class,
+              converter = FlagValues.Wait.class,
               description = "Polling interval, as in 500ms. Default: 1s.")
           Duration every,
       @Option(

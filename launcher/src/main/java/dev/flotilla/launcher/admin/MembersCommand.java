@@ -7,7 +7,7 @@ import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.status.ClusterTable;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
@@ -232,7 +232,7 @@ public final class MembersCommand implements Callable<Integer> {
     @Option(
         names = "--timeout",
         paramLabel = "TIME",
-        converter = DurationConverter.class,
+        converter = FlagValues.Wait.class,
         description =
             "How long the new member may take to catch up, as in 90s or 1h. After that it is removed again and nothing has changed. Default: 10m.")
     private Duration timeout = Duration.ofMinutes(10);

@@ -9,6 +9,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ public final class RestoreOptions {
       names = "--to",
       paramLabel = "TIME|BACKUP|end",
       description =
-          "The newest cut at or before a time such as 2026-03-01T14:04:00Z, one backup, or all that was archived. Default: the newest cut.")
+          "The newest cut at or before a time such as 2026-03-01T14:04:00Z or -5m, one backup, or all that was archived. Default: latest, the newest cut.")
   private @Nullable String to;
 
   @Option(
@@ -43,6 +44,8 @@ public final class RestoreOptions {
   private long floor;
 
   @Mixin private TargetOptions target = new TargetOptions();
+
+  private final Instant now = Instant.now();
 
   public boolean shiftTtl() {
     return shiftTtl;
@@ -75,17 +78,21 @@ public final class RestoreOptions {
       throw CommandFailure.usage("--floor must be from 0 to " + (Floor.LIMIT - 1) + ".", "");
     }
     try {
-      return to == null ? new RestoreGoal.NewestCut() : RestoreGoal.parse(to);
+      return to == null ? new RestoreGoal.NewestCut() : RestoreGoal.parse(to, now);
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage("--to: " + e.getMessage() + ".", "");
     }
   }
 
-  /** The options as they were given, for a command that this one starts. */
+  /** The options for a command that this one starts. A relative time must not move meanwhile. */
   public List<String> arguments() {
     List<String> arguments = new ArrayList<>(target.arguments());
     if (to != null) {
-      arguments.add("--to=" + to);
+      arguments.add(
+          "--to="
+              + (goal() instanceof RestoreGoal.Time(long millis)
+                  ? Instant.ofEpochMilli(millis)
+                  : to));
     }
     if (generation != null) {
       arguments.add("--generation=" + generation);

@@ -10,12 +10,14 @@ import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +41,8 @@ final class BackupPruneCommand implements Callable<Integer> {
   @Option(
       names = "--keep",
       paramLabel = "PERIOD",
-      converter = PeriodConverter.class,
-      description = "How far back every time stays restorable, such as 14d.")
+      converter = FlagValues.Period.class,
+      description = "How far back every time stays restorable, such as 14d. 1m is a minute.")
   private @Nullable Duration keep;
 
   @Option(
@@ -72,12 +74,20 @@ final class BackupPruneCommand implements Callable<Integer> {
     }
     Terminal text = output.json() ? terminal.withoutText() : terminal;
     RetentionPlan plan;
+    Instant cutOff = null;
     try (OpenArchive open = targetOptions.open(target)) {
       var _ = open.generations(null);
       try (AgentConnection agent = new AgentConnection(cluster);
           WriterSession session = agent.write(open.archive(), "prune", text)) {
         Pruner pruner = new Pruner(session, ProgressDisplay.meter(text), dryRun);
-        plan = keep != null ? pruner.prune(keep) : pruner.drop(Objects.requireNonNull(drop));
+        if (keep == null) {
+          plan = pruner.drop(Objects.requireNonNull(drop));
+        } else {
+          // Shown before anything is deleted: whoever wrote 1m may have meant a month.
+          cutOff = pruner.cutOff(keep);
+          text.line("The cut-off is " + cutOff + ". What is restorable since then stays.");
+          plan = pruner.pruneBefore(cutOff);
+        }
       }
     } catch (IOException e) {
       throw BackupFailures.of(e);
@@ -87,6 +97,8 @@ final class BackupPruneCommand implements Callable<Integer> {
         Json.object(
             "dryRun",
             dryRun,
+            "cutOff",
+            cutOff == null ? null : cutOff.toString(),
             "backups",
             plan.backups(),
             "objects",

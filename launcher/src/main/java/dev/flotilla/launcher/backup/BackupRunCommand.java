@@ -14,12 +14,11 @@ import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.SystemClock;
-import dev.flotilla.text.Units;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,28 +56,28 @@ final class BackupRunCommand implements Callable<Integer> {
   @Option(
       names = "--every",
       paramLabel = "PERIOD",
-      converter = PeriodConverter.class,
+      converter = FlagValues.Period.class,
       description = "Time between two backups. Default: 24h.")
   private Duration every = Duration.ofHours(24);
 
   @Option(
       names = "--keep",
       paramLabel = "PERIOD",
-      converter = PeriodConverter.class,
+      converter = FlagValues.Period.class,
       description = "How far back every time stays restorable. Default: 14d.")
   private Duration keep = Duration.ofDays(14);
 
   @Option(
       names = "--cut-every",
       paramLabel = "DURATION",
-      converter = DurationConverter.class,
+      converter = FlagValues.Wait.class,
       description = "Time between two restorable points, from 100ms to 30s. Default: 5s.")
   private Duration cutEvery = Duration.ofSeconds(5);
 
   @Option(
       names = "--prune-every",
       paramLabel = "PERIOD",
-      converter = PeriodConverter.class,
+      converter = FlagValues.Period.class,
       description = "Time between two rounds of pruning and of merging small objects. Default: 1h.")
   private Duration pruneEvery = Duration.ofHours(1);
 
@@ -91,8 +90,9 @@ final class BackupRunCommand implements Callable<Integer> {
   @Option(
       names = "--spool-limit",
       paramLabel = "SIZE",
+      converter = FlagValues.Size.class,
       description = "The most that the spool holds. Default: 1GiB.")
-  private String spoolLimit = "1GiB";
+  private long spoolLimit = 1L << 30;
 
   @Mixin private TargetOptions targetOptions = new TargetOptions();
   @Mixin private WriteOptions writeOptions = new WriteOptions();
@@ -136,15 +136,8 @@ final class BackupRunCommand implements Callable<Integer> {
     if (cutEvery.compareTo(MIN_CUT_PERIOD) < 0 || cutEvery.compareTo(MAX_CUT_PERIOD) > 0) {
       throw CommandFailure.usage("--cut-every: expected a duration from 100ms to 30s.", "");
     }
-    long spoolBytes =
-        Units.parseBytes(spoolLimit)
-            .filter(bytes -> bytes > 0)
-            .orElseThrow(() ->
-                CommandFailure.usage(
-                    "--spool-limit: expected " + Units.BYTES_FORM + ", found " + spoolLimit + ".",
-                    ""));
     return new ServiceSettings(
-        every, keep, cutEvery, pruneEvery, spoolBytes, writeOptions.readBack());
+        every, keep, cutEvery, pruneEvery, spoolLimit, writeOptions.readBack());
   }
 
   private static DirectoryLock lock(Path folder) {

@@ -29,6 +29,7 @@ import dev.flotilla.launcher.local.NodeCommand;
 import dev.flotilla.launcher.local.StartCommand;
 import dev.flotilla.launcher.local.StopCommand;
 import dev.flotilla.launcher.local.UpCommand;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.recover.RecoverCommand;
 import dev.flotilla.launcher.restart.RestartCommand;
@@ -102,6 +103,7 @@ public final class CommandTree {
     for (String name : names) {
       root.addSubcommand(name, command(name, terminal));
     }
+    FlagValues.register(root);
     root.setColorScheme(CommandLine.Help.defaultColorScheme(Ansi.OFF));
     root.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
     root.setUsageHelpWidth(USAGE_WIDTH);

@@ -8,7 +8,7 @@ import dev.flotilla.client.discovery.BalancerSource;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
@@ -37,7 +37,7 @@ public final class ClientOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      converter = DurationConverter.class,
+      converter = FlagValues.Wait.class,
       description = "How long to wait for an answer, as in 500ms or 10s. Default: 10s.")
   private Duration timeout = Duration.ofSeconds(10);
 

@@ -1,10 +1,11 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.balancer.calls.Durations;
 import dev.flotilla.client.Request;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.Durations;
+import dev.flotilla.text.InvalidValueException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -124,11 +125,12 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
     if (line.has("expires_at_millis")) {
       throw new IllegalArgumentException("it has both ttl and expires_at_millis");
     }
-    long ttl =
-        Durations.parseMillis(text(line, "ttl"))
-            .orElseThrow(
-                () -> new IllegalArgumentException("ttl is not a duration such as 30s, 2h or 7d"));
-    return OptionalLong.of(nowMillis + ttl);
+    try {
+      return OptionalLong.of(nowMillis + Durations.parseMillis(text(line, "ttl")));
+    } catch (InvalidValueException e) {
+      throw new IllegalArgumentException(
+          "ttl is not a duration such as 30s, 2h or 7d, " + e.found(), e);
+    }
   }
 
   /** Digits in quotes count too: {@code flotilla get} prints its revision so. */

@@ -4,7 +4,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Keyspace;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class LockCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "TIME",
-      converter = DurationConverter.class,
+      converter = FlagValues.Wait.class,
       description = "How long to wait for the lock, as in 30s. Default: as long as it takes.")
   private @Nullable Duration timeout;
 

@@ -7,9 +7,12 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.LogFiles;
 import dev.flotilla.server.node.PrivateDirectory;
+import dev.flotilla.text.Booleans;
+import dev.flotilla.text.InvalidValueException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The first steps of every server process. */
 final class ServerStart {
@@ -39,7 +42,7 @@ final class ServerStart {
         cluster.logDirectory(),
         log,
         level == null || level.isBlank() ? "INFO" : level,
-        toOutput && Boolean.parseBoolean(System.getenv("FLOTILLA_LOG_OUTPUT")));
+        toOutput && wantsLogOutput(System.getenv("FLOTILLA_LOG_OUTPUT"), terminal));
     for (String variable : overrides.unusedVariables()) {
       terminal.problem("warning: " + variable + " names no key of the cluster file");
     }
@@ -55,6 +58,16 @@ final class ServerStart {
       signals.watchSupervisor(System.in);
     }
     return signals;
+  }
+
+  /** A wrong value is no reason to keep a server from starting. */
+  static boolean wantsLogOutput(@Nullable String variable, Terminal terminal) {
+    try {
+      return variable != null && !variable.isBlank() && Booleans.parse(variable);
+    } catch (InvalidValueException e) {
+      terminal.problem("warning: FLOTILLA_LOG_OUTPUT: " + e.getMessage());
+      return false;
+    }
   }
 
   /**

@@ -121,10 +121,11 @@ public final class UpOptions {
     return arguments;
   }
 
-  /** The given options that {@code up} has too. */
+  /** The given options that {@code up} has too. A flag that is set to false counts as not given. */
   private List<OptionSpec> given() {
     return command.commandLine().getParseResult().matchedOptions().stream()
         .filter(option -> !HANDLED_BY_START.contains(option.longestName()))
+        .filter(option -> !Boolean.FALSE.equals(option.getValue()))
         .distinct()
         .toList();
   }

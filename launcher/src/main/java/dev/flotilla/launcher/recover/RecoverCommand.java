@@ -18,7 +18,7 @@ import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.FileLayout;
@@ -121,7 +121,7 @@ public final class RecoverCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      converter = DurationConverter.class,
+      converter = FlagValues.Wait.class,
       description = "A node that is silent for this long does not answer. Default: 10s.")
   private Duration timeout = Duration.ofSeconds(10);
 

@@ -9,12 +9,12 @@ import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.text.Units;
+import dev.flotilla.text.Durations;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -76,7 +76,7 @@ public final class RestartCommand implements Callable<Integer> {
   @Option(
       names = "--warm-up",
       paramLabel = "TIME",
-      converter = DurationConverter.class,
+      converter = FlagValues.Wait.class,
       description =
           "How long a restarted node warms up as a follower before the next node stops. A JVM is slow in its first minute. Default: no wait.")
   private Duration warmUp = Duration.ZERO;
@@ -174,7 +174,7 @@ public final class RestartCommand implements Callable<Integer> {
       @Option(
               names = "--for",
               paramLabel = "TIME",
-              converter = DurationConverter.class,
+              converter = FlagValues.Wait.class,
               defaultValue = "10m",
               description =
                   "How long other restarts and the repair of this node wait, unless it is ended earlier. Default: 10m.")
@@ -191,7 +191,7 @@ public final class RestartCommand implements Callable<Integer> {
     }
     terminal.line(
         "%s may stop now. Within %s, restart it and run: flotilla restart end %s%s"
-            .formatted(name, Units.formatDuration(validity), name, options.cluster.argument()));
+            .formatted(name, Durations.format(validity), name, options.cluster.argument()));
     return ExitCode.DONE;
   }
 

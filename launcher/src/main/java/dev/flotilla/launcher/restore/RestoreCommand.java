@@ -21,7 +21,7 @@ import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.NewCluster;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.DurationConverter;
+import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.restore.v1.Seed;
@@ -99,7 +99,7 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "DURATION",
       defaultValue = "30s",
-      converter = DurationConverter.class,
+      converter = FlagValues.Wait.class,
       description = "How long to wait for nodes, and then for leaders. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofSeconds(30);
 

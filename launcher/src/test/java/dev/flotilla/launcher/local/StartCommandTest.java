@@ -76,6 +76,12 @@ class StartCommandTest {
   }
 
   @Test
+  void aFlagThatIsSetToFalseIsNotHandedOn() throws IOException {
+    start(this::comesUp, RunningLauncher::lockHolder, "--enable-chaos=false", "--processes=true");
+    assertThat(started.getFirst()).contains("--processes").doesNotContain("--enable-chaos");
+  }
+
+  @Test
   void optionsAreHandedOn() throws IOException {
     start(
         this::comesUp,

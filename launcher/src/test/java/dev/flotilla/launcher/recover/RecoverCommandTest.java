@@ -20,6 +20,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -155,6 +157,25 @@ final class RecoverCommandTest {
       assertThat(recover("", "g1")).contains("exit 0", "There is nothing to do.");
       run("verify");
     }
+  }
+
+  /** Whoever writes {@code --keep 1m} may mean a month. */
+  @Test
+  void pruningShowsItsCutOff() throws Exception {
+    found(1, "  - {name: g1, nodes: [n1]}\n");
+    String backups = temp.resolve("backups").toString();
+    Instant before = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+    run("backup", "create", backups);
+
+    String shown = run("backup", "prune", backups, "--keep", "1m", "--dry-run=yes");
+
+    assertThat(shown).startsWith("The cut-off is ").contains("Would delete 0 objects");
+    Instant cutOff =
+        Instant.parse(shown.substring("The cut-off is ".length(), shown.indexOf("Z") + 1));
+    assertThat(cutOff.plus(Duration.ofMinutes(1))).isBetween(before, Instant.now());
+    assertThat(run("backup", "prune", backups, "--keep", "2w", "-o", "json"))
+        .startsWith("{")
+        .contains("\"cutOff\":\"2");
   }
 
   @Test

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.balancer.calls.Durations;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.http.RequestValues;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.proto.kv.v1.Condition;
@@ -104,7 +104,8 @@ final class BatchParser {
       }
     }
     byte[] key = bytes(json, "key", "key_base64");
-    long ttl = json.has("ttl") || op.equals("touch") ? Durations.ttlMillis(text(json, "ttl")) : 0;
+    long ttl =
+        json.has("ttl") || op.equals("touch") ? RequestValues.ttlMillis(text(json, "ttl")) : 0;
     return switch (op) {
       case "get" -> KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE);
       case "delete" -> Writes.delete(key, condition(json), flag(json, "return_value"));

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.balancer.calls.Durations;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.PercentCoding;
 import dev.flotilla.balancer.http.QueryString;
+import dev.flotilla.balancer.http.RequestValues;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
@@ -139,7 +139,7 @@ final class KvApi {
 
   /** 0 when the parameter is absent. */
   private static long ttlMillis(QueryString query, String name) {
-    return query.text(name).map(Durations::ttlMillis).orElse(0L);
+    return query.text(name).map(RequestValues::ttlMillis).orElse(0L);
   }
 
   private static boolean returnsValue(QueryString query) {

@@ -44,7 +44,7 @@ final class ListApi {
         QueryString.parse(
             request.query(), Set.of("prefix", "start", "end", "limit", "cursor", "values"));
     int limit = query.text("limit").map(ListApi::limit).orElse(DEFAULT_LIMIT);
-    boolean withValues = query.text("values").map(ListApi::flag).orElse(false);
+    boolean withValues = query.flag("values");
     KvRequest.Scan scan = new KvRequest.Scan(range(query), limit, withValues);
     calls.check(scan);
     CallOptions options = CallHeaders.parse(request);
@@ -98,13 +98,6 @@ final class ListApi {
       // Not a number: same error as for one out of range, below.
     }
     throw HttpProblem.badRequest("limit must be 1 to " + MAX_KEYS);
-  }
-
-  private static boolean flag(String text) {
-    if (!text.equals("true") && !text.equals("false")) {
-      throw HttpProblem.badRequest("values must be true or false");
-    }
-    return text.equals("true");
   }
 
   private static JsonBytes body(KvAnswer.Keys page) {

@@ -2,10 +2,10 @@ package dev.flotilla.balancer.calls;
 
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.RequestValues;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -37,14 +37,9 @@ public final class CallHeaders {
   }
 
   private static long timeoutNanos(@Nullable String timeout) {
-    if (timeout == null) {
-      return 0;
-    }
-    OptionalLong millis = Durations.parseMillis(timeout);
-    if (millis.isEmpty()) {
-      throw HttpProblem.badRequest(TIMEOUT + " must be a duration such as 500ms or 2s");
-    }
-    return TimeUnit.MILLISECONDS.toNanos(millis.getAsLong());
+    return timeout == null
+        ? 0
+        : TimeUnit.MILLISECONDS.toNanos(RequestValues.timeoutMillis(TIMEOUT, timeout));
   }
 
   private static @Nullable CallerIdentity identity(

@@ -54,14 +54,10 @@ public final class QueryString {
   /**
    * False when the parameter is absent.
    *
-   * @throws HttpProblem 400 unless it is {@code true} or {@code false}
+   * @throws HttpProblem 400 unless it is a boolean
    */
   public boolean flag(String name) {
-    return switch (text(name).orElse("false")) {
-      case "true" -> true;
-      case "false" -> false;
-      default -> throw HttpProblem.badRequest(name + " must be true or false");
-    };
+    return text(name).map(value -> RequestValues.flag(name, value)).orElse(false);
   }
 
   private static String text(byte[] bytes) {

@@ -101,15 +101,3 @@ export function forTextarea(text) {
 export function fromTextarea(text, eol) {
   return eol === '\n' ? text : text.replaceAll('\n', eol);
 }
-
-const UNIT_MILLIS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-/** Parses a duration such as 30s into milliseconds, like the balancer; null when invalid. */
-export function durationMillis(text) {
-  const match = /^([0-9]{1,15})(ms|s|m|h|d)$/.exec(text);
-  if (match === null) {
-    return null;
-  }
-  const value = Number(match[1]) * UNIT_MILLIS[match[2]];
-  return value > 0 && value <= 2 ** 53 ? value : null;
-}

@@ -156,6 +156,8 @@ export class KeyPanel {
       const left = loaded.expiresAt === null ? null : loaded.expiresAt - now;
       if (left === null) {
         text = 'never';
+      } else if (Number.isNaN(left)) {
+        text = 'unknown; load it again to see';
       } else {
         text = left > 0 ? `in ${seconds(Math.ceil(left / 1000))}` : 'by now; load it again to see';
       }

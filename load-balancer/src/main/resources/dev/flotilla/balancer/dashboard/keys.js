@@ -209,7 +209,7 @@ export class KeyEditor {
   async #write(condition) {
     const key = this.#key();
     const ttl = this.#panel.ttl;
-    if (this.#writing || this.#lacksKey(key) || this.#mayNotWrite(ttl)) {
+    if (this.#writing || this.#lacksKey(key) || this.#mayNotWrite()) {
       return;
     }
     const text = this.#panel.value;
@@ -242,15 +242,12 @@ export class KeyEditor {
     });
   }
 
-  #mayNotWrite(ttl) {
-    const obstacle = writeObstacle(this.#loaded, ttl);
+  #mayNotWrite() {
+    const obstacle = writeObstacle(this.#loaded);
     if (obstacle === null) {
       return false;
     }
-    this.#panel.tell(obstacle.text, 'warn');
-    if (obstacle.isTtl) {
-      this.#panel.focusTtl();
-    }
+    this.#panel.tell(obstacle, 'warn');
     return true;
   }
 
@@ -282,6 +279,9 @@ export class KeyEditor {
       this.#panel.tell(conflictSentence(this.#loaded, error, this.#outcomeUnknown), 'bad');
       this.#panel.offer(isGone ? 'Load the current state' : 'Load the new value');
       return;
+    }
+    if (error instanceof Failure && error.status === 400 && isShown && this.#panel.ttl !== '') {
+      this.#panel.focusTtl();
     }
     const isUnknown = error instanceof Failure && error.outcome === 'unknown';
     this.#outcomeUnknown = this.#outcomeUnknown || (isUnknown && isShown);

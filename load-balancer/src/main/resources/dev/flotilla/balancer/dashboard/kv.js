@@ -1,6 +1,6 @@
 // Client for the REST API /v1/kv: one function for each operation on keys. No DOM.
 
-import { durationMillis, fromBase64, percentEncoded, textOf, utf8 } from './bytes.js';
+import { fromBase64, percentEncoded, textOf, utf8 } from './bytes.js';
 import { Failure, json, send } from './http.js';
 
 /**
@@ -41,8 +41,17 @@ export function revisionIn(etag) {
 
 /** When a key expires by this browser's clock, from a header such as 29500ms; null = never. */
 export function expiresAt(header, nowMillis) {
-  const left = header === '0ms' ? 0 : durationMillis(header ?? '');
-  return left === null ? null : nowMillis + left;
+  return header === null ? null : nowMillis + Number.parseInt(header, 10);
+}
+
+/** Asks when a key expires, because only the balancer reads durations; NaN = unknown. */
+async function askExpiry(key) {
+  try {
+    const { headers } = await send('HEAD', keyPath(key));
+    return expiresAt(headers.get('X-Flotilla-Expires-In'), Date.now());
+  } catch (error) {
+    return error instanceof Failure && error.status === 404 ? Date.now() : NaN;
+  }
 }
 
 /** The precondition of a write as headers: {etag}, {absent: true} or {} for none. */
@@ -95,7 +104,7 @@ export async function put(key, value, condition, ttl) {
   return {
     created: status === 201,
     etag: etagOf(headers),
-    expiresAt: ttl === '' ? null : expiresAt(ttl, readAt),
+    expiresAt: ttl === '' ? null : await askExpiry(key),
     group: headers.get('X-Flotilla-Group'),
     readAt,
   };

@@ -1,6 +1,6 @@
 // Prepares values for the editor, as editable text or a read-only preview. Pure.
 
-import { durationMillis, forTextarea, hexDump, textOf } from './bytes.js';
+import { forTextarea, hexDump, textOf } from './bytes.js';
 import { size } from './format.js';
 import { describe } from './http.js';
 
@@ -74,18 +74,7 @@ export function conflictSentence(loaded, failure, outcomeUnknown) {
   return `${what}${own} ${describe(failure)}`;
 }
 
-/**
- * The reason why the value cannot be saved; null = it can.
- *
- * @returns {text, isTtl}
- */
-export function writeObstacle(loaded, ttl) {
-  if (loaded !== null && loaded.found && !loaded.editable) {
-    return { text: loaded.note, isTtl: false };
-  }
-  if (ttl !== '' && durationMillis(ttl) === null) {
-    const units = 'a whole number and a unit, such as 500ms, 30s, 5m, 2h or 7d';
-    return { text: `The TTL must be ${units}.`, isTtl: true };
-  }
-  return null;
+/** The reason why the value cannot be saved; null = it can. */
+export function writeObstacle(loaded) {
+  return loaded !== null && loaded.found && !loaded.editable ? loaded.note : null;
 }

@@ -84,7 +84,7 @@ paths:
         - {$ref: "#/components/parameters/IfNoneMatch"}
         - name: ttl
           in: query
-          description: "Time to live: a whole number and ms, s, m, h or d. Default: until deleted."
+          description: "Time to live: a duration such as `500ms`, `1h30m` or `7d`. Default: until deleted."
           schema: {type: string, example: "30s"}
       requestBody:
         required: true

@@ -244,7 +244,7 @@ final class FormApiTest {
         API.formBody(body, "X-Timeout", "soon"),
         400,
         "BAD_REQUEST",
-        "X-Timeout must be a duration such as 500ms or 2s");
+        "X-Timeout must be a duration such as 500ms or 2s, found \\\"soon\\\"");
     assertThat(KV.seen).isEmpty();
   }
 

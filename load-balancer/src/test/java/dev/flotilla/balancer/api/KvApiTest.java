@@ -260,9 +260,25 @@ final class KvApiTest {
   }
 
   @Test
+  void headersAndParametersTakeOrdinaryValues() {
+    assertThat(API.call("PUT", "/v1/kv/k", "v", "X-Timeout", "1.5 s").statusCode()).isEqualTo(201);
+    String values = API.call("GET", "/v1/kv?values=true", "").body();
+    assertThat(API.call("GET", "/v1/kv?values=YES", "").body()).isEqualTo(values);
+    assertThat(API.call("GET", "/v1/kv?values=off", "").body())
+        .isEqualTo(API.call("GET", "/v1/kv", "").body())
+        .isNotEqualTo(values);
+    assertThat(API.call("PUT", "/v1/kv/k?ttl=1mo", "v").body())
+        .contains("such as 500ms", "1mo", "write days");
+  }
+
+  @Test
   void timesToLiveComeWithAUnit() {
-    long[] millis = {500, 30_000, 300_000, 7_200_000, 604_800_000};
-    String[] texts = {"500ms", "30s", "5m", "2h", "7d"};
+    long[] millis = {
+      500, 30_000, 300_000, 7_200_000, 604_800_000, 1_500, 30_000, 5_400_000, 90_000, 30_000
+    };
+    String[] texts = {
+      "500ms", "30s", "5m", "2h", "7d", "1.5s", "30S", "1h30m", "90+seconds", "PT30S"
+    };
     for (int i = 0; i < texts.length; i++) {
       API.call("PUT", "/v1/kv/k?ttl=" + texts[i], "v");
       long expected = millis[i];
@@ -274,7 +290,7 @@ final class KvApiTest {
                 assertThat(put.message().getPut().getTtlMillis()).isEqualTo(expected);
               });
     }
-    for (String wrong : List.of("30", "s", "-1s", "0s", "1.5s", "30S", "99999999999999999s", "")) {
+    for (String wrong : List.of("30", "s", "-1s", "0s", "0.5ms", "1M", "99999999999999999s", "")) {
       assertBad(API.call("PUT", "/v1/kv/k?ttl=" + wrong, "v"));
     }
   }
@@ -465,7 +481,7 @@ final class KvApiTest {
 
   @Test
   void listingRefusesNonsense() {
-    assertBad(API.call("GET", "/v1/kv?values=1", ""));
+    assertBad(API.call("GET", "/v1/kv?values=2", ""));
     assertBad(API.call("GET", "/v1/kv?limit=0", ""));
     assertBad(API.call("GET", "/v1/kv?limit=1001", ""));
     assertBad(API.call("GET", "/v1/kv?limit=many", ""));

@@ -67,7 +67,14 @@ final class PrefixDeleteApiTest {
   @Test
   void anUnclearRequestDeletesNothing() {
     for (String query :
-        List.of("", "?prefix=", "?all=false", "?all=yes", "?prefix=a&all=true", "?prefx=a")) {
+        List.of(
+            "",
+            "?prefix=",
+            "?all=false",
+            "?all=no",
+            "?all=maybe",
+            "?prefix=a&all=true",
+            "?prefx=a")) {
       assertThat(delete(query).statusCode()).as(query).isEqualTo(400);
     }
     assertThat(delete("?prefix=a", "If-Match", "\"1\"").statusCode()).isEqualTo(400);

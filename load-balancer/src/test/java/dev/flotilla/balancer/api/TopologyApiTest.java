@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.state.ClusterState;
 import java.net.http.HttpResponse;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,8 +74,9 @@ final class TopologyApiTest {
         }) {
       JsonNode result = json(200, change[0], change[1] + "?dry-run=true", change[2]);
       assertThat(result.path("dryRun").asBoolean()).isTrue();
+      assertThat(json(200, change[0], change[1] + "?dry-run=1", change[2])).isEqualTo(result);
       // A misspelt dry run must not be taken for the real thing.
-      for (String query : new String[] {"?dryrun=true", "?dry-run", "?dry-run=1"}) {
+      for (String query : new String[] {"?dryrun=true", "?dry-run", "?dry-run=ture"}) {
         json(400, change[0], change[1] + query, change[2]);
       }
       assertThat(META.state).isSameAs(FOUNDED);
@@ -109,6 +111,36 @@ final class TopologyApiTest {
     }
   }
 
+  /** Any node may run the planner, also one of release 0.3 during an upgrade. */
+  @Test
+  void settingsAreStoredInTheFormThatEveryReleaseReads() {
+    json(
+        200,
+        "POST",
+        "/api/placement",
+        "{'dead-after':'1d','cooldown':'1h30m','min-uptime':'60s','target-timeout':'1.5s',"
+            + "'paused':'YES','balance-bytes':'off','min-uneven-bytes':'1.5GB'}");
+
+    JsonNode settings = json(200, "GET", "/api/placement", "").path("settings");
+    Map.of(
+            "dead-after",
+            "24h",
+            "cooldown",
+            "90m",
+            "min-uptime",
+            "60s",
+            "target-timeout",
+            "1500ms",
+            "paused",
+            "true",
+            "balance-bytes",
+            "false",
+            "min-uneven-bytes",
+            "1536MiB")
+        .forEach(
+            (key, stored) -> assertThat(settings.path(key).asString()).as(key).isEqualTo(stored));
+  }
+
   @Test
   void oneWrongSettingRefusesThemAll() {
     for (String[] wrong :
@@ -117,8 +149,10 @@ final class TopologyApiTest {
           {"{'cooldown':'1m','dead-after':'10'}", "dead-after: expected a duration"},
           {"{'dead-after':'0s'}", "expected a duration"},
           {"{'dead-after':'999999999999h'}", "at most a year"},
+          {"{'dead-after':'1M'}", "found \"1M\"; M may mean months"},
+          {"{'min-uneven-bytes':'1000000000000001B'}", "expected a size"},
           {"{'max-disk-percent':101}", "from 1 to 100"},
-          {"{'paused':'yes'}", "true or false"},
+          {"{'paused':'maybe'}", "true or false"},
           {"{'cooldown':['1m']}", "must be a string"},
           {"{'dead-afer':'1m'}", "dead-afer"}
         }) {

@@ -3,13 +3,16 @@ package dev.flotilla.server.config;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.text.Booleans;
+import dev.flotilla.text.Durations;
+import dev.flotilla.text.Sizes;
 import dev.flotilla.text.TextFile;
-import dev.flotilla.text.Units;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -40,6 +43,12 @@ public final class ClusterYaml {
   private static final String BOOTSTRAP =
       "# bootstrap: the groups are new, and nodes without data initialise them. Removed once they"
           + " have.\n";
+
+  private static final Duration SHORTEST = Duration.ofNanos(1_000);
+
+  /** Timers count in nanoseconds. */
+  private static final Duration LONGEST =
+      Duration.ofNanos(Long.MAX_VALUE).truncatedTo(ChronoUnit.HOURS);
 
   /** The attribute of a reader or writer that holds the folder that relative paths refer to. */
   static final String BASE = "base";
@@ -149,10 +158,11 @@ public final class ClusterYaml {
     add(
         module,
         Duration.class,
-        (text, _) -> Units.parseDuration(text).filter(Duration::isPositive),
-        (duration, _) -> Units.formatDuration(duration));
-    add(module, long.class, (text, _) -> Units.parseBytes(text), (n, _) -> Units.formatBytes(n));
-    add(module, Long.class, (text, _) -> Units.parseBytes(text), (n, _) -> Units.formatBytes(n));
+        (text, _) -> Optional.of(Durations.parse(text, SHORTEST, LONGEST)),
+        (duration, _) -> Durations.format(duration));
+    add(module, long.class, (text, _) -> Optional.of(Sizes.parse(text)), (n, _) -> Sizes.format(n));
+    add(module, Long.class, (text, _) -> Optional.of(Sizes.parse(text)), (n, _) -> Sizes.format(n));
+    add(module, boolean.class, (text, _) -> Optional.of(Booleans.parse(text)));
     add(module, HostPort.class, (text, _) -> HostPort.parse(text), (at, _) -> at.toString());
     add(
         module,
@@ -201,6 +211,11 @@ public final class ClusterYaml {
             out.writeString(format.apply(value, (Path) context.getAttribute(BASE)));
           }
         });
+    add(module, type, parse);
+  }
+
+  private static <T> void add(
+      SimpleModule module, Class<T> type, BiFunction<String, Path, Optional<T>> parse) {
     module.addDeserializer(
         type,
         new ValueDeserializer<T>() {

@@ -1,7 +1,10 @@
 package dev.flotilla.server.config;
 
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
-import dev.flotilla.text.Units;
+import dev.flotilla.text.Booleans;
+import dev.flotilla.text.Durations;
+import dev.flotilla.text.InvalidValueException;
+import dev.flotilla.text.Sizes;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.net.URI;
@@ -33,12 +36,12 @@ import tools.jackson.databind.node.StringNode;
 final class ConfigBinder {
   private static final Map<Class<?>, String> FORMS =
       Map.ofEntries(
-          Map.entry(Duration.class, Units.DURATION_FORM),
-          Map.entry(long.class, Units.BYTES_FORM),
-          Map.entry(Long.class, Units.BYTES_FORM),
+          Map.entry(Duration.class, Durations.FORM),
+          Map.entry(long.class, Sizes.FORM),
+          Map.entry(Long.class, Sizes.FORM),
           Map.entry(int.class, "a whole number"),
           Map.entry(Integer.class, "a whole number"),
-          Map.entry(boolean.class, "true or false"),
+          Map.entry(boolean.class, Booleans.FORM),
           Map.entry(HostPort.class, "an address such as 127.0.0.1:7001"),
           Map.entry(Endpoint.class, "an address such as 127.0.0.1:7001"),
           Map.entry(String.class, "a text"),
@@ -186,6 +189,8 @@ final class ConfigBinder {
       if (scalar != null) {
         return scalar;
       }
+    } catch (InvalidValueException e) {
+      throw error(path, e.getMessage());
     } catch (JacksonException | IllegalArgumentException e) {
       // reported below
     }
@@ -198,7 +203,7 @@ final class ConfigBinder {
       return;
     }
     boolean isSize = component.getType() == long.class || component.getType() == Long.class;
-    if (found < bound(setting.min()) || found > bound(setting.max())) {
+    if (found < Sizes.parse(setting.min()) || found > Sizes.parse(setting.max())) {
       throw error(
           path,
           "expected a %s from %s to %s, found %s"
@@ -206,12 +211,8 @@ final class ConfigBinder {
                   isSize ? "size" : "whole number",
                   setting.min(),
                   setting.max(),
-                  isSize ? Units.formatBytes(found) : Long.toString(found)));
+                  isSize ? Sizes.format(found) : Long.toString(found)));
     }
-  }
-
-  private static long bound(String text) {
-    return Units.parseBytes(text).orElseThrow();
   }
 
   private String originOf(String path) {

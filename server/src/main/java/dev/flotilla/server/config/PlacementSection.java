@@ -49,8 +49,7 @@ public record PlacementSection(
       try {
         settings = value == null ? settings : settings.with(each.getKey(), value);
       } catch (IllegalArgumentException e) {
-        throw new InvalidSetting(
-            "placement." + each.getKey(), e.getMessage() + ", found \"" + value + '"');
+        throw new InvalidSetting("placement." + each.getKey(), String.valueOf(e.getMessage()));
       }
     }
     return settings;

@@ -135,6 +135,46 @@ class ClusterYamlTest {
   }
 
   @Test
+  void filesFlagsAndVariablesTakeOrdinaryValues() {
+    ClusterConfig ordinary =
+        read(
+            SMALL
+                + "timings: {heartbeat: 0.1s, snapshot-stall: 1h30m}\nlimits: {wal-bytes: 1.5GiB}\nreads: {lease: yes}\n",
+            List.of(
+                "limits.keep-bytes=512MB",
+                "timings.request-timeout=PT30S",
+                "balancer.audit-required=off"),
+            Map.of("FLOTILLA_LIMITS_COMPACT_BYTES", "1TiB\r", "FLOTILLA_BOOTSTRAP", "ON\r"));
+
+    assertThat(ordinary)
+        .isEqualTo(
+            read(
+                SMALL
+                    + """
+                    timings: {heartbeat: 100ms, snapshot-stall: 90m, request-timeout: 30s}
+                    limits: {wal-bytes: 1536MiB, keep-bytes: 512MiB, compact-bytes: 1024GiB}
+                    reads: {lease: true}
+                    bootstrap: true
+                    """));
+  }
+
+  @Test
+  void anUnclearOrEndlessValueIsRefusedWithItsReason() {
+    String start =
+        "c.yaml:8: timings.snapshot-stall: expected a duration such as 50ms, 2s or 1m, found ";
+    refused(
+        SMALL + "timings: {snapshot-stall: 1y}",
+        start + "\"1y\"; months and years differ in length, so write days, as in 30d");
+    refused(SMALL + "timings: {snapshot-stall: 0s}", start + "\"0s\"; the least is 1us");
+    refused(
+        SMALL + "timings: {snapshot-stall: 9999999h}",
+        start + "\"9999999h\"; the most is 2562047h");
+    refused(
+        SMALL + "reads: {lease: maybe}",
+        "c.yaml:8: reads.lease: expected true or false (or yes, no, on, off, 1, 0), found \"maybe\"");
+  }
+
+  @Test
   void aMissingKeyNamesWhatWasExpected() {
     refused("cluster: x\ngroups: []\n", "c.yaml:1: nodes: missing; expected a list");
     refused(

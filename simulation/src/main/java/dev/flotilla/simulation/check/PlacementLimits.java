@@ -3,7 +3,7 @@ package dev.flotilla.simulation.check;
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.text.Units;
+import dev.flotilla.text.Durations;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -28,11 +28,11 @@ public final class PlacementLimits {
 
   public static final PlacementSettings PLACEMENT =
       PlacementSettings.DEFAULT
-          .with("dead-after", Units.formatDuration(DEAD_AFTER))
-          .with("degraded-after", Units.formatDuration(DEGRADED_AFTER))
-          .with("recovered-after", Units.formatDuration(HEALTH.recoveredAfter()))
-          .with("cooldown", Units.formatDuration(COOLDOWN))
-          .with("min-uptime", Units.formatDuration(MIN_UPTIME))
+          .with("dead-after", Durations.format(DEAD_AFTER))
+          .with("degraded-after", Durations.format(DEGRADED_AFTER))
+          .with("recovered-after", Durations.format(HEALTH.recoveredAfter()))
+          .with("cooldown", Durations.format(COOLDOWN))
+          .with("min-uptime", Durations.format(MIN_UPTIME))
           .with("target-timeout", "2s")
           .with("max-moves", String.valueOf(MAX_MOVES));
 

@@ -6,7 +6,8 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterDocument;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Tuning;
-import dev.flotilla.text.Units;
+import dev.flotilla.text.Durations;
+import dev.flotilla.text.Sizes;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -95,8 +96,8 @@ final class ConfigurationPageTest {
 
   private static String text(Object value) {
     return switch (value) {
-      case Duration duration -> Units.formatDuration(duration);
-      case Long bytes -> Units.formatBytes(bytes);
+      case Duration duration -> Durations.format(duration);
+      case Long bytes -> Sizes.format(bytes);
       default -> value.toString();
     };
   }

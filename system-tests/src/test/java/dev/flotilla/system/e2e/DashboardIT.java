@@ -286,6 +286,14 @@ final class DashboardIT {
         .isEqualTo("changed elsewhere");
     click(find("key-load-new"));
     await(() -> find("key-value").getDomProperty("value").contains("changed elsewhere"));
+
+    find("key-ttl").sendKeys("1M");
+    click(find("key-save"));
+    await(() -> find("key-result").getText().contains("M may mean months"));
+    find("key-ttl").clear();
+    find("key-ttl").sendKeys("1h 30min");
+    click(find("key-save"));
+    await(() -> find("key-expiry").getText().startsWith("in "));
   }
 
   @Test
