@@ -49,6 +49,7 @@ final class DeterminismTest {
           "dev/flotilla/control/",
           "dev/flotilla/backup/",
           "dev/flotilla/slot/",
+          "dev/flotilla/proto/operation/",
           "dev/flotilla/simulation/",
           "dev/flotilla/history/");
 
