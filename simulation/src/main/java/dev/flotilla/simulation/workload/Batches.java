@@ -38,7 +38,7 @@ final class Batches {
     List<KvRequest> batch = new ArrayList<>();
     for (int left = 1 + random.nextInt(MAX_COUNTERS); left > 0; left--) {
       byte[] key = Operations.bytes(KeyHistory.COUNTED_ONCE.toStringUtf8() + ++counters);
-      batch.add(Writes.add(key, 1, Long.MIN_VALUE));
+      batch.add(KeyWrites.add(key, 1, Long.MIN_VALUE));
     }
     int position = random.nextInt(batch.size() + 1);
     batch.add(position, request);

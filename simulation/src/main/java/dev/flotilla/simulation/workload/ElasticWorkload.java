@@ -117,8 +117,8 @@ public final class ElasticWorkload extends Workload {
     int ttlMillis = saturatingWrites % 3 == 1 ? 0 : 1 + saturatingWrites % 100;
     KvRequest write =
         saturatingWrites % 3 == 0
-            ? Writes.delete(key, Conditions.NONE, false)
-            : Writes.put(key, new byte[100], Conditions.NONE, ttlMillis);
+            ? KeyWrites.delete(key, Conditions.NONE, false)
+            : KeyWrites.put(key, new byte[100], Conditions.NONE, ttlMillis);
     var _ =
         process
             .router()

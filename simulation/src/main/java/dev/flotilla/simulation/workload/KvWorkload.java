@@ -147,7 +147,7 @@ public final class KvWorkload extends Workload {
   Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
     byte[] key = Operations.bytes("crowd-" + random.nextInt(50));
     int ttlMillis = 500 + random.nextInt(4_000);
-    KvRequest put = Writes.put(key, Operations.bytes("v " + number), Conditions.NONE, ttlMillis);
+    KvRequest put = KeyWrites.put(key, Operations.bytes("v " + number), Conditions.NONE, ttlMillis);
     return () -> {
       var _ = balancer.router().execute(put, CallOptions.DEFAULT);
     };

@@ -30,7 +30,7 @@ final class LateRetryClient extends SequentialClient {
     if (numbers[key] == 0 || random.nextInt(4) == 0) {
       numbers[key] = ++seq;
     }
-    KvRequest add = Writes.add(Operations.bytes("retried-" + key), 1, 0);
+    KvRequest add = KeyWrites.add(Operations.bytes("retried-" + key), 1, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
     var _ =
         balancer

@@ -76,7 +76,7 @@ final class Operations {
 
   private static Drawn put(
       String key, String name, byte[] value, Condition condition, int ttlMillis) {
-    KvRequest put = Writes.put(bytes(key), value, precondition(condition), ttlMillis);
+    KvRequest put = KeyWrites.put(bytes(key), value, precondition(condition), ttlMillis);
     return new Drawn(key, put, new Action.Put(name, condition));
   }
 
@@ -104,7 +104,7 @@ final class Operations {
     if (random.nextInt(5) == 0) {
       return new Drawn(
           key,
-          Writes.delete(bytes(key), precondition(condition), values % 2 == 0),
+          KeyWrites.delete(bytes(key), precondition(condition), values % 2 == 0),
           new Action.Delete(condition));
     }
     if (isCounter(key)) {
@@ -126,7 +126,7 @@ final class Operations {
     }
     long by = random.nextInt(-5, 10);
     long min = random.nextBoolean() ? 0 : Long.MIN_VALUE;
-    return new Drawn(key, Writes.add(bytes(key), by, min), new Action.Increment(by, min));
+    return new Drawn(key, KeyWrites.add(bytes(key), by, min), new Action.Increment(by, min));
   }
 
   /** The name, a space and padding, so that values differ in size. */
@@ -163,7 +163,7 @@ final class Operations {
     String value = "v" + ++values;
     if (values % 4 == 0) {
       return new Drawn(
-          key, Writes.getAndTouch(bytes(key), 50 + random.nextInt(4_000)), new Action.Get());
+          key, KeyWrites.getAndTouch(bytes(key), 50 + random.nextInt(4_000)), new Action.Get());
     }
     return put(key, value, value(value, random), Condition.NONE, 50 + random.nextInt(4_000));
   }

@@ -107,7 +107,7 @@ public final class WriteChain {
       return;
     }
     KvRequest put =
-        Writes.put(write.key().toByteArray(), write.value().toByteArray(), Conditions.NONE, 0);
+        KeyWrites.put(write.key().toByteArray(), write.value().toByteArray(), Conditions.NONE, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
     balancer.<KvAnswer>call(
         reply -> {

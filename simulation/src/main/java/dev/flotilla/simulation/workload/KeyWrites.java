@@ -12,8 +12,8 @@ import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.operation.Conditions;
 
 /** The writes of simulated clients. */
-final class Writes {
-  private Writes() {}
+final class KeyWrites {
+  private KeyWrites() {}
 
   static Write put(byte[] key, byte[] value, Condition condition, long ttlMillis) {
     Put.Builder put = Put.newBuilder().setKey(unsafeWrap(key)).setValue(unsafeWrap(value));
