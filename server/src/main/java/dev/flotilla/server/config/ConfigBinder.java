@@ -190,7 +190,7 @@ final class ConfigBinder {
         return scalar;
       }
     } catch (InvalidValueException e) {
-      throw error(path, e.getMessage());
+      throw error(path, "expected " + form(type) + ", " + e.found());
     } catch (JacksonException | IllegalArgumentException e) {
       // reported below
     }
