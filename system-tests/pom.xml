@@ -117,12 +117,13 @@
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>launcher-fixtures</id>
+            <id>fixtures</id>
             <goals>
               <goal>add-test-source</goal>
             </goals>
             <configuration>
               <sources>
+                <source>${project.basedir}/src/fixtures/java</source>
                 <source>${project.basedir}/../launcher/src/fixtures/java</source>
               </sources>
             </configuration>

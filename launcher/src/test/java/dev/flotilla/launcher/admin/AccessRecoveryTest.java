@@ -3,16 +3,11 @@ package dev.flotilla.launcher.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.server.node.BalancerInstance;
-import dev.flotilla.testing.FreePorts;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,18 +25,8 @@ final class AccessRecoveryTest {
   @Test
   void whoReachesTheNodesGetsANewRootTokenAndKeepsTheUsers() throws Exception {
     Path data = Files.createDirectory(temp.resolve("data"));
-    ClusterConfig config =
-        new DataDirectory(data).prepare(new LocalLayout(FreePorts.base(), 1, 1), Overrides.none());
-    JvmCluster cluster =
-        JvmCluster.start(
-            config,
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (_, reason, cause) -> {
-              throw new AssertionError(reason, cause);
-            });
-    try {
-      assertThat(Readiness.await(config, TIMEOUT, () -> false, _ -> {}).missing()).isEmpty();
+    try (InJvmCluster cluster = ClusterBuilder.in(data).upInThisJvm(1, 1)) {
+      ClusterConfig config = cluster.config();
       String url = "http://" + config.balancer().advertise();
       token("access", "add-user", "ann", "-c", url);
       String lost = token("access", "enable", "-c", url);
@@ -59,8 +44,6 @@ final class AccessRecoveryTest {
       CommandRun list = new CommandRun();
       list.run("access", "-c", url, "--token-file", found);
       assertThat(list.out()).contains("ann");
-    } finally {
-      cluster.stop(Duration.ofSeconds(10));
     }
   }
 

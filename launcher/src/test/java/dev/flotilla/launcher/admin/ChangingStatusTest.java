@@ -3,15 +3,10 @@ package dev.flotilla.launcher.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.BalancerInstance;
-import dev.flotilla.testing.FreePorts;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -34,18 +29,8 @@ final class ChangingStatusTest {
   @Test
   void statusAndMetricsFollowAGroupThatComesAndGoes() throws Exception {
     Path data = Files.createDirectory(temp.resolve("data"));
-    ClusterConfig config =
-        new DataDirectory(data).prepare(new LocalLayout(FreePorts.base(), 1, 3), Overrides.none());
-    JvmCluster cluster =
-        JvmCluster.start(
-            config,
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (_, reason, cause) -> {
-              throw new AssertionError(reason, cause);
-            });
-    try {
-      assertThat(Readiness.await(config, TIMEOUT, () -> false, _ -> {}).missing()).isEmpty();
+    try (InJvmCluster cluster = ClusterBuilder.in(data).upInThisJvm(1, 3)) {
+      ClusterConfig config = cluster.config();
       String url = "http://" + config.balancer().advertise();
       List<String> sources = List.of(url, data.resolve("flotilla.yaml").toString());
       // With this weight of g1, the new group gets few slots.
@@ -80,8 +65,6 @@ final class ChangingStatusTest {
             }
             assertThat(metrics(url)).contains("group=\"g1\"").doesNotContain("group=\"g2\"");
           });
-    } finally {
-      cluster.stop(Duration.ofSeconds(10));
     }
   }
 

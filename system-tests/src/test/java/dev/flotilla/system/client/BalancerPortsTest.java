@@ -58,7 +58,7 @@ final class BalancerPortsTest {
   @Test
   void eachNamespaceHasItsOwnPortKeysAndRevisions() throws Exception {
     Duration minute = Duration.ofMinutes(1);
-    try (SmallCluster cluster = new SmallCluster(folder, true, "");
+    try (SmallCluster cluster = new SmallCluster(folder, true);
         FlotillaClient client =
             FlotillaClient.builder(cluster.node).connectTimeout(minute).timeout(minute).connect()) {
       assertThat(client.keyspace("jobs").put("a", "job"))
@@ -91,7 +91,8 @@ final class BalancerPortsTest {
         new SmallCluster(
             folder,
             false,
-            ", access: access.yaml, jwt: {issuer: login, audience: db, keys: keys.json}")) {
+            "access: access.yaml",
+            "jwt: {issuer: login, audience: db, keys: keys.json}")) {
       String permitted = cluster.balancer + "/v1/kv/a?add=1";
       assertThat(awaitRange(cluster.etcd, token)).contains("revision");
       Awaitility.await().until(() -> post(permitted, "", token).statusCode() == 200);

@@ -20,13 +20,13 @@ import dev.flotilla.client.StoredValue;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.shedlock.FlotillaLockProvider;
 import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.Timer;
@@ -61,7 +61,7 @@ class FlotillaClientTest {
   @TempDir private static Path temp;
 
   private static ClusterConfig config;
-  private static JvmCluster cluster;
+  private static InJvmCluster cluster;
   private static FlotillaClient client;
 
   @BeforeAll
@@ -76,21 +76,14 @@ class FlotillaClientTest {
                 .connectTimeout(Duration.ofMinutes(1))
                 .timeout(Duration.ofSeconds(30))
                 .connect());
-    cluster =
-        JvmCluster.start(
-            config,
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (exitCode, reason, cause) -> {
-              throw new AssertionError("fatal " + exitCode + ": " + reason, cause);
-            });
+    cluster = ClusterBuilder.inThisJvm(config);
     client = connecting.join();
   }
 
   @AfterAll
   static void stop() {
     client.close();
-    cluster.stop(Duration.ofSeconds(10));
+    cluster.close();
   }
 
   private static String node(int id) {

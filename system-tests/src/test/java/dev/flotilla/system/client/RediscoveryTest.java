@@ -8,10 +8,8 @@ import dev.flotilla.client.Change;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.ShardedWatch;
-import dev.flotilla.launcher.cluster.JvmCluster;
-import dev.flotilla.server.config.ClusterYaml;
-import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,28 +27,13 @@ class RediscoveryTest {
 
   private final int balancerPort = FreePorts.base();
   @TempDir private Path temp;
-  private @Nullable JvmCluster cluster;
+  private @Nullable InJvmCluster cluster;
 
   private void restart(String name) throws IOException {
     stop();
-    int nodePort = FreePorts.base();
-    String yaml =
-        """
-        cluster: %s
-        bootstrap: true
-        groups: [{name: g1, nodes: [n1]}]
-        nodes: [{name: n1, grpc: "127.0.0.1:%d", http: "127.0.0.1:%d"}]
-        balancer: {http: "127.0.0.1:%d"}
-        """
-            .formatted(name, nodePort + 1, nodePort + 2, balancerPort);
-    cluster =
-        JvmCluster.start(
-            ClusterYaml.parse("flotilla.yaml", yaml, temp.resolve(name), Overrides.none()),
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (exitCode, reason, cause) -> {
-              throw new AssertionError("fatal " + exitCode + ": " + reason, cause);
-            });
+    ClusterBuilder builder =
+        ClusterBuilder.in(temp.resolve(name)).named(name).nodes(1).group("g1", "n1");
+    cluster = builder.balancerPort(balancerPort).inThisJvm();
   }
 
   @AfterEach

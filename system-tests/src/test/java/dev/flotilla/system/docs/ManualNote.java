@@ -17,7 +17,7 @@ public record ManualNote(String page, String prefix, String kind, String argumen
   private static final Pattern LINE =
       Pattern.compile("(.+?) +=> (run by|covered by|same as|not run|before|after):? (.+)");
 
-  private static final Pattern FILE_NAME = Pattern.compile("\\b([A-Z]\\w+|\\w+/pom\\.xml)");
+  private static final Pattern FILE_NAME = Pattern.compile("\\b([A-Z]\\w+|[\\w-]+/pom\\.xml)");
 
   static List<ManualNote> all() throws IOException {
     Path file = MarkdownPage.ROOT.resolve(FILE);

@@ -178,7 +178,7 @@ final class ManualTest {
     try (Stream<Path> modules = Files.list(ROOT)) {
       for (Path module : modules.filter(path -> Files.exists(path.resolve("src/test"))).toList()) {
         found.put(module.getFileName() + "/pom.xml", module.resolve("pom.xml"));
-        try (Stream<Path> files = Files.walk(module.resolve("src/test"))) {
+        try (Stream<Path> files = Files.walk(module.resolve("src"))) {
           files.forEach(
               file -> found.put(file.getFileName().toString().replace(".java", ""), file));
         }

@@ -2,17 +2,11 @@ package dev.flotilla.system.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.JvmCluster;
-import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.observability.LiveScrape;
-import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,20 +43,8 @@ final class MetricsPageTest {
   }
 
   private String page() throws Exception {
-    ClusterConfig config =
-        new DataDirectory(Files.createDirectory(temp.resolve("data")))
-            .prepare(new LocalLayout(FreePorts.base(), 1, 3), Overrides.none());
-    JvmCluster cluster =
-        JvmCluster.start(
-            config,
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (exitCode, reason, cause) -> {
-              throw new AssertionError(reason, cause);
-            });
-    try {
-      Readiness found = Readiness.await(config, Duration.ofSeconds(60), () -> false, text -> {});
-      assertThat(found.missing()).isEmpty();
+    try (InJvmCluster cluster = ClusterBuilder.in(temp.resolve("data")).upInThisJvm(1, 3)) {
+      ClusterConfig config = cluster.config();
       // A leader shows more than a follower, and there may be none when its turn comes.
       LiveScrape scrape =
           Awaitility.await("metrics of a leader")
@@ -73,8 +55,6 @@ final class MetricsPageTest {
                   seen -> seen.names().contains("flotilla_raft_peer_lag_entries"));
       List<String> texts = scrape.targets().stream().map(LiveScrape.Target::text).toList();
       return document(String.join("", texts.subList(0, texts.size() - 1)), texts.getLast());
-    } finally {
-      cluster.stop(Duration.ofSeconds(10));
     }
   }
 

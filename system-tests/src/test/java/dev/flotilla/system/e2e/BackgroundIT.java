@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.system.cluster.Release;
+import dev.flotilla.system.cluster.TestCluster;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +37,7 @@ class BackgroundIT {
     flotilla("stop");
   }
 
-  private TestCluster.Ran flotilla(String... arguments) throws IOException, InterruptedException {
+  private Release.Ran flotilla(String... arguments) throws IOException, InterruptedException {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--data-dir", data().toString()));
     return TestCluster.run(all);
@@ -46,11 +48,11 @@ class BackgroundIT {
   }
 
   private void done(String... arguments) throws IOException, InterruptedException {
-    TestCluster.Ran ran = flotilla(arguments);
+    Release.Ran ran = flotilla(arguments);
     assertThat(ran.exitCode()).as(ran.output()).isEqualTo(ExitCode.DONE);
   }
 
-  private TestCluster.Ran start() throws IOException, InterruptedException {
+  private Release.Ran start() throws IOException, InterruptedException {
     return flotilla("start", "--base-port", port, "--groups", "1", "--enable-chaos");
   }
 
@@ -61,13 +63,13 @@ class BackgroundIT {
   @Test
   void startedFollowedCutOffHealedComparedStoppedAndStartedAgain()
       throws IOException, InterruptedException {
-    TestCluster.Ran started = start();
+    Release.Ran started = start();
     assertThat(started.exitCode()).as(started.output()).isEqualTo(ExitCode.DONE);
     assertThat(started.output())
         .contains("Ready in ", "Dashboard: http://127.0.0.1:" + port + "/", "flotilla stop");
     long pid = supervisor();
     assertThat(ProcessHandle.of(pid)).isPresent();
-    TestCluster.Ran again = start();
+    Release.Ran again = start();
     assertThat(again.exitCode()).isEqualTo(ExitCode.DONE);
     assertThat(again.output()).contains("Already running");
     assertThat(supervisor()).isEqualTo(pid);
@@ -91,12 +93,12 @@ class BackgroundIT {
     }
     assertThat(logs.exitValue()).isEqualTo(ExitCode.DONE);
 
-    TestCluster.Ran stopped = flotilla("stop");
+    Release.Ran stopped = flotilla("stop");
     assertThat(stopped.exitCode()).as(stopped.output()).isEqualTo(ExitCode.DONE);
     assertThat(flotilla("status").output()).contains("No cluster runs from");
     done("stop");
 
-    TestCluster.Ran anew = start();
+    Release.Ran anew = start();
     assertThat(anew.exitCode()).as(anew.output()).isEqualTo(ExitCode.DONE);
     assertThat(flotilla("get", "before").output().strip()).isEqualTo("1");
     assertThat(flotilla("get", "meanwhile").output().strip()).isEqualTo("2");

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.TestCluster;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.SeaweedServer;
 import java.io.IOException;
@@ -42,7 +44,7 @@ final class BackupIT {
 
   @BeforeAll
   static void start() throws IOException {
-    cluster = TestCluster.start(temp.resolve("data"), "--groups", "1");
+    cluster = ClusterBuilder.in(temp.resolve("data")).up("--groups", "1");
   }
 
   @AfterAll

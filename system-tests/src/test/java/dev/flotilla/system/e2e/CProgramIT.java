@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.SuiteSecurity;
+import dev.flotilla.system.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +67,7 @@ class CProgramIT {
     }
     assumeTrue(
         compiler != null && compiler.waitFor() == 0, "needs a C compiler and libcurl's headers");
-    try (TestCluster cluster = TestCluster.start(temp.resolve("data"), "--groups", "1")) {
+    try (TestCluster cluster = ClusterBuilder.in(temp.resolve("data")).up("--groups", "1")) {
       String url = "http://" + cluster.file().balancer().etcd();
       Process first = start("first", program, url, "first");
       awaitLine("first", "leads");

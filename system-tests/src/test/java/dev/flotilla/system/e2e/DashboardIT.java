@@ -7,7 +7,9 @@ import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.slot.Slots;
+import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.SuiteSecurity;
+import dev.flotilla.system.cluster.TestCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -61,7 +63,7 @@ final class DashboardIT {
     assumeTrue(
         Files.isExecutable(BROWSER) && Files.isExecutable(DRIVER),
         "no browser here: Debian's chromium and chromium-driver are needed");
-    cluster = TestCluster.start(directory, "--processes", "--enable-chaos");
+    cluster = ClusterBuilder.in(directory).up("--processes", "--enable-chaos");
     Files.createDirectories(PICTURES);
     ChromeOptions options = new ChromeOptions();
     options.setBinary(BROWSER.toString());

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.system.cluster.Release;
+import dev.flotilla.system.cluster.TestCluster;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +21,7 @@ class DemoIT {
   void aLeaderDiesNothingIsLostAndAllReplicasHoldTheSame()
       throws IOException, InterruptedException {
     int port = FreePorts.base();
-    TestCluster.Ran ran =
+    Release.Ran ran =
         TestCluster.run(List.of("demo", "--base-port", Integer.toString(port), "-o", "json"));
     assertThat(ran.exitCode()).as(ran.output()).isEqualTo(ExitCode.DONE);
     // The output includes standard error, where a slow move shows its progress.

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.server.json.Json;
+import dev.flotilla.system.cluster.Release;
+import dev.flotilla.system.cluster.TestCluster;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor.Version;
 import java.nio.file.Files;
@@ -158,8 +160,7 @@ class DistributionIT {
     assumeTrue(
         Files.isDirectory(Path.of("../simulation/target/flotilla")),
         "this build leaves out the simulator");
-    TestCluster.Ran simulated =
-        TestCluster.run(List.of("simulate", "--seeds", "2", "--from", "11"));
+    Release.Ran simulated = TestCluster.run(List.of("simulate", "--seeds", "2", "--from", "11"));
     assertThat(simulated.exitCode()).as(simulated.output()).isZero();
     assertThat(simulated.output()).contains("2 seeds").doesNotContain("Exception");
   }
@@ -168,7 +169,7 @@ class DistributionIT {
   void anUnknownHostIsNoStackTrace(@TempDir Path folder) throws Exception {
     Path file = folder.resolve("c.json");
     Files.writeString(file, "{\"peers\":[{\"id\":1,\"address\":\"no.such.host.invalid:8081\"}]}");
-    TestCluster.Ran status = TestCluster.run(List.of("status", "-c", file.toString()));
+    Release.Ran status = TestCluster.run(List.of("status", "-c", file.toString()));
     assertThat(status.output()).contains("down").doesNotContain("\tat ", "WARNING");
   }
 }

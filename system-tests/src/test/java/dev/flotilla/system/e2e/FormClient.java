@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /** Form posts to the balancer, as {@code curl -d} sends them. */
-final class FormClient implements AutoCloseable {
+public final class FormClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
   private final HttpClient http =
@@ -22,26 +22,26 @@ final class FormClient implements AutoCloseable {
           .build();
   private final URI uri;
 
-  FormClient(String balancer) {
+  public FormClient(String balancer) {
     uri = URI.create(SuiteSecurity.url(balancer) + "/request");
   }
 
   /** A whole answer. */
-  record Answer(int status, String body, String group, long term) {
-    boolean isSuccess() {
+  public record Answer(int status, String body, String group, long term) {
+    public boolean isSuccess() {
       return status == 200 && body.contains("\"error_code\":\"SUCCESS\"");
     }
   }
 
-  Answer set(String key, String value) throws IOException {
+  public Answer set(String key, String value) throws IOException {
     return send(key, "SET|" + key + "|" + value);
   }
 
-  Answer get(String key) throws IOException {
+  public Answer get(String key) throws IOException {
     return send(key, "GET|" + key + "|");
   }
 
-  Answer delete(String key) throws IOException {
+  public Answer delete(String key) throws IOException {
     return send(key, "DELETE|" + key + "|");
   }
 

@@ -3,7 +3,9 @@ package dev.flotilla.system.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.SuiteSecurity;
+import dev.flotilla.system.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +66,7 @@ class GreedyCallersIT {
 
   private void smallClientsAreServed(TestReporter figures, long maxMib, String... arguments)
       throws IOException {
-    try (TestCluster cluster = TestCluster.start(directory.resolve("data"), arguments)) {
+    try (TestCluster cluster = ClusterBuilder.in(directory.resolve("data")).up(arguments)) {
       ProcessFile before = cluster.file();
       CheckedTraffic traffic = new CheckedTraffic(cluster.balancer());
       GreedyCallers greedy = new GreedyCallers(cluster.balancer()).writeValues();

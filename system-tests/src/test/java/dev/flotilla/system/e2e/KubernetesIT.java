@@ -14,8 +14,10 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import dev.flotilla.system.cluster.SuiteSecurity.Party;
+import dev.flotilla.system.cluster.TestCluster;
 import dev.flotilla.testing.FreePorts;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
@@ -62,7 +64,7 @@ class KubernetesIT {
     assumeTrue(!SuiteSecurity.ON, "the server is started without a client certificate");
     String events = "127.0.0.1:" + KubeApiServer.freePort();
     try (TestCluster cluster =
-            TestCluster.start(withEventsGroup(events), "--processes", "--groups", "1");
+            ClusterBuilder.in(withEventsGroup(events)).up("--processes", "--groups", "1");
         KubeApiServer server =
             new KubeApiServer(
                 program.get(), temp.resolve("kube"), cluster.file().balancer().etcd(), events)) {

@@ -15,18 +15,18 @@ import java.util.concurrent.atomic.AtomicLong;
  * remember what was acknowledged. A write whose answer was anything but success may have happened
  * or not; its key is then left alone.
  */
-final class Ledger implements AutoCloseable {
+public final class Ledger implements AutoCloseable {
   private final String balancer;
   private final Map<String, String> acked = new ConcurrentSkipListMap<>();
   private final AtomicLong open = new AtomicLong();
   private final AtomicBoolean running = new AtomicBoolean(true);
   private final List<Thread> writers = new ArrayList<>();
 
-  Ledger(String balancer) {
+  public Ledger(String balancer) {
     this.balancer = balancer;
   }
 
-  Ledger start(int clients, String prefix) {
+  public Ledger start(int clients, String prefix) {
     for (int client = 0; client < clients; client++) {
       String name = prefix + client;
       writers.add(Thread.ofPlatform().daemon().name("writer-" + name).start(() -> write(name)));
@@ -53,11 +53,11 @@ final class Ledger implements AutoCloseable {
     }
   }
 
-  long ackedCount() {
+  public long ackedCount() {
     return acked.size();
   }
 
-  long openCount() {
+  public long openCount() {
     return open.get();
   }
 
@@ -77,7 +77,7 @@ final class Ledger implements AutoCloseable {
   }
 
   /** Reads every acknowledged write back. */
-  void assertNothingIsLost() throws IOException {
+  public void assertNothingIsLost() throws IOException {
     try (FormClient client = new FormClient(balancer)) {
       List<String> lost = new ArrayList<>();
       for (Map.Entry<String, String> write : acked.entrySet()) {

@@ -11,6 +11,8 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,8 +50,8 @@ class LostMajorityIT {
   @BeforeAll
   static void start() throws IOException {
     cluster =
-        TestCluster.start(
-            directory.resolve("data"), "--processes", "--secure", "--groups", "2", "--nodes", "5");
+        ClusterBuilder.in(directory.resolve("data"))
+            .up("--processes", "--secure", "--groups", "2", "--nodes", "5");
     tls = cluster.directory().resolve("tls");
     client =
         FlotillaClient.builder(cluster.file().nodes().getFirst().grpc())
@@ -174,7 +176,7 @@ class LostMajorityIT {
     client.keyspace().put("config", "later");
 
     String[] up = {"--restore", snapshot.toString(), "--groups", "1", "--nodes-per-group", "1"};
-    try (TestCluster restored = TestCluster.start(directory.resolve("restored"), up);
+    try (TestCluster restored = ClusterBuilder.in(directory.resolve("restored")).up(up);
         FlotillaClient reader = FlotillaClient.connect(restored.file().nodes().getFirst().grpc())) {
       assertThat(reader.keyspace().get("config").orElseThrow().text()).isEqualTo("saved");
       assertThat(reader.get(KEYS.getFirst())).as("sharded keys are not in the file").isEmpty();

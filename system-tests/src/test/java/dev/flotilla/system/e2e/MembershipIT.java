@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.SuiteAdmin;
+import dev.flotilla.system.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,8 +50,8 @@ class MembershipIT {
   @BeforeAll
   static void start() throws IOException {
     cluster =
-        TestCluster.start(
-            directory.resolve("data"), "--processes", "--groups", "1", "--nodes-per-group", "3");
+        ClusterBuilder.in(directory.resolve("data"))
+            .up("--processes", "--groups", "1", "--nodes-per-group", "3");
     for (String name : LATER) {
       cluster.join(name, "g1");
     }
@@ -179,7 +182,7 @@ class MembershipIT {
     traffic.phase(phase);
     List<String> command = new ArrayList<>(List.of("members", verb, "g1"));
     command.addAll(List.of(nodes));
-    TestCluster.Ran ran = cluster.command(command.toArray(String[]::new));
+    Release.Ran ran = cluster.command(command.toArray(String[]::new));
     assertThat(ran.exitCode()).as(String.join(" ", command) + ": " + ran.output()).isZero();
     switch (verb) {
       case "add" -> members.add(nodes[0]);

@@ -3,6 +3,8 @@ package dev.flotilla.system.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +33,7 @@ class NodesIT {
       up.add("--processes");
     }
     try (TestCluster cluster =
-        TestCluster.start(directory.resolve("data"), up.toArray(String[]::new))) {
+        ClusterBuilder.in(directory.resolve("data")).up(up.toArray(String[]::new))) {
       run("set", "greeting", "hello");
       cluster.startNew("n3", "--zone", "b");
       cluster.awaitListed("n3");

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,8 +83,8 @@ class OrphanIT {
   }
 
   private TestCluster startOneNode() throws IOException {
-    return TestCluster.start(
-        directory.resolve("data"), "--processes", "--groups", "1", "--nodes-per-group", "1");
+    return ClusterBuilder.in(directory.resolve("data"))
+        .up("--processes", "--groups", "1", "--nodes-per-group", "1");
   }
 
   private static void inThisJvm(TestCluster cluster, String... arguments) {

@@ -8,7 +8,9 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.testing.FreePorts;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.ProcessCluster;
+import dev.flotilla.system.cluster.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,12 +18,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.IntSummaryStatistics;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -41,13 +39,12 @@ class PlacementIT {
 
   @TempDir private Path directory;
 
-  private final int base = FreePorts.base();
-  private final String balancer = "127.0.0.1:" + base;
-  private final Map<String, Process> processes = new TreeMap<>();
+  private ProcessCluster cluster;
+  private String balancer;
 
   @AfterEach
   void killAll() {
-    kill(processes.keySet().toArray(String[]::new));
+    cluster.close();
   }
 
   @Test
@@ -66,8 +63,8 @@ class PlacementIT {
       assertThat(run("placement")).contains("n3 does not answer", "waits: it may come back");
       ledger.close();
       ledger.assertNothingIsLost();
-      startNode(3);
-      startNode(6);
+      cluster.node(3).start();
+      cluster.node(6).start();
       await("the zone is back", () -> overview().nodes().stream().allMatch(Overview.Node::answers));
       await("no step is left", () -> placement().steps().isEmpty());
       assertThat(audit()).as("a zone that comes back needs no repair").doesNotContain("(repair");
@@ -84,8 +81,9 @@ class PlacementIT {
       traffic.phase("6 three nodes join");
       run("placement", "set", "dead-after=10m");
       for (int node = 7; node <= 9; node++) {
-        String http = "127.0.0.1:" + (base + node);
-        startNode(node, "--zone", zone(node), "--grpc", grpc(node), "--http", http);
+        String grpc = cluster.grpcAddress(node);
+        String http = cluster.httpAddress(node);
+        cluster.addNode("--zone", zone(node), "--grpc", grpc, "--http", http).start();
       }
       await("balance", this::isBalanced);
       assertEachGroupHasALiveVoterInEachZone();
@@ -108,68 +106,40 @@ class PlacementIT {
 
   /** Five groups and {@code meta}: three replicas on each node, one voter in each zone. */
   private void found() throws IOException {
-    String nodes =
-        IntStream.rangeClosed(1, 6)
-            .mapToObj(
-                id -> "  - {name: n%s, zone: %s, grpc: '%s'}".formatted(id, zone(id), grpc(id)))
-            .collect(Collectors.joining("\n"));
-    Files.writeString(
-        file(),
-        """
-        cluster: placed
-        bootstrap: true
-        groups:
-          - {name: g1, nodes: [n1, n2, n3]}
-          - {name: g2, nodes: [n4, n5, n6]}
-          - {name: g3, nodes: [n1, n5, n3]}
-          - {name: g4, nodes: [n4, n2, n6]}
-          - {name: g5, nodes: [n4, n5, n6]}
-        nodes:
-        %s
-        balancer: {http: '%s'}
-        placement: {cooldown: 2s, min-uptime: 2s, recovered-after: 2s, max-disk-percent: 100}
-        """
-            .formatted(nodes, balancer));
-    for (int node = 1; node <= 6; node++) {
-      startNode(node);
-    }
-    start("balancer", List.of("balancer"));
+    cluster =
+        ClusterBuilder.in(directory)
+            .named("placed")
+            .unsupervised()
+            .nodes(6, ZONES.toArray(String[]::new))
+            .group("g1", "n1, n2, n3")
+            .group("g2", "n4, n5, n6")
+            .group("g3", "n1, n5, n3")
+            .group("g4", "n4, n2, n6")
+            .group("g5", "n4, n5, n6")
+            .with(
+                "placement: {paused: true, cooldown: 2s, min-uptime: 2s, recovered-after: 2s,"
+                    + " max-disk-percent: 100}")
+            .processes();
+    balancer = cluster.balancerAddress();
+    cluster.startAll();
     await("the balancer", () -> !run("nodes").isEmpty());
     assertThat(overview().nodes()).hasSize(6);
     await("the cluster", () -> leadersAreKnown(overview()) && placement().paused());
     assertThat(run("placement", "resume")).contains("cooldown=2s");
   }
 
-  private Path file() {
-    return directory.resolve("cluster.yaml");
-  }
-
   private static String zone(int node) {
     return ZONES.get((node - 1) % ZONES.size());
   }
 
-  private String grpc(int node) {
-    return "127.0.0.1:" + (base - 1_080 + node);
-  }
-
-  private void startNode(int node, String... flags) throws IOException {
-    start("n" + node, Stream.concat(Stream.of("node", "n" + node), Stream.of(flags)).toList());
-  }
-
-  private void start(String name, List<String> arguments) throws IOException {
-    processes.put(name, TestCluster.begin(directory.resolve(name + ".out"), onCluster(arguments)));
-  }
-
   private String[] onCluster(List<String> arguments) {
     List<String> all = new ArrayList<>(arguments);
-    all.addAll(List.of("--cluster", file().toString()));
+    all.addAll(List.of("--cluster", cluster.file().toString()));
     return all.toArray(String[]::new);
   }
 
   private void kill(String... names) {
-    List<Process> killed = Stream.of(names).map(processes::remove).toList();
-    killed.forEach(Process::destroyForcibly);
-    killed.forEach(process -> process.onExit().join());
+    ServerProcess.killAll(Stream.of(names).map(cluster::node).toList());
   }
 
   private String run(String... arguments) {
@@ -193,8 +163,8 @@ class PlacementIT {
           .ignoreExceptionsInstanceOf(IllegalStateException.class)
           .until(condition);
     } catch (ConditionTimeoutException e) {
-      for (String name : processes.keySet()) {
-        System.out.println(name + ": " + Files.readString(directory.resolve(name + ".out")));
+      for (ServerProcess process : cluster.processes()) {
+        System.out.println(process.name() + ": " + process.printed());
       }
       throw new AssertionError(what + "\n" + run("placement") + run("nodes") + audit(), e);
     }
@@ -253,7 +223,7 @@ class PlacementIT {
           .as(group.toString())
           .isSubsetOf("leader", "voter");
       assertThat(group.path("members").findValuesAsString("node"))
-          .allMatch(processes::containsKey)
+          .allMatch(name -> cluster.node(name).isAlive())
           .map(name -> zone(Integer.parseInt(name.substring(1))))
           .containsExactlyInAnyOrderElementsOf(ZONES);
     }

@@ -18,7 +18,10 @@ import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.slot.Slots;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.SuiteSecurity;
+import dev.flotilla.system.cluster.TestCluster;
 import dev.flotilla.system.faults.PlainHttp;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -78,14 +81,8 @@ class ReshardingIT {
   @BeforeAll
   static void start() throws IOException {
     cluster =
-        TestCluster.start(
-            directory.resolve("data"),
-            "--processes",
-            "--enable-chaos",
-            "--groups",
-            "3",
-            "--nodes",
-            "4");
+        ClusterBuilder.in(directory.resolve("data"))
+            .up("--processes", "--enable-chaos", "--groups", "3", "--nodes", "4");
     client = SuiteSecurity.client(cluster.file().nodes().getFirst().grpc()).connect();
     balancer = new HttpApi(URI.create("http://" + cluster.balancer()), Duration.ofSeconds(30));
     api = new TopologyApi(balancer);
@@ -153,13 +150,13 @@ class ReshardingIT {
       holdAt("decide");
       cluster.killSupervisorAndAll();
       cluster.up();
-      TestCluster.Ran again = cluster.command("groups", "add", "g7", "--no-wait");
+      Release.Ran again = cluster.command("groups", "add", "g7", "--no-wait");
       assertThat(again.exitCode()).as(again.output()).isZero();
       awaitDone(clients);
       assertThat(table().owners()).isEqualTo(ring().owners()).contains(7);
       finish(clients);
     }
-    TestCluster.Ran verified = cluster.command("verify");
+    Release.Ran verified = cluster.command("verify");
     assertThat(verified.exitCode()).as(verified.output()).isZero();
   }
 
@@ -172,7 +169,7 @@ class ReshardingIT {
           .atMost(PATIENCE)
           .until(() -> node("n5").filter(Overview.Node::answers).isPresent());
       String leaving = cluster.awaitLeaderOf("meta");
-      TestCluster.Ran removed = cluster.command("nodes", "remove", leaving);
+      Release.Ran removed = cluster.command("nodes", "remove", leaving);
       assertThat(removed.exitCode()).as(removed.output()).isZero();
       assertThat(node(leaving)).isEmpty();
       assertThat(node("n5").orElseThrow().groups()).contains("meta");
@@ -195,7 +192,7 @@ class ReshardingIT {
     SlotTable before = table();
     long beganNanos = System.nanoTime();
     long requests = clients.requests();
-    TestCluster.Ran ran = cluster.command("groups", verb, group, "--no-wait");
+    Release.Ran ran = cluster.command("groups", verb, group, "--no-wait");
     assertThat(ran.exitCode()).as(ran.output()).isZero();
     SlotTable after = ring();
     Awaitility.await(verb + " " + group)

@@ -3,7 +3,9 @@ package dev.flotilla.system.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.SuiteAdmin;
+import dev.flotilla.system.cluster.TestCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -56,7 +58,7 @@ class SoakIT {
   @Test
   void readsAndDisksDoNotAge(TestReporter figures) throws Exception {
     try (TestCluster cluster =
-            TestCluster.start(temp.resolve("data"), "--processes", "--groups", "1");
+            ClusterBuilder.in(temp.resolve("data")).up("--processes", "--groups", "1");
         SuiteAdmin admin = new SuiteAdmin();
         SoakLoad load = new SoakLoad(cluster.file())) {
       load.writeStableKeys();

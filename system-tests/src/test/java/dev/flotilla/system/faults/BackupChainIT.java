@@ -25,6 +25,8 @@ import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.TargetRecord;
 import dev.flotilla.server.layout.FileLayout;
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.system.cluster.SuiteAdmin;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import java.io.IOException;
@@ -67,7 +69,7 @@ final class BackupChainIT {
     assumeTrue(HostTools.fakeTime().isPresent(), "needs libfaketime");
     Path storage = Files.createDirectory(temp.resolve("storage"));
     mount(storage);
-    try (SkewedCluster nodes = new SkewedCluster(temp.resolve("cluster"));
+    try (SkewedCluster nodes = new SkewedCluster(temp.resolve("cluster"), target());
         Network connections = SuiteSecurity.adminNetwork();
         ClusterSource view = new GrpcClusterSource("chain", nodes.addresses(), connections)) {
       cluster = nodes;
@@ -97,9 +99,9 @@ final class BackupChainIT {
   }
 
   private void run(Path storage) throws Exception {
-    List.of(1, 2, 3).forEach(cluster::start);
+    cluster.nodes().forEach(ServerProcess::start);
     await("a first cut", () -> source.cut().getGroupsCount() == 5);
-    agent = cluster.agent(target());
+    agent = cluster.agent;
     agent.start();
     try (FlotillaClient connected =
             SuiteSecurity.client(cluster.addresses().toArray(String[]::new)).connect();
@@ -108,10 +110,10 @@ final class BackupChainIT {
       chain = writer;
       awaitRestorable("the first backup");
 
-      cluster.makeLeaderOfMeta(2, PATIENCE);
-      cluster.kill(2);
+      cluster.makeLeader("meta", 2, PATIENCE);
+      cluster.node(2).kill();
       awaitRestorable("the loss of the coordinator");
-      cluster.start(2);
+      cluster.node(2).start();
       await("n2 answers", () -> !Double.isNaN(cluster.metric(2, "backup_gaps")));
 
       moveSlots(2);
@@ -147,7 +149,7 @@ final class BackupChainIT {
   }
 
   private void moveSlots(int weightOfG1) throws IOException {
-    try (MetaConnection meta = new MetaConnection(FileLayout.of(cluster.config), network);
+    try (MetaConnection meta = new MetaConnection(FileLayout.of(cluster.config()), network);
         GrpcClusterAdmin admin = new GrpcClusterAdmin(network)) {
       StateStore store = StateStore.in(meta.store());
       ClusterOperations operations =
@@ -170,8 +172,8 @@ final class BackupChainIT {
 
   private void killEverything(int round) throws IOException {
     for (int node : List.of(3, 1, 2)) {
-      cluster.kill(node);
-      cluster.start(node);
+      cluster.node(node).kill();
+      cluster.node(node).start();
       await("n" + node + " answers", () -> !Double.isNaN(cluster.metric(node, "backup_gaps")));
       awaitRestorable("a restart of n" + node);
     }
@@ -188,13 +190,13 @@ final class BackupChainIT {
         "a spool", () -> cluster.metric(2, "backup_spooled_bytes") >= SkewedCluster.WAL_BYTES / 16);
     ArchiveProgress before = progress();
     agent.signal("STOP");
-    long end = SuiteAdmin.leader(cluster.view(), "g1").orElseThrow().replica().getLastIndex();
+    long end = SuiteAdmin.leader(cluster.view(false), "g1").orElseThrow().replica().getLastIndex();
     writeBulk(2 * SkewedCluster.WAL_BYTES);
     await(
         "every replica has compacted entries that the agent lacks",
         () -> {
           writeBulk(SkewedCluster.WAL_BYTES / 16);
-          return SuiteAdmin.replicas(cluster.view(), "g1")
+          return SuiteAdmin.replicas(cluster.view(false), "g1")
                   .filter(it -> it.getFirstIndex() > end + 50)
                   .count()
               == 3;

@@ -77,7 +77,7 @@ final class BusyClusterIT {
 
   @Test
   void fullLoadOnBusyCoresChangesNothing(TestReporter reporter) throws Exception {
-    try (TimedWriters writers = new TimedWriters(cluster.balancerAddress, 32, Duration.ZERO)) {
+    try (TimedWriters writers = new TimedWriters(cluster.balancerAddress(), 32, Duration.ZERO)) {
       watch(reporter, writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(MINUTES));
     }
   }
@@ -85,7 +85,7 @@ final class BusyClusterIT {
   @Test
   void nodesThatAreAllEquallySlowChangeNothing(TestReporter reporter) throws Exception {
     try (PeriodicStop _ = new PeriodicStop(cluster.ids().stream().map(cluster::node).toList());
-        TimedWriters writers = new TimedWriters(cluster.balancerAddress, 4, Duration.ZERO)) {
+        TimedWriters writers = new TimedWriters(cluster.balancerAddress(), 4, Duration.ZERO)) {
       watch(reporter, writers, MINUTES == 0 ? SHORT : Duration.ofMinutes(2));
       // A stopped node may miss one request for its status.
       for (int id : cluster.ids()) {

@@ -3,6 +3,9 @@ package dev.flotilla.system.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.LoopbackNetwork;
+import dev.flotilla.system.cluster.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

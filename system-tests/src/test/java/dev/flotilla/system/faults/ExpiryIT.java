@@ -2,6 +2,8 @@ package dev.flotilla.system.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.Namespaces;
 import dev.flotilla.system.faults.ExpiringKeys.End;
 import java.io.IOException;
 import java.nio.file.Path;

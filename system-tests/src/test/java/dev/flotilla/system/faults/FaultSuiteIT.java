@@ -2,6 +2,9 @@ package dev.flotilla.system.faults;
 
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.flotilla.system.cluster.ClusterNetwork;
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.Namespaces;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,6 +2,8 @@ package dev.flotilla.system.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.ServerProcess;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

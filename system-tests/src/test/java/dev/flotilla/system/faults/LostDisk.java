@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

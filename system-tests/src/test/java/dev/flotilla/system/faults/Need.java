@@ -1,5 +1,8 @@
 package dev.flotilla.system.faults;
 
+import dev.flotilla.system.cluster.ClusterNetwork;
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.Namespaces;
 import java.util.Optional;
 
 /** What a fault cannot do without. Whether it is there is found out by doing it. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.system.cluster.Namespaces;
 import java.util.List;
 import java.util.Set;
 import java.util.function.ToLongFunction;

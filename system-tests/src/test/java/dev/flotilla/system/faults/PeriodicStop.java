@@ -1,5 +1,6 @@
 package dev.flotilla.system.faults;
 
+import dev.flotilla.system.cluster.ServerProcess;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

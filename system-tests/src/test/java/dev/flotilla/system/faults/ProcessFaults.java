@@ -2,6 +2,7 @@ package dev.flotilla.system.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.system.cluster.ServerProcess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package dev.flotilla.system.faults;
 
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.ServerProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

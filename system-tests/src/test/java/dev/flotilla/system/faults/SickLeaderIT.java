@@ -3,6 +3,7 @@ package dev.flotilla.system.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.flotilla.system.cluster.Namespaces;
 import dev.flotilla.system.faults.TimedWriters.Sample;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -55,7 +56,7 @@ final class SickLeaderIT {
   static void start() throws Exception {
     System.out.println("logs: " + directory);
     cluster = WatchedCluster.start(directory, 3, List.of("n1, n2, n3"));
-    writers = new TimedWriters(cluster.balancerAddress, 4, Duration.ofMillis(10));
+    writers = new TimedWriters(cluster.balancerAddress(), 4, Duration.ofMillis(10));
     if (LONG) {
       cluster.overview();
       writers.measure(Duration.ofSeconds(30)); // until the code is compiled
@@ -113,8 +114,8 @@ final class SickLeaderIT {
   }
 
   private static Namespaces namespaces() {
-    Need.onNetwork(cluster.network, Namespaces::tryToFilter).ifPresent(why -> abort(why));
-    return (Namespaces) cluster.network;
+    Need.onNetwork(cluster.network(), Namespaces::tryToFilter).ifPresent(why -> abort(why));
+    return cluster.namespaces();
   }
 
   private static void trial(TestReporter reporter, Duration limit, String cause, Fault fault)

@@ -2,19 +2,13 @@ package dev.flotilla.system.observability;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.connect.HttpApi;
-import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.observability.Dashboards.Expression;
-import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -46,21 +40,12 @@ class ObservabilityIT {
 
   @TempDir static Path temp;
   private static ClusterConfig config;
-  private static JvmCluster cluster;
+  private static InJvmCluster cluster;
 
   @BeforeAll
   static void startAndUse() throws Exception {
-    config =
-        new DataDirectory(Files.createDirectory(temp.resolve("data")))
-            .prepare(new LocalLayout(FreePorts.base(), 1, 3), Overrides.none());
-    cluster =
-        JvmCluster.start(
-            config,
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (exitCode, reason, cause) -> fail("fatal " + exitCode + ": " + reason, cause));
-    Readiness found = Readiness.await(config, Duration.ofSeconds(60), () -> false, text -> {});
-    assertThat(found.missing()).isEmpty();
+    cluster = ClusterBuilder.in(temp.resolve("data")).upInThisJvm(1, 3);
+    config = cluster.config();
     HttpApi client =
         new HttpApi(URI.create("http://" + config.balancer().advertise()), Duration.ofSeconds(10));
     for (int i = 0; i < 50; i++) {
@@ -75,7 +60,7 @@ class ObservabilityIT {
   @AfterAll
   static void stop() {
     if (cluster != null) {
-      cluster.stop(Duration.ofSeconds(10));
+      cluster.close();
     }
   }
 

@@ -14,6 +14,7 @@ import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.system.cluster.ReplaceableNodes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -50,6 +51,8 @@ final class RestoreUnderClientsIT {
   private Path directory;
   private ReplaceableNodes nodes;
   private ClusterConfig firstLife;
+  private int port;
+  private int etcdPort;
   private BalancerInstance balancer;
   private FlotillaClient client;
   private String backups;
@@ -61,6 +64,8 @@ final class RestoreUnderClientsIT {
     backups = directory.resolve("backups").toString();
     nodes = new ReplaceableNodes(directory, 3);
     firstLife = nodes.config();
+    port = firstLife.balancer().advertise().port();
+    etcdPort = firstLife.balancer().etcd().advertise().port();
     run(ExitCode.DONE, "init");
     balancer = BalancerInstance.start(firstLife, BalancerInstance.Operator.PLAIN, null);
     client = FlotillaClient.connect(firstLife.node(1).grpcAddress()).withTimeout(PATIENCE);
@@ -96,10 +101,10 @@ final class RestoreUnderClientsIT {
         .toList();
   }
 
-  private HttpResponse<String> post(int port, String path, String body) throws Exception {
+  private HttpResponse<String> post(int to, String path, String body) throws Exception {
     try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       return http.send(
-          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + to + path))
               .POST(HttpRequest.BodyPublishers.ofString(body))
               .build(),
           HttpResponse.BodyHandlers.ofString());
@@ -148,7 +153,7 @@ final class RestoreUnderClientsIT {
     long token = 0;
     long revision = 0;
     for (int groups : List.of(2, 5)) {
-      try (EveryWatcher watchers = new EveryWatcher(client, nodes.port, nodes.port + 4)) {
+      try (EveryWatcher watchers = new EveryWatcher(client, port, etcdPort)) {
         Lock lock = client.keyspace().lock("job");
         assertThat(lock.token()).isGreaterThan(token);
         token = lock.token();
@@ -169,7 +174,7 @@ final class RestoreUnderClientsIT {
     }
     assertThat(client.keyspace().lock("job").token()).isGreaterThan(token);
     assertThat(client.put(PREFIX + "lost", "2")).isGreaterThan(revision);
-    assertThat(post(nodes.port, "/v1/kv/count?add=7", "").body()).contains("7");
+    assertThat(post(port, "/v1/kv/count?add=7", "").body()).contains("7");
     run(ExitCode.DONE, "verify");
   }
 
@@ -207,8 +212,7 @@ final class RestoreUnderClientsIT {
   void refusedRestoresLeaveTheNodesReadyForASnapshotOfEtcdctl() throws Exception {
     Path snapshot = directory.resolve("snapshot.db");
     try (OutputStream file = Files.newOutputStream(snapshot)) {
-      for (String line :
-          post(nodes.port + 4, "/v3/maintenance/snapshot", "{}").body().lines().toList()) {
+      for (String line : post(etcdPort, "/v3/maintenance/snapshot", "{}").body().lines().toList()) {
         String blob = Json.MAPPER.readTree(line).path("result").path("blob").asString("");
         file.write(Base64.getDecoder().decode(blob));
       }
@@ -226,7 +230,7 @@ final class RestoreUnderClientsIT {
     assertThat(run(ExitCode.FAILED, "restore", backups, "--open", "--to", "2999-01-01T00:00Z"))
         .contains("is after the archive");
     assertThat(
-            post(nodes.port + 4, "/v3/kv/range", "{\"key\":\"Y29uZmln\",\"serializable\":true}")
+            post(etcdPort, "/v3/kv/range", "{\"key\":\"Y29uZmln\",\"serializable\":true}")
                 .statusCode())
         .as("an empty node does not say that a key is absent")
         .isNotEqualTo(200);

@@ -3,7 +3,6 @@ package dev.flotilla.system.security;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -16,10 +15,8 @@ import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.WriterLease;
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
-import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.HttpApi;
-import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -38,7 +35,8 @@ import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.CertificateIdentity;
@@ -95,7 +93,7 @@ class SecureClusterTest {
   private static String section = "";
   private static ClusterConfig config;
   private static CertificateFolder certificates;
-  private static JvmCluster cluster;
+  private static InJvmCluster cluster;
   private static Network network;
   private static Credentials operator;
   private static HttpClient http;
@@ -116,16 +114,10 @@ class SecureClusterTest {
     config = ClusterYaml.read(file, Overrides.of(List.of(), Map.of()));
     Files.createDirectories(config.logDirectory());
     certificates = new CertificateFolder(temp.resolve("tls"));
-    cluster =
-        JvmCluster.start(
-            config,
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (exitCode, reason, cause) -> fail("fatal " + exitCode + ": " + reason, cause));
+    cluster = ClusterBuilder.inThisJvm(config);
     network = new Network(1);
     assertThat(follow("flotilla init ")).doesNotContain("already");
-    assertThat(Readiness.await(config, Duration.ofSeconds(60), () -> false, _ -> {}).missing())
-        .isEmpty();
+    cluster.awaitReady();
     operator = Credentials.load(files(certificates.path(), "admin"));
     http = HttpClient.newBuilder().sslContext(operator.sslContext()).build();
     client =
@@ -172,7 +164,7 @@ class SecureClusterTest {
     http.close();
     operator.close();
     network.close();
-    cluster.stop(Duration.ofSeconds(10));
+    cluster.close();
   }
 
   private static CertificateFiles files(Path folder, String name) {

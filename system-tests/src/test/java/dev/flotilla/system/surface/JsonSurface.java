@@ -2,16 +2,11 @@ package dev.flotilla.system.surface;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.LocalLayout;
-import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.server.node.BalancerInstance;
-import dev.flotilla.testing.FreePorts;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -34,24 +29,11 @@ final class JsonSurface {
   private final SortedSet<String> lines = new TreeSet<>();
 
   static SortedSet<String> lines(Path folder) throws Exception {
-    ClusterConfig config =
-        new DataDirectory(folder)
-            .prepare(new LocalLayout(FreePorts.base(), 1, 3), Overrides.none());
-    JvmCluster cluster =
-        JvmCluster.start(
-            config,
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (exitCode, reason, cause) -> {
-              throw new AssertionError(reason, cause);
-            });
-    try {
-      assertThat(Readiness.await(config, PATIENCE, () -> false, _ -> {}).missing()).isEmpty();
+    try (InJvmCluster cluster = ClusterBuilder.in(folder).upInThisJvm(1, 3)) {
+      ClusterConfig config = cluster.config();
       JsonSurface surface = new JsonSurface();
       surface.read(config);
       return surface.lines;
-    } finally {
-      cluster.stop(Duration.ofSeconds(10));
     }
   }
 

@@ -2,10 +2,14 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.system.cluster.Release;
+import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,12 +55,17 @@ final class EarlierProgramsIT {
   }
 
   private void startAndStop(String[] up) throws Exception {
-    try (NamedProcesses processes = new NamedProcesses(temp)) {
-      processes.start("up", Release.THIS.command(up));
-      processes.await("up", "Ready in");
-      processes.stop("up");
+    Path output = Files.createTempFile(temp, "up", ".out");
+    ServerProcess launcher =
+        new ServerProcess("up", Release.THIS, List.of(), List.of(up), Map.of(), output);
+    try {
+      launcher.start();
+      launcher.awaitPrinted("Ready in");
+      launcher.stop();
+    } finally {
+      launcher.kill();
     }
-    assertThat(Files.readString(temp.resolve("up.out"))).doesNotContain("warning");
+    assertThat(launcher.printed()).doesNotContain("warning");
   }
 
   /** An operator's own file, which every release can read. */

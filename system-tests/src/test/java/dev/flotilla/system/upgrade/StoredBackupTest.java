@@ -37,7 +37,7 @@ final class StoredBackupTest {
   @TempDir Path temp;
 
   @ParameterizedTest
-  @ValueSource(strings = "backup-0.3.0")
+  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation"})
   void itsLogReplaysToWhatItsReleaseAnswered(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
     Map<String, String> exported = new TreeMap<>();

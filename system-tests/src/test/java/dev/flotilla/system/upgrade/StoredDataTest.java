@@ -4,14 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.connect.Readiness;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.json.Json;
-import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.net.URI;
@@ -70,16 +69,8 @@ final class StoredDataTest {
     ClusterConfig config =
         directory.prepare(new LocalLayout(FreePorts.base(), 2, 3, 3), MEMBERS_STAY);
     balancer = "http://" + config.balancer().advertise();
-    JvmCluster cluster =
-        JvmCluster.start(
-            config,
-            false,
-            BalancerInstance.Operator.PLAIN,
-            (exitCode, reason, cause) -> {
-              throw new AssertionError(reason, cause);
-            });
-    try {
-      assertThat(Readiness.await(config, PATIENCE, () -> false, _ -> {}).missing()).isEmpty();
+    try (InJvmCluster cluster = ClusterBuilder.inThisJvm(config)) {
+      cluster.awaitReady();
       JsonNode keys = Json.MAPPER.readTree(temp.resolve("keys.json")).path("keys");
       List<String> values = Files.readAllLines(temp.resolve("values.txt"));
       assertSameKeys(keys, values);
@@ -104,8 +95,6 @@ final class StoredDataTest {
           .contains("\"entryId\":4,");
 
       run("verify", "--timeout", "90s", "-c", data);
-    } finally {
-      cluster.stop(Duration.ofSeconds(10));
     }
   }
 

@@ -1,4 +1,4 @@
-package dev.flotilla.system.e2e;
+package dev.flotilla.system.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,14 +33,14 @@ import java.time.Duration;
 import java.util.Map;
 
 /** A client of a running cluster's group {@code etcd}. */
-public final class EtcdGroup implements AutoCloseable {
+final class EtcdGroup implements AutoCloseable {
   private final int group;
   private final Network network = SuiteSecurity.network();
   private final ThreadTimer timer = new ThreadTimer("test-timer");
   private final GrpcConnections connections;
   private final MvccService service;
 
-  public EtcdGroup(ClusterConfig config) {
+  EtcdGroup(ClusterConfig config) {
     Layout layout = FileLayout.of(config);
     group = config.groupNamed("etcd").id();
     connections = new GrpcConnections(Map.of(), NodeClient.Options.of(layout.clusterId()), network);
@@ -55,7 +55,7 @@ public final class EtcdGroup implements AutoCloseable {
   }
 
   /** Returns the revision of the write. */
-  public long put(String key, ByteString value) {
+  long put(String key, ByteString value) {
     PutRequest put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
     Command command =
@@ -71,7 +71,7 @@ public final class EtcdGroup implements AutoCloseable {
   }
 
   /** The value at a revision, 0 = the newest. */
-  public ByteString get(String key, long revision) {
+  ByteString get(String key, long revision) {
     Query query =
         Query.newBuilder()
             .setRange(

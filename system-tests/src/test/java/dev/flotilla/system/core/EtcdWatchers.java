@@ -1,4 +1,4 @@
-package dev.flotilla.system.e2e;
+package dev.flotilla.system.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,120 @@
+package dev.flotilla.system.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.FlotillaException;
+import dev.flotilla.client.StoredValue;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
+
+/**
+ * Applications that write and count with the Java client. Whatever happens to leaders, they see no
+ * error, and each of their requests takes effect once.
+ */
+final class CountingWriters implements AutoCloseable {
+  private static final int THREADS = 6;
+
+  private final AtomicBoolean stopped = new AtomicBoolean();
+  private final Queue<String> failures = new ConcurrentLinkedQueue<>();
+  private final AtomicLong slowestNanos = new AtomicLong();
+  private final List<Writer> writers = new ArrayList<>();
+  private final FlotillaClient client;
+
+  /**
+   * @param prefix of their keys, which no other step may use
+   */
+  CountingWriters(SharedCluster cluster, String prefix) {
+    client = cluster.client();
+    for (int i = 0; i < THREADS; i++) {
+      writers.add(new Writer(prefix + i));
+    }
+  }
+
+  /** Waits until each has finished a round that it had not begun yet. */
+  void awaitProgress() {
+    for (Writer writer : writers) {
+      long wanted = writer.rounds.get() + 2;
+      Awaitility.await(writer.name + " goes on")
+          .atMost(SharedCluster.PATIENCE)
+          .pollDelay(Duration.ZERO)
+          .until(() -> writer.rounds.get() >= wanted || !failures.isEmpty());
+    }
+    assertThat(failures).isEmpty();
+  }
+
+  /** Ends the writes, checks every key, and says what was seen, in a line. */
+  String finish() throws InterruptedException {
+    stopped.set(true);
+    for (Writer writer : writers) {
+      writer.thread.join();
+    }
+    assertThat(failures).isEmpty();
+    long calls = 0;
+    for (Writer writer : writers) {
+      long rounds = writer.rounds.get();
+      assertThat(rounds).as("it wrote at all").isPositive();
+      assertThat(client.get(writer.name + "/last"))
+          .map(StoredValue::text)
+          .contains(Long.toString(rounds));
+      for (int counter = 0; counter < Writer.COUNTERS; counter++) {
+        assertThat(client.add(writer.counter(counter), 0))
+            .as("%s after %d rounds", writer.counter(counter), rounds)
+            .isEqualTo((rounds + Writer.COUNTERS - 1 - counter) / Writer.COUNTERS);
+      }
+      calls += 2 * rounds;
+    }
+    return String.format(
+        "%d calls, none failed, none doubled; the slowest took %d ms",
+        calls, slowestNanos.get() / 1_000_000);
+  }
+
+  @Override
+  public void close() {
+    stopped.set(true);
+    client.close();
+  }
+
+  /** Puts and adds in turn; the keys are spread over all groups. */
+  private final class Writer {
+    static final int COUNTERS = 8;
+
+    final String name;
+    final Thread thread;
+    final AtomicLong rounds = new AtomicLong();
+
+    Writer(String name) {
+      this.name = name;
+      this.thread = Thread.ofPlatform().daemon().name(name).start(this::write);
+    }
+
+    String counter(int number) {
+      return name + "/counter-" + number;
+    }
+
+    private void write() {
+      while (!stopped.get()) {
+        try {
+          timed(() -> client.add(counter((int) (rounds.get() % COUNTERS)), 1));
+          timed(() -> client.put(name + "/last", Long.toString(rounds.get() + 1)));
+          rounds.incrementAndGet();
+        } catch (FlotillaException e) {
+          failures.add(name + ", round " + rounds + ": " + e);
+          return;
+        }
+      }
+    }
+
+    private void timed(Runnable call) {
+      long begin = System.nanoTime();
+      call.run();
+      slowestNanos.accumulateAndGet(System.nanoTime() - begin, Math::max);
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package dev.flotilla.system.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.Namespaces;
+import dev.flotilla.system.cluster.ProcessCluster;
+import dev.flotilla.system.cluster.SuiteSecurity;
+import dev.flotilla.system.e2e.FormClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.awaitility.Awaitility;
+
+/**
+ * Three nodes with sharded keys, the keyspace {@code etcd} and {@code meta}, and a balancer. The
+ * nodes have networks of their own where the machine allows it. For many kills, up to two more
+ * groups have three nodes each.
+ */
+final class SharedCluster extends ProcessCluster {
+  /** The members of g1 and of etcd. */
+  static final List<Integer> FIRST_NODES = List.of(1, 2, 3);
+
+  /** Above any election's, on a machine that is busy with other things. */
+  static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private SharedCluster(ClusterBuilder builder) throws IOException {
+    super(builder);
+  }
+
+  static SharedCluster start(Path directory, int groups, boolean tls) throws IOException {
+    SharedCluster cluster =
+        new SharedCluster(
+            ClusterBuilder.in(directory)
+                .named("core")
+                .groupsOfThree(groups)
+                .keyspace("etcd", 1001, "n1, n2, n3")
+                .etcdPort()
+                .network(Namespaces.orLoopback(3 * groups))
+                .tls(tls)
+                // Without TLS, commands come from another network than the nodes' own.
+                .with(tls ? "" : "admin: any")
+                // The steps choose nodes by what they lead.
+                .with("placement: {paused: true}"));
+    cluster.startAndAwait(cluster::awaitHealthy);
+    cluster.endBootstrap();
+    return cluster;
+  }
+
+  /** Waits until all replicas have caught up, and the balancer knows the user again. */
+  void awaitServing() {
+    awaitHealthy();
+    awaitCaughtUp();
+    try (FormClient http = new FormClient(balancerAddress())) {
+      Awaitility.await("the balancer answers the user")
+          .atMost(PATIENCE)
+          .pollDelay(Duration.ZERO)
+          .ignoreExceptionsInstanceOf(IOException.class)
+          .until(() -> http.get("absent").isSuccess());
+    }
+  }
+
+  /** A Java client that finds the nodes through the balancer. */
+  FlotillaClient client() {
+    return SuiteSecurity.client(SuiteSecurity.url(balancerAddress()))
+        .timeout(Duration.ofSeconds(30))
+        .connect();
+  }
+
+  String etcdAddress() {
+    return config().balancer().etcd().advertise().toString();
+  }
+
+  /** Starts a killed node, and waits until all replicas have caught up. */
+  void bringBack(String node) {
+    node(node).start();
+    awaitCaughtUp();
+  }
+
+  /** Transfers the leadership of etcd to the leader of g1, and names that node. */
+  String awaitLeaderOfBoth() {
+    return Awaitility.await("one leader of g1 and etcd")
+        .atMost(PATIENCE)
+        .pollDelay(Duration.ZERO)
+        .until(
+            () -> {
+              String leader = awaitLeaderOf("g1");
+              makeLeader("etcd", id(leader), PATIENCE);
+              return leader;
+            },
+            leader -> leader.equals(awaitLeaderOf("g1")));
+  }
+
+  /** Runs a command of the operator, which must succeed, and returns its output. */
+  String run(String... arguments) {
+    List<String> all = new ArrayList<>(List.of(arguments));
+    all.addAll(List.of("--cluster", file().toString()));
+    CommandRun run = CommandRun.quick();
+    assertThat(run.run(all.toArray(String[]::new))).as(() -> run.out() + run.err()).isZero();
+    return run.out();
+  }
+}
