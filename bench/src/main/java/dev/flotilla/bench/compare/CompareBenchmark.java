@@ -9,6 +9,7 @@ import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Deployment;
@@ -18,7 +19,6 @@ import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
 import dev.flotilla.bench.testbed.Turns;
 import dev.flotilla.bench.testbed.Turns.Entrant;
-import dev.flotilla.bench.testbed.Workspace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -72,12 +72,12 @@ public final class CompareBenchmark extends Benchmark {
   private Set<String> installed = Set.of();
   private int failedTrials;
 
-  public CompareBenchmark(Workspace workspace) {
+  public CompareBenchmark(BenchWorkspace workspace) {
     this(workspace, Systems::all, new Load(Scale.KEYS, List.of(64, 256, 1), 120, 30));
   }
 
   CompareBenchmark(
-      Workspace workspace, IntFunction<List<SystemUnderTest>> systemsWithMemory, Load load) {
+      BenchWorkspace workspace, IntFunction<List<SystemUnderTest>> systemsWithMemory, Load load) {
     super(workspace, 28_080);
     this.systemsWithMemory = systemsWithMemory;
     this.load = load;

@@ -6,12 +6,12 @@ import dev.flotilla.bench.report.LargeResult;
 import dev.flotilla.bench.report.ResultFiles;
 import dev.flotilla.bench.server.Machine;
 import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Converters;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
-import dev.flotilla.bench.testbed.Workspace;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.LocalDate;
@@ -49,7 +49,7 @@ public final class LargeBenchmark extends Benchmark {
       description = "Runs each process in a control group with that limit and no swap. Needs root.")
   private boolean hardCap;
 
-  public LargeBenchmark(Workspace workspace) {
+  public LargeBenchmark(BenchWorkspace workspace) {
     super(workspace, 26_080);
   }
 

@@ -5,6 +5,7 @@ import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.FlotillaStarter;
 import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Converters;
@@ -15,7 +16,6 @@ import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
 import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Workspace;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class MovesBenchmark extends Benchmark {
 
   private boolean requestFailed;
 
-  public MovesBenchmark(Workspace workspace) {
+  public MovesBenchmark(BenchWorkspace workspace) {
     super(workspace, 28_080);
   }
 

@@ -8,7 +8,7 @@ import dev.flotilla.bench.scenarios.ScaleBenchmark;
 import dev.flotilla.bench.scenarios.TransferBenchmark;
 import dev.flotilla.bench.scenarios.WatchingBenchmark;
 import dev.flotilla.bench.targets.TargetsBenchmark;
-import dev.flotilla.bench.testbed.Workspace;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import java.nio.file.Path;
 import java.util.Arrays;
 import picocli.CommandLine;
@@ -22,17 +22,19 @@ public final class RunnerMain {
 
   private RunnerMain() {}
 
-  /** The first arguments are the members of a {@link Workspace}, and the others are the user's. */
+  /**
+   * The first arguments are the members of a {@link BenchWorkspace}, and the others are the user's.
+   */
   public static void main(String[] arguments) {
-    Workspace workspace =
-        new Workspace(
+    BenchWorkspace workspace =
+        new BenchWorkspace(
             Path.of(arguments[0]), Path.of(arguments[1]), Path.of(arguments[2]), arguments[3]);
     System.exit(
         commandLine(workspace)
             .execute(Arrays.copyOfRange(arguments, WORKSPACE_ARGUMENTS, arguments.length)));
   }
 
-  static CommandLine commandLine(Workspace workspace) {
+  static CommandLine commandLine(BenchWorkspace workspace) {
     return new CommandLine(new TargetsBenchmark(workspace))
         .addSubcommand(new LargeBenchmark(workspace))
         .addSubcommand(new CompareBenchmark(workspace))

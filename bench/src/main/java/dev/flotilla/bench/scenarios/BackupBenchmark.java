@@ -6,12 +6,12 @@ import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Spread;
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Converters;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Workspace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -60,7 +60,7 @@ public final class BackupBenchmark extends Benchmark {
       description = "A new folder that gets the two backups at the end.")
   private @Nullable Path save;
 
-  public BackupBenchmark(Workspace workspace) {
+  public BackupBenchmark(BenchWorkspace workspace) {
     super(workspace, 24_080);
   }
 

@@ -6,6 +6,7 @@ import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.server.ControlGroups;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Deployment;
@@ -14,7 +15,6 @@ import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
 import dev.flotilla.bench.testbed.Turns;
 import dev.flotilla.bench.testbed.Turns.Entrant;
-import dev.flotilla.bench.testbed.Workspace;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -53,7 +53,7 @@ public final class ScaleBenchmark extends Benchmark {
   @Option(names = "--clients", description = "For each group, over the native stream.")
   private int clients = 64;
 
-  public ScaleBenchmark(Workspace workspace) {
+  public ScaleBenchmark(BenchWorkspace workspace) {
     super(workspace, 21_080);
   }
 

@@ -7,6 +7,7 @@ import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Converters;
@@ -16,7 +17,6 @@ import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
 import dev.flotilla.bench.testbed.Turns;
 import dev.flotilla.bench.testbed.Turns.Entrant;
-import dev.flotilla.bench.testbed.Workspace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -51,7 +51,7 @@ public final class TransferBenchmark extends Benchmark {
       description = "Between two transfers.")
   private double every = 2;
 
-  public TransferBenchmark(Workspace workspace) {
+  public TransferBenchmark(BenchWorkspace workspace) {
     super(workspace, 22_080);
   }
 

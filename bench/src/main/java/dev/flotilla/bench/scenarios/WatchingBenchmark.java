@@ -9,6 +9,7 @@ import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.server.LocalHttp;
 import dev.flotilla.bench.server.Loopback;
 import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.Converters;
@@ -18,7 +19,6 @@ import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
 import dev.flotilla.bench.testbed.Turns;
 import dev.flotilla.bench.testbed.Turns.Entrant;
-import dev.flotilla.bench.testbed.Workspace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +61,7 @@ public final class WatchingBenchmark extends Benchmark {
       description = "A Chromium. Without one, its turns are left out.")
   private String browser = "chromium";
 
-  public WatchingBenchmark(Workspace workspace) {
+  public WatchingBenchmark(BenchWorkspace workspace) {
     super(workspace, 23_080);
   }
 

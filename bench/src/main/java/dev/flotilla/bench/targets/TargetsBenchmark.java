@@ -5,6 +5,7 @@ import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.server.Machine;
 import dev.flotilla.bench.server.PlainServers;
 import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
 import dev.flotilla.bench.testbed.RunLog;
@@ -12,7 +13,6 @@ import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Workspace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,7 +83,7 @@ public final class TargetsBenchmark extends Benchmark {
       description = "Turns of each system in each experiment; at least 3.")
   private int rounds = 3;
 
-  public TargetsBenchmark(Workspace workspace) {
+  public TargetsBenchmark(BenchWorkspace workspace) {
     super(workspace, 25_080);
   }
 

@@ -40,7 +40,7 @@ public abstract class Benchmark implements Callable<Integer> {
   /** Of this build, and of the one that it is measured against. */
   private static final List<String> FILES = List.of("results.jsonl", "against.jsonl");
 
-  protected final Workspace workspace;
+  protected final BenchWorkspace workspace;
 
   @Option(
       names = "--against",
@@ -69,7 +69,7 @@ public abstract class Benchmark implements Callable<Integer> {
 
   @Spec protected CommandSpec spec = CommandSpec.create();
 
-  protected Benchmark(Workspace workspace, int basePort) {
+  protected Benchmark(BenchWorkspace workspace, int basePort) {
     this.workspace = workspace;
     this.basePort = basePort;
   }

@@ -53,7 +53,7 @@ public final class Testbed implements AutoCloseable {
   /** Their groups are removed when the last process of the testbed has been ended. */
   public final ControlGroups limits = new ControlGroups();
 
-  private final Workspace workspace;
+  private final BenchWorkspace workspace;
   private final int memoryMib;
 
   // The shutdown hook and the other build read these from threads of their own.
@@ -61,7 +61,7 @@ public final class Testbed implements AutoCloseable {
   private final Queue<Processes> started = new ConcurrentLinkedQueue<>();
   private volatile boolean closed;
 
-  Testbed(BenchEnvironment environment, Workspace workspace, int memoryMib, RunLog log) {
+  Testbed(BenchEnvironment environment, BenchWorkspace workspace, int memoryMib, RunLog log) {
     this.environment = environment;
     this.workspace = workspace;
     this.memoryMib = memoryMib;

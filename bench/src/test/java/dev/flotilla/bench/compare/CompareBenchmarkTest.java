@@ -10,7 +10,7 @@ import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Processes;
 import dev.flotilla.bench.server.Starter;
-import dev.flotilla.bench.testbed.Workspace;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -99,8 +99,8 @@ final class CompareBenchmarkTest {
   }
 
   private int compare(SystemUnderTest... systems) throws IOException {
-    Workspace workspace =
-        new Workspace(folder, Files.createDirectory(folder.resolve("work")), folder, "");
+    BenchWorkspace workspace =
+        new BenchWorkspace(folder, Files.createDirectory(folder.resolve("work")), folder, "");
     CompareBenchmark.Load load = new CompareBenchmark.Load(50, List.of(2), 0.05, 0.05);
     return new CommandLine(new CompareBenchmark(workspace, _ -> List.of(systems), load))
         .setOut(new PrintWriter(Writer.nullWriter()))

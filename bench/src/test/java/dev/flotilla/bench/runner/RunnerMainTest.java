@@ -2,7 +2,7 @@ package dev.flotilla.bench.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.bench.testbed.Workspace;
+import dev.flotilla.bench.testbed.BenchWorkspace;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ final class RunnerMainTest {
   }
 
   private CommandLine commandLine() {
-    return RunnerMain.commandLine(new Workspace(folder, folder, folder, ""))
+    return RunnerMain.commandLine(new BenchWorkspace(folder, folder, folder, ""))
         .setErr(new PrintWriter(told, true));
   }
 }

@@ -92,7 +92,7 @@ final class BuildsTest {
   }
 
   private Builds builds(String... names) {
-    Workspace workspace = new Workspace(folder, folder, folder, "");
+    BenchWorkspace workspace = new BenchWorkspace(folder, folder, folder, "");
     BenchEnvironment environment = new BenchEnvironment(folder, folder, 0);
     StoredRun empty =
         new StoredRun(new StoredRun.Conditions("", "", "", "", "", Map.of()), List.of());

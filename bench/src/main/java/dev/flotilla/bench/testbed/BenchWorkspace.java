@@ -10,4 +10,4 @@ import java.nio.file.Path;
  * @param baseline a built checkout of the early commit that the part {@code stream} compares with
  * @param kubeApiServer the program
  */
-public record Workspace(Path root, Path work, Path baseline, String kubeApiServer) {}
+public record BenchWorkspace(Path root, Path work, Path baseline, String kubeApiServer) {}
