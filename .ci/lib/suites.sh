@@ -54,9 +54,9 @@ proven() {
   awk -v name="$1" '$1 == name { print $2 }' .ci/proven
 }
 
-# Replaces the file in one step, so that an interruption loses nothing.
+# Replaces the file in one step, so that an interruption loses nothing. Without a commit, the suite loses its line.
 record_proven() {
-  awk -v name="$1" '$1 != name' .ci/proven | cat - <(echo "$1 $2") | LC_ALL=C sort >"$LOGS/proven"
+  awk -v name="$1" '$1 != name' .ci/proven | cat - <([[ -z "${2:-}" ]] || echo "$1 $2") | LC_ALL=C sort >"$LOGS/proven"
   mv "$LOGS/proven" .ci/proven
 }
 
@@ -146,7 +146,10 @@ prove_suite() {
   shift
   provide_tools_of "$name" || return
   began=$SECONDS
-  run_suite "$name" -Dflotilla.skips=fail "$@" || return
+  if ! run_suite "$name" -Dflotilla.skips=fail "$@"; then
+    record_proven "$name"
+    return 1
+  fi
   echo "$name passed in $((SECONDS - began)) s (usually ${usual_seconds[$name]})"
   if (($# > 0)) || differs "$compiled_commit" "${paths_of[$name]}" || [[ " $uncommitted " == *" $name "* ]]; then
     echo "note: it is not recorded, because it ran with other options or with changes that are not committed."

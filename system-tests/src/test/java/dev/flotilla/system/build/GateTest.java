@@ -102,6 +102,17 @@ final class GateTest {
   }
 
   @Test
+  void aSuiteThatFailsIsDueAgain() throws Exception {
+    SmallRepository repository = new SmallRepository(temp, "AIT 1 - a");
+    assertThat(repository.run(".ci/full").exitCode()).isZero();
+    repository.on("AIT", "exit 1");
+
+    assertThat(repository.run(".ci/full AIT").exitCode()).isOne();
+
+    assertThat(repository.due()).containsExactly("AIT");
+  }
+
+  @Test
   void aRunWithOtherOptionsOrUncommittedChangesProvesNothing() throws Exception {
     SmallRepository repository = new SmallRepository(temp, "AIT 1 - a");
     assertThat(repository.run(".ci/full AIT -Donly=some").exitCode()).isZero();
