@@ -2,10 +2,11 @@
 # Checks and compiles the sources, and runs compiled tests. The working directory is the repository.
 
 readonly LOGS=target/ci
+readonly TEST_TIMES="$PWD/$LOGS/test-times.tsv"
 
 # The compiler runs inside Maven.
 maven() {
-  MAVEN_OPTS="${MAVEN_OPTS:--Xmx2g -Xmn512m -XX:+UseParallelGC}" run_job 3600 mvn "$@"
+  MAVEN_OPTS="${MAVEN_OPTS:--Xmx2g -Xmn512m -XX:+UseParallelGC}" run_job 3600 mvn "$@" "-Dtest.times=$TEST_TIMES"
 }
 
 lint() {
@@ -54,7 +55,8 @@ run_tests() {
   done
   run_job "$seconds" env --chdir="$module" FLOTILLA_JAVA_OPTS=-XX:TieredStopAtLevel=1 FLOTILLA_MEMORY=1GiB \
     TESTCONTAINERS_RYUK_DISABLED=true TESTCONTAINERS_HOST_OVERRIDE=localhost \
-    "$JAVA_HOME/bin/java" @target/test-classes/jvm-options -ea "-Dflotilla.releases=$RELEASES" "${options[@]}" \
+    "$JAVA_HOME/bin/java" @target/test-classes/jvm-options -ea "-Dtest.times=$TEST_TIMES" \
+    "-Dflotilla.releases=$RELEASES" "${options[@]}" \
     -cp "$PWD/$module/target/test-classes:$PWD/$module/target/classes:$(<"$module/target/test-classpath")" \
     dev.flotilla.testing.TestMain "${classes[@]}"
 }
@@ -87,14 +89,13 @@ begin() {
   trap stop_jobs EXIT
   trap 'exit 130' INT TERM HUP
   mkdir -p "$LOGS"
-  export FLOTILLA_TEST_TIMES="$PWD/$LOGS/test-times.tsv"
-  : >"$FLOTILLA_TEST_TIMES"
+  : >"$TEST_TIMES"
   provide_jdk_and_maven
   read_suites
 }
 
 print_test_counts() {
-  awk -F '\t' '{ p += $3; f += $4; s += $5 } END { printf "%d passed, %d failed, %d skipped\n", p, f, s }' "$FLOTILLA_TEST_TIMES"
+  awk -F '\t' '{ p += $3; f += $4; s += $5 } END { printf "%d passed, %d failed, %d skipped\n", p, f, s }' "$TEST_TIMES"
 }
 
 minutes() {

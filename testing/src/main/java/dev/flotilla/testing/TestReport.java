@@ -16,7 +16,7 @@ import org.junit.platform.launcher.TestPlan;
 /**
  * Prints a module's test summary: counts, each class's time, skipped tests with reasons, and {@code
  * TestReporter} entries. Captures all other output and prints it only when a test fails. The times
- * also go to the file that {@code FLOTILLA_TEST_TIMES} names. JUnit loads this listener through the
+ * also go to the file that {@code -Dtest.times} names. JUnit loads this listener through the
  * ServiceLoader.
  */
 public final class TestReport implements TestExecutionListener {
@@ -53,7 +53,7 @@ public final class TestReport implements TestExecutionListener {
         failed.get(),
         (System.nanoTime() - startNanos) / 1_000_000_000,
         String.join(System.lineSeparator(), times.lines()));
-    String file = System.getenv("FLOTILLA_TEST_TIMES");
+    String file = System.getProperty("test.times");
     if (file != null) {
       times.appendTo(Path.of(file));
     }

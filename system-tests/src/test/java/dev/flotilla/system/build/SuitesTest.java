@@ -63,7 +63,7 @@ final class SuitesTest {
     assertThat(Stream.concat(grouped.stream(), listed))
         .filteredOn(path -> !path.startsWith("@") && !path.startsWith("release-"))
         .isNotEmpty()
-        .allSatisfy(path -> assertThat(ROOT.resolve(path)).exists());
+        .allSatisfy(path -> assertThat(ROOT.resolve(path.replace(":!", ""))).exists());
   }
 
   @Test
