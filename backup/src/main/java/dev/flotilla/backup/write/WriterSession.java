@@ -138,13 +138,11 @@ public final class WriterSession implements AutoCloseable {
 
   /** Stores an object while the lease lasts, and returns its size in the target. */
   public int put(String name, byte[] content) throws IOException {
-    lease.check();
-    return archive.store().put(name, content);
+    return archive.store().put(name, content, lease::check);
   }
 
   public void delete(String name) throws IOException {
-    lease.check();
-    archive.store().delete(name);
+    archive.store().delete(name, lease::check);
   }
 
   /**
