@@ -6,7 +6,6 @@ import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.backup.write.BackupJob;
-import dev.flotilla.backup.write.CutFormat;
 import dev.flotilla.backup.write.Pruner;
 import dev.flotilla.backup.write.RetentionPlan;
 import dev.flotilla.backup.write.SegmentMerger;
@@ -146,7 +145,7 @@ public final class ArchiveService {
     if (!spoolWasFull) {
       ArchivedCut cut = null;
       try {
-        cut = CutFormat.archived(cut());
+        cut = session.archived(cut());
         refreshLevel();
       } catch (SourceException e) {
         noCut = e;

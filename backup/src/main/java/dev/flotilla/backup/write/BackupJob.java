@@ -7,6 +7,7 @@ import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
+import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.GroupBackup;
 import dev.flotilla.proto.archive.v1.GroupEntries;
@@ -140,12 +141,13 @@ public final class BackupJob {
     progress.begin("taking checkpoints", 0);
     log.hold();
     Cut cut = checkpointsAndCut(found, checkpoints);
+    ArchivedCut archived = session.archived(cut);
     BackupManifest.Builder manifest =
         BackupManifest.newBuilder()
             .setId(freeId(found, cut.getLabelMillis()))
             .setCluster(session.cluster())
             .setLevel(session.source().layout().getLevel().getLevel())
-            .setCut(CutFormat.archived(cut));
+            .setCut(archived);
     progress.begin("copying the log", 0);
     for (CutGroup group : cut.getGroupsList()) {
       OpenedCheckpoint checkpoint =

@@ -8,11 +8,14 @@ import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.control.source.WriterLease;
+import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.ChainExtent;
 import dev.flotilla.proto.archive.v1.Inventory;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
+import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.proto.source.v1.TargetRecord;
+import dev.flotilla.raft.env.Clock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +30,7 @@ public final class WriterSession implements AutoCloseable {
 
   private final ClusterSource source;
   private final Archive archive;
+  private final Clock clock;
   private final WriterLease lease;
   private final String leaseName;
   private final String generation;
@@ -36,10 +40,16 @@ public final class WriterSession implements AutoCloseable {
   private boolean stored;
 
   private WriterSession(
-      ClusterSource source, Archive archive, WriterLease lease, String leaseName, String cluster)
+      ClusterSource source,
+      Archive archive,
+      Clock clock,
+      WriterLease lease,
+      String leaseName,
+      String cluster)
       throws ArchiveException {
     this.source = source;
     this.archive = archive;
+    this.clock = clock;
     this.lease = lease;
     this.leaseName = leaseName;
     this.cluster = cluster;
@@ -62,8 +72,8 @@ public final class WriterSession implements AutoCloseable {
    * @param writer tells an operator who has the lease
    * @throws SourceException {@code LEASE_TAKEN} at once when another writer has it
    */
-  public static WriterSession open(ClusterSource source, Archive archive, String writer)
-      throws IOException {
+  public static WriterSession open(
+      ClusterSource source, Archive archive, String writer, Clock clock) throws IOException {
     String cluster = source.layout().getClusterId();
     String own = ObjectNames.generation(source.record().getRecord().getGeneration());
     String leaseName = archive.store().location();
@@ -82,7 +92,7 @@ public final class WriterSession implements AutoCloseable {
     }
     WriterLease lease = source.acquire(leaseName, writer, LEASE_TTL);
     try {
-      return new WriterSession(source, archive, lease, leaseName, cluster);
+      return new WriterSession(source, archive, clock, lease, leaseName, cluster);
     } catch (IOException | RuntimeException e) {
       lease.close();
       throw e;
@@ -109,6 +119,16 @@ public final class WriterSession implements AutoCloseable {
 
   public Archive archive() {
     return archive;
+  }
+
+  /** The clock of the command's own machine. */
+  public Clock clock() {
+    return clock;
+  }
+
+  /** A cut that was just taken, as the archive records it. */
+  public ArchivedCut archived(Cut cut) {
+    return CutFormat.archived(cut).toBuilder().setClockMillis(clock.wallMillis()).build();
   }
 
   public String generation() {

@@ -8,6 +8,7 @@ import dev.flotilla.control.source.SourceException;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.net.Network;
+import dev.flotilla.raft.env.SystemClock;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.Credentials;
@@ -50,7 +51,7 @@ final class AgentConnection implements AutoCloseable {
     long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
     for (boolean first = true; ; first = false) {
       try {
-        return WriterSession.open(source, archive, writer);
+        return WriterSession.open(source, archive, writer, new SystemClock());
       } catch (SourceException e) {
         if (e.reason() != SourceException.Reason.LEASE_TAKEN || System.nanoTime() - deadline > 0) {
           throw e;

@@ -86,6 +86,7 @@ final class RestoreCheck {
   void check(List<TakenCut> cuts) throws IOException {
     List<Generation> generations = archive.generations();
     List<ArchivedCut> archived = new ArrayList<>(archive.cuts(generations.getFirst()));
+    archived.replaceAll(cut -> cut.toBuilder().clearClockMillis().build());
     for (TakenCut taken : cuts) {
       Workspace workspace = Workspace.inMemory(new SimulatedDisk());
       long label = taken.cut().getLabelMillis();

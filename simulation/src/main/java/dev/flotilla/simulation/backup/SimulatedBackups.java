@@ -129,7 +129,7 @@ public final class SimulatedBackups {
     Archive archive = new Archive(new ObjectStore(target, null), ParallelWork.SERIAL);
     tasks =
         new ArchiveService(
-                WriterSession.open(source, archive, "agent"),
+                WriterSession.open(source, archive, "agent", world.host(1).clock()),
                 spool,
                 settings,
                 world.host(1).clock(),
