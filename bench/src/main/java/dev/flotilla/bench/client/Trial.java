@@ -1,0 +1,153 @@
+package dev.flotilla.bench.client;
+
+import dev.flotilla.bench.driver.CheckedAnswer;
+import dev.flotilla.bench.driver.Driver;
+import dev.flotilla.bench.driver.LoadOperation;
+import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.load.Distribution;
+import dev.flotilla.bench.load.LoadPlan;
+import dev.flotilla.bench.load.LoadResult;
+import dev.flotilla.bench.load.LoadRun;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.load.OperationSource;
+import dev.flotilla.bench.load.Pace;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+
+/** Puts load on one system from this JVM, with drivers that check every answer. */
+public final class Trial implements TurnClient {
+
+  private static final long FIRST_WRITE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final byte[] FIRST_KEY = "bench-first".getBytes(StandardCharsets.US_ASCII);
+  // One client thread saturates a two-core machine. More would take CPU time from the servers.
+  private static final int THREADS = 1;
+  private static final long SEED = 1;
+
+  /** In an open loop, so many operations may wait for a free client. */
+  private static final int BACKLOG = 1_000_000;
+
+  /**
+   * One benchmark case.
+   *
+   * @param shape the client type, as {@link SystemDrivers} names it
+   * @param outstanding operations in flight
+   */
+  public record Cell(String shape, Mix work, int outstanding) {}
+
+  /**
+   * The input of the client process.
+   *
+   * @param drivers class name of the system's {@link SystemDrivers}
+   * @param loadsKeys whether every key is written before the first turn, as reads need it
+   */
+  public record Plan(
+      String drivers,
+      String cluster,
+      List<String> servers,
+      int keys,
+      int valueBytes,
+      boolean loadsKeys) {}
+
+  public static Trial of(Plan plan) throws IOException {
+    try {
+      SystemDrivers drivers =
+          (SystemDrivers) Class.forName(plan.drivers()).getConstructor().newInstance();
+      return new Trial(type -> drivers.factory(type, plan.cluster(), plan.servers()), plan);
+    } catch (ReflectiveOperationException e) {
+      throw new IOException("the drivers cannot be loaded: " + e, e);
+    }
+  }
+
+  /** Makes the drivers of a client type. */
+  @FunctionalInterface
+  interface DriverFactories {
+    Driver.Factory factory(String clientType) throws IOException;
+  }
+
+  private final DriverFactories factories;
+  private final Dataset data;
+  private long seed = SEED;
+  private boolean lacksKeys;
+
+  Trial(DriverFactories factories, Plan plan) {
+    this.factories = factories;
+    this.data = new Dataset("bench-", plan.keys(), plan.valueBytes());
+    this.lacksKeys = plan.loadsKeys();
+  }
+
+  @Override
+  public Reading take(Turn turn) throws IOException, InterruptedException {
+    LoadRun run = new LoadRun(_ -> {}, System::nanoTime);
+    if (lacksKeys) {
+      awaitFirstAnswer(turn.cell().shape());
+      run.load(
+          factories.factory(turn.cell().shape()), THREADS, OperationSource.everyKey(data, SEED));
+      lacksKeys = false;
+    }
+    LoadResult result = run.run(plan(turn));
+    Histogram nanos = result.stats().latencies();
+    double seconds = result.measuredNanos() / 1e9;
+    return new Reading(
+        nanos.getTotalCount() / seconds,
+        seconds,
+        turn.leadInSeconds(),
+        nanos.getValueAtPercentile(50) / 1e6,
+        nanos.getValueAtPercentile(99) / 1e6,
+        result.stats().failureCount() + result.stats().notStarted(),
+        Map.of(
+            "p99.9, ms", nanos.getValueAtPercentile(99.9) / 1e6,
+            "slowest, ms", nanos.getMaxValue() / 1e6,
+            "client's processor, µs",
+                result.clientCpuNanos() / 1e3 / Math.max(1, nanos.getTotalCount())));
+  }
+
+  /** Waits until a write succeeds, because a new cluster may not have a leader yet. */
+  private void awaitFirstAnswer(String clientType) throws IOException {
+    long startNanos = System.nanoTime();
+    String failure;
+    do {
+      failure = tryWrite(clientType);
+      if (failure == null) {
+        return;
+      }
+      LockSupport.parkNanos(PAUSE_NANOS);
+    } while (System.nanoTime() - startNanos < FIRST_WRITE_TIMEOUT_NANOS);
+    throw new IOException("no write was answered in time; last failure: " + failure);
+  }
+
+  /** Opens a new driver each time: some clients never reconnect after a failed first connection. */
+  private @Nullable String tryWrite(String clientType) {
+    AtomicReference<@Nullable CheckedAnswer> answer = new AtomicReference<>();
+    try (Driver driver = factories.factory(clientType).open(1)) {
+      driver.submit(0, new LoadOperation.Set(FIRST_KEY, FIRST_KEY));
+      CheckedAnswer given;
+      do {
+        driver.poll(PAUSE_NANOS, (_, _, first) -> answer.set(first));
+        given = answer.get();
+      } while (given == null);
+      return given.failure() == null ? null : given.failure().toString();
+    } catch (IOException e) {
+      return e.toString();
+    }
+  }
+
+  private LoadPlan plan(Turn turn) throws IOException {
+    return new LoadPlan(
+        factories.factory(turn.cell().shape()),
+        turn.cell().outstanding(),
+        THREADS,
+        OperationSource.mixed(turn.cell().work(), Distribution.UNIFORM, data, seed++),
+        turn.rate() > 0 ? new Pace(turn.rate(), false, BACKLOG) : Pace.CLOSED,
+        SEED,
+        (long) (turn.leadInSeconds() * 1e9),
+        Math.max(1, (long) (turn.seconds() * 1e9)));
+  }
+}

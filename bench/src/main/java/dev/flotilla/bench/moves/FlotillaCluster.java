@@ -1,0 +1,126 @@
+package dev.flotilla.bench.moves;
+
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.StoredValue;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Flotilla, through its Java client and {@code /api/groups}. */
+final class FlotillaCluster implements GrowingCluster, AutoCloseable {
+  private static final String GROUP = "added";
+  private static final Pattern PAUSE = Pattern.compile("event=move-done .* pause_ms=(\\d+)");
+
+  private final String balancer;
+  private final Path directory;
+  private final FlotillaClient client;
+  private final List<Integer> before;
+  private List<Integer> after = List.of();
+  private List<Long> pausesMillis = List.of();
+
+  /**
+   * @param directory holds the nodes' logs
+   */
+  FlotillaCluster(String balancer, Path directory) throws IOException, InterruptedException {
+    this.balancer = balancer;
+    this.directory = directory;
+    before = owners();
+    client = FlotillaClient.connect("http://" + balancer);
+  }
+
+  /** The group of each slot at the start. */
+  List<Integer> before() {
+    return before;
+  }
+
+  /** The group of each slot after {@link #grow}. */
+  List<Integer> after() {
+    return after;
+  }
+
+  /**
+   * How long each move of {@link #grow} froze its slots, as the driver has logged it; ascending.
+   */
+  List<Long> pausesMillis() {
+    return pausesMillis;
+  }
+
+  @Override
+  public Client connect() {
+    return new Client() {
+      @Override
+      public void set(String key, String value) {
+        client.put(key, value);
+      }
+
+      @Override
+      public String get(String key) {
+        return client.get(key).map(StoredValue::text).orElse("");
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  @Override
+  public void grow() throws IOException, InterruptedException {
+    LocalHttp.call("POST", balancer, "/api/groups", "{\"name\":\"" + GROUP + "\"}");
+    Await.until("the group has its slots", () -> progress().path("done").asBoolean());
+    after = owners();
+    pausesMillis = loggedPauses();
+  }
+
+  /** Does not wait for the empty group's removal, which moves nothing. */
+  @Override
+  public void shrink() throws IOException, InterruptedException {
+    LocalHttp.call("DELETE", balancer, "/api/groups/" + GROUP, "");
+    Await.until(
+        "the group has no slots",
+        () -> {
+          JsonNode progress = progress();
+          return progress.path("slotsLeft").asInt(1) == 0 && progress.path("moves").isEmpty();
+        });
+  }
+
+  private JsonNode progress() throws IOException, InterruptedException {
+    Thread.sleep(200); // each call asks every node for its status
+    return JsonMapper.shared()
+        .readTree(LocalHttp.call("GET", balancer, "/api/groups", ""))
+        .path("progress");
+  }
+
+  private List<Integer> owners() throws IOException, InterruptedException {
+    return ClusterLayout.parseFrom(LocalHttp.call("GET", balancer, "/v1/layout", ""))
+        .getSlotOwnersList();
+  }
+
+  private List<Long> loggedPauses() throws IOException {
+    List<Long> pauses = new ArrayList<>();
+    try (Stream<Path> files =
+        Files.find(directory, 3, (path, _) -> path.toString().endsWith(".log"))) {
+      for (Path log : files.filter(Files::isRegularFile).toList()) {
+        PAUSE
+            .matcher(Files.readString(log, StandardCharsets.ISO_8859_1))
+            .results()
+            .forEach(match -> pauses.add(Long.parseLong(match.group(1))));
+      }
+    }
+    return pauses.stream().sorted().toList();
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}
