@@ -148,6 +148,22 @@ backup:
   nodeSelector: {}
   tolerations: []
 
+# A Job that founds the cluster on a backup, in place of `flotilla init`: docs/restore.md. It takes the target, the key and
+# all that it needs to reach them from backup, which need not be enabled. Every `helm upgrade` runs it again.
+restore:
+  enabled: false
+  # A time with its zone, a backup's id, or end. Default: the newest cut.
+  to: ""
+  # More options of `flotilla restore`, such as --open or --dry-run.
+  options: []
+  # How long it waits for the nodes, and then for leaders.
+  timeout: 10m
+  # Its volume needs room for twice the data of all groups.
+  size: 40Gi
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+    limits: {memory: 1Gi}
+
 security:
   # The image's user. Volumes belong to it.
   uid: 10001

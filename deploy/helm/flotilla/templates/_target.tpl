@@ -1,0 +1,111 @@
+{{/*
+The spec of a pod that uses the backups' target: the backup service, or a restore. It takes
+  root
+  command, arguments   the words before and after the target
+  role                 whose certificate it has
+  resources
+  volume               its own, at /var/lib/flotilla
+*/}}
+{{- define "flotilla.targetPod" -}}
+{{- $root := .root }}
+{{- $backup := $root.Values.backup }}
+{{- $tls := include "flotilla.tlsSecret" (dict "root" $root "component" .role) }}
+{{- if eq (empty $backup.target) (empty $backup.targetClaim) }}
+{{- fail "backup: set either target or targetClaim" }}
+{{- end }}
+{{- if $backup.target }}
+{{- if eq (empty $backup.keySecret) (not $backup.noEncryption) }}
+{{- fail "backup: S3 needs either keySecret or noEncryption" }}
+{{- end }}
+{{- if not (or $backup.s3.region $backup.s3.endpoint) }}
+{{- fail "backup.s3: set region or endpoint" }}
+{{- end }}
+{{- if and (eq $backup.s3.credentials "environment") (not $backup.s3.secret) }}
+{{- fail "backup.s3: set secret, or name a role in credentials" }}
+{{- end }}
+{{- end -}}
+serviceAccountName: {{ include "flotilla.serviceAccount" $root }}
+automountServiceAccountToken: false
+enableServiceLinks: false
+terminationGracePeriodSeconds: 30
+{{- with $root.Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+securityContext:
+  {{- include "flotilla.podSecurity" $root | nindent 2 }}
+{{- with $backup.nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with $backup.tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+containers:
+  - name: {{ first .command }}
+    image: {{ include "flotilla.image" $root | quote }}
+    imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+    args:
+      {{- toYaml .command | nindent 6 }}
+      - {{ default "/var/backups/flotilla" $backup.target | quote }}
+      - --cluster=/etc/flotilla/cluster.yaml
+      - --s3-credentials={{ $backup.s3.credentials }}
+      {{- toYaml .arguments | nindent 6 }}
+    # As variables, so that commands in this pod have them too.
+    env:
+      {{- if and (eq .role "balancer") (eq (include "flotilla.tlsSource" $root) "secret") }}
+      - {name: FLOTILLA_TLS_CERTIFICATE, value: /etc/flotilla-tls/balancer.crt}
+      - {name: FLOTILLA_TLS_KEY, value: /etc/flotilla-tls/balancer.key}
+      {{- end }}
+      - {name: FLOTILLA_BACKUP_KEY, value: {{ ternary "" "/etc/flotilla-backup/key" (empty $backup.keySecret) | quote }}}
+      - {name: AWS_REGION, value: {{ $backup.s3.region | quote }}}
+      {{- with $backup.s3.endpoint }}
+      - {name: AWS_ENDPOINT_URL, value: {{ . | quote }}}
+      {{- end }}
+    {{- with $backup.s3.secret }}
+    envFrom:
+      - secretRef: {name: {{ . | quote }}}
+    {{- end }}
+    resources:
+      {{- toYaml .resources | nindent 6 }}
+    securityContext:
+      {{- include "flotilla.containerSecurity" $root | nindent 6 }}
+    volumeMounts:
+      - {name: {{ .volume.name }}, mountPath: /var/lib/flotilla}
+      - {name: config, mountPath: /etc/flotilla, readOnly: true}
+      - {name: tmp, mountPath: /tmp}
+      {{- if $tls }}
+      - {name: tls, mountPath: /etc/flotilla-tls, readOnly: true}
+      {{- end }}
+      {{- if $backup.keySecret }}
+      - {name: key, mountPath: /etc/flotilla-backup, readOnly: true}
+      {{- end }}
+      {{- if $backup.targetClaim }}
+      - {name: target, mountPath: /var/backups/flotilla{{ if ne .role "backup" }}, readOnly: true{{ end }}}
+      {{- end }}
+volumes:
+  - {{ toJson .volume }}
+  - name: config
+    configMap:
+      name: {{ include "flotilla.fullname" $root }}
+  - name: tmp
+    emptyDir:
+      sizeLimit: 256Mi
+  {{- with $tls }}
+  - name: tls
+    secret:
+      secretName: {{ . }}
+      defaultMode: 0440
+  {{- end }}
+  {{- with $backup.keySecret }}
+  - name: key
+    secret:
+      secretName: {{ . | quote }}
+      defaultMode: 0440
+  {{- end }}
+  {{- with $backup.targetClaim }}
+  - name: target
+    persistentVolumeClaim: {claimName: {{ . | quote }}}
+  {{- end }}
+{{- end -}}
