@@ -69,7 +69,18 @@ public final class ObjectStore {
 
   public int put(String name, byte[] content, Permit permit)
       throws ArchiveException, SourceException {
-    byte[] object = Envelope.wrap(name, content, encryption);
+    return put(name, Envelope.VERSION, content, permit);
+  }
+
+  /** Stores a generation's marker, in a version of the format that release 0.3 refuses. */
+  public void putMarker(String name, byte[] content, Permit permit)
+      throws ArchiveException, SourceException {
+    var _ = put(name, Envelope.MARKER_VERSION, content, permit);
+  }
+
+  private int put(String name, int version, byte[] content, Permit permit)
+      throws ArchiveException, SourceException {
+    byte[] object = Envelope.wrap(name, version, content, encryption);
     if (object.length > Target.MAX_OBJECT_BYTES) {
       throw ArchiveException.refused(name + " would have " + object.length + " bytes: too many");
     }

@@ -3,6 +3,7 @@ package dev.flotilla.backup.restore;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.ReplayedGroups;
@@ -48,7 +49,7 @@ public final class ArchiveSource implements RestoreSource {
     return "%s %s of the cluster %s"
         .formatted(
             point.consistent() ? "the cut" : "the end of the log after the cut",
-            Instant.ofEpochMilli(millis()),
+            Instant.ofEpochMilli(trueMillis()),
             cluster());
   }
 
@@ -60,6 +61,16 @@ public final class ArchiveSource implements RestoreSource {
   @Override
   public long millis() {
     return point.cut().getMillis();
+  }
+
+  @Override
+  public long trueMillis() {
+    return CutTime.of(point.cut());
+  }
+
+  @Override
+  public List<String> notices() {
+    return point.notices();
   }
 
   @Override

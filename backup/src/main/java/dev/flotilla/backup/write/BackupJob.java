@@ -130,7 +130,7 @@ public final class BackupJob {
   private Result commit(BackupManifest manifest, ObjectUpload upload) throws IOException {
     String name = ObjectNames.backups(session.generation()) + manifest.getId();
     long sent = upload.sentBytes() + session.put(name, manifest.toByteArray());
-    session.enterBackup(manifest.getId());
+    session.enterBackup(manifest);
     log.completed(manifest);
     return new Result(manifest, ManifestObjects.bytes(manifest), sent);
   }
@@ -146,7 +146,8 @@ public final class BackupJob {
         BackupManifest.newBuilder()
             .setId(freeId(found, cut.getLabelMillis()))
             .setCluster(session.cluster())
-            .setLevel(session.source().layout().getLevel().getLevel())
+            .setLevel(session.refreshLevel())
+            .setDescent(session.descent())
             .setCut(archived);
     progress.begin("copying the log", 0);
     for (CutGroup group : cut.getGroupsList()) {

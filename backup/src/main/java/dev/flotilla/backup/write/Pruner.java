@@ -83,16 +83,9 @@ public final class Pruner {
   private RetentionPlan dropGeneration(Generation other) throws IOException {
     RetentionPlan plan = RetentionPlan.without(other, other.backupIds(), "");
     if (!dryRun) {
-      String inventory = ObjectNames.inventory(other.name());
-      try {
-        session.put(
-            inventory,
-            other.inventory().toBuilder().clearBackups().clearChains().build().toByteArray());
-      } catch (ArchiveException _) {
-        session.delete(inventory); // the target may be full
-      }
+      session.emptyInventoryOf(other);
       delete(other, plan);
-      session.delete(inventory);
+      session.deleteInventoryOf(other);
     }
     return plan;
   }
@@ -103,11 +96,12 @@ public final class Pruner {
       try {
         session.withdraw(found, plan.backups(), plan.chains());
       } catch (ArchiveException e) {
-        if (plan.backups().isEmpty() && plan.objects().isEmpty()) {
+        if (e.reason() == ArchiveException.Reason.PROTECTED
+            || (plan.backups().isEmpty() && plan.objects().isEmpty())) {
           throw e;
         }
         // A full target has no room for a new inventory, and the old one would soon be wrong.
-        session.delete(ObjectNames.inventory(found.name()));
+        session.discardInventory();
       }
       delete(found, plan);
       session.withdraw(found, plan.backups(), plan.chains());

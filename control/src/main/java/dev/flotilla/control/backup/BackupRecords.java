@@ -1,5 +1,6 @@
 package dev.flotilla.control.backup;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** The rules by which writers change the record of backups in {@code meta}. */
 public final class BackupRecords {
@@ -26,6 +28,7 @@ public final class BackupRecords {
   static final long SUCCESSOR_MILLIS = 600_000;
 
   static final int MAX_TARGETS = 16;
+  private static final int MAX_ANCESTORS = 64;
   private static final int MAX_TEXT = 1_024;
   private static final int MAX_GROUPS = 4_096;
 
@@ -47,6 +50,27 @@ public final class BackupRecords {
           : BackupRecord.parseFrom(stored.get().value());
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(KEY + " in meta cannot be read", e);
+    }
+  }
+
+  /** The record that a restored or recovered cluster begins with: it has only its ancestors. */
+  public static BackupRecord childOf(BackupRecord parent) {
+    return BackupRecord.newBuilder()
+        .addAllAncestors(
+            Stream.concat(Stream.of(parent.getGeneration()), parent.getAncestorsList().stream())
+                .filter(generation -> generation != 0)
+                .limit(MAX_ANCESTORS)
+                .toList())
+        .build();
+  }
+
+  /** {@link #childOf} for the stored value; empty if the parent had no record that can be read. */
+  public static Optional<ByteString> ofChild(Optional<ByteString> parent) {
+    try {
+      BackupRecord child = childOf(BackupRecord.parseFrom(parent.orElse(ByteString.EMPTY)));
+      return child.getAncestorsCount() == 0 ? Optional.empty() : Optional.of(child.toByteString());
+    } catch (InvalidProtocolBufferException _) {
+      return Optional.empty(); // no reason to refuse a restore
     }
   }
 
@@ -80,8 +104,13 @@ public final class BackupRecords {
                   Math.ceilDiv(last.getExpiresAtMillis() - nowMillis, 1_000)));
     }
     BackupRecord.Builder next = record.toBuilder();
-    if (record.getGeneration() == 0) {
-      next.setGeneration(random.nextLong(1, Long.MAX_VALUE));
+    if (record.getGeneration() == 0 || record.getGeneration() == request.getLeaveGeneration()) {
+      next.setGeneration(random.nextLong(1, Long.MAX_VALUE))
+          .clearAncestors()
+          .addAllAncestors(childOf(record).getAncestorsList());
+    }
+    if (request.getLeaveGeneration() != 0) {
+      old = old.toBuilder().clearProgress().build(); // it was that of another history
     }
     if (!old.hasWriter() && record.getTargetsCount() >= MAX_TARGETS) {
       next.removeTargets(idlest(record, nowMillis));

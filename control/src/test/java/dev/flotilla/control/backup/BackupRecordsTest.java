@@ -44,6 +44,21 @@ final class BackupRecordsTest {
   }
 
   @Test
+  void aGenerationIsLeftOnceAndTheNextDescendsFromIt() {
+    record = BackupRecord.newBuilder().addAncestors(6).build();
+    apply(step(STEP_ACQUIRE, 1).setProgress(ArchiveProgress.newBuilder().setRestorableMillis(9)));
+    long parent = record.getGeneration();
+
+    assertThat(apply(step(STEP_RENEW, 1).setLeaveGeneration(parent)).getProgress())
+        .isEqualTo(ArchiveProgress.getDefaultInstance());
+    long child = record.getGeneration();
+    apply(step(STEP_RENEW, 1).setLeaveGeneration(parent));
+
+    assertThat(record.getGeneration()).isEqualTo(child).isNotEqualTo(parent);
+    assertThat(record.getAncestorsList()).containsExactly(parent, 6L);
+  }
+
+  @Test
   void aSecondWriterWaitsForTheExpiryAndTheFirstIsThenTold() {
     apply(step(STEP_ACQUIRE, 1));
     long generation = record.getGeneration();

@@ -51,7 +51,15 @@ final class AgentConnection implements AutoCloseable {
     long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
     for (boolean first = true; ; first = false) {
       try {
-        return WriterSession.open(source, archive, writer, new SystemClock());
+        WriterSession session = WriterSession.open(source, archive, writer, new SystemClock());
+        if (session.wentBack()) {
+          terminal.problem(
+              "The target has cuts that this cluster does not know, as after its folders were put"
+                  + " back from a copy. Its backups now go to the generation "
+                  + session.generation()
+                  + ".");
+        }
+        return session;
       } catch (SourceException e) {
         if (e.reason() != SourceException.Reason.LEASE_TAKEN || System.nanoTime() - deadline > 0) {
           throw e;

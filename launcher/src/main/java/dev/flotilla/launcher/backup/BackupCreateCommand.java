@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.backup;
 
+import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.backup.write.BackupJob;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.launcher.archive.BackupFailures;
@@ -52,7 +53,7 @@ final class BackupCreateCommand implements Callable<Integer> {
       BackupJob.Result made =
           new BackupJob(session, ProgressDisplay.meter(text), writeOptions.readBack()).run();
       BackupManifest backup = made.manifest();
-      String time = Instant.ofEpochMilli(backup.getCut().getMillis()).toString();
+      String time = Instant.ofEpochMilli(CutTime.of(backup.getCut())).toString();
       output.print(
           terminal,
           Json.object(

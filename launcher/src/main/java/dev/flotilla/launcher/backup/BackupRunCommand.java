@@ -191,7 +191,7 @@ final class BackupRunCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Duration pause = Duration.ZERO;
     while (!stop.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-      pause = task.step();
+      pause = task.stepDespiteBugs();
     }
   }
 

@@ -152,8 +152,9 @@ public final class RestoreCommand implements Callable<Integer> {
       Rebuild.requireKeyspaces(source.keyspaces(), founded);
       document.put("cluster", config.clusterId());
       document.put("source", source.description());
-      document.put("time", Instant.ofEpochMilli(source.millis()).toString());
+      document.put("time", Instant.ofEpochMilli(source.trueMillis()).toString());
       document.put("dryRun", dryRun);
+      source.notices().forEach(terminal::problem);
       say((dryRun ? "Dry run of " : "Restoring ") + source.description() + ".");
       if (dryRun) {
         build(source, founded, work.workspace(), ProgressDisplay.meter(text())).close();

@@ -93,7 +93,7 @@ final class RestoreCheck {
       BitSet found;
       if (archived.remove(CutFormat.archived(taken.cut()))) {
         world.marks().hit(Mark.CUT_RESTORED_FROM_ARCHIVE);
-        found = restore(archive.choose(new RestoreGoal.Time(label), generations), workspace);
+        found = restore(archive.choose(new RestoreGoal.Label(label), generations), workspace);
       } else {
         world.marks().hit(Mark.CUT_RESTORED_FROM_LOGS);
         found = rebuild(replay(taken.cut(), workspace), label, workspace);

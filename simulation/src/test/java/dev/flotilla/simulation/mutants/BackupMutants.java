@@ -36,8 +36,8 @@ final class BackupMutants {
                 "final java.util.Map<String, byte[]> later = new java.util.TreeMap<>(); long sentBytes() {")
             .edit(
                 "BackupJob",
-                "session.enterBackup(manifest.getId());",
-                "for (var object : upload.later.entrySet()) { session.put(object.getKey(), object.getValue()); } session.enterBackup(manifest.getId());"),
+                "session.enterBackup(manifest);",
+                "for (var object : upload.later.entrySet()) { session.put(object.getKey(), object.getValue()); } session.enterBackup(manifest);"),
         of("prune-a-shared-file", "all objects of a pruned backup go, whoever else names them")
             .edit(
                 "RetentionPlan",
