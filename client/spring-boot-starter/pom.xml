@@ -51,12 +51,6 @@
       <artifactId>spring-session-core</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- The registration of its filter, in applications that have servlets. -->
-    <dependency>
-      <groupId>jakarta.servlet</groupId>
-      <artifactId>jakarta.servlet-api</artifactId>
-      <scope>provided</scope>
-    </dependency>
   </dependencies>
 
   <properties>
