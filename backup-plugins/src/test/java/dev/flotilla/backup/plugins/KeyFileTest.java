@@ -47,6 +47,14 @@ final class KeyFileTest {
   }
 
   @Test
+  void theSizeOfAnObjectFollowsFromThatOfItsContent() throws IOException {
+    ObjectStore store = store(newKey("k"));
+    for (int size : new int[] {0, 1, 4039, 4040, 4041, 8119, 8120, 8121, 100_000}) {
+      assertThat(store.storedSize(size)).isEqualTo(store.put("a", new byte[size]));
+    }
+  }
+
+  @Test
   void aWrongOrAbsentKeyIsNotTakenForDamage() throws IOException {
     ObjectStore store = store(newKey("k"));
     ObjectStore plain = new ObjectStore(target, null);

@@ -82,9 +82,15 @@ public final class Archive {
     return Lineage.of(generations).inOrder();
   }
 
-  /** A generation that the target does not have is empty. */
+  /**
+   * A generation that the target does not have is empty. Its damage is that which the listing hints
+   * at.
+   */
   public Generation generation(String name) throws ArchiveException {
-    return GenerationReader.read(store, name);
+    ReadBack readBack =
+        new ReadBack(this, GenerationReader.read(store, name), ProgressMeter.silent());
+    readBack.checkSuspects();
+    return readBack.found();
   }
 
   /**

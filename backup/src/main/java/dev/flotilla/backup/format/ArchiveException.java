@@ -59,6 +59,11 @@ public final class ArchiveException extends IOException {
             && target.kind() == TargetException.Kind.FULL);
   }
 
+  /** Whether this object is the one at fault. */
+  public boolean names(String object) {
+    return concernsOneObject() && String.valueOf(getMessage()).contains(object + " ");
+  }
+
   /** Whether one object is at fault, so that others may still be read. */
   public boolean concernsOneObject() {
     return reason == Reason.MISSING || reason == Reason.DAMAGED || reason == Reason.ARCHIVED;

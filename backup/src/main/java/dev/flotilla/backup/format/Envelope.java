@@ -24,6 +24,11 @@ final class Envelope {
 
   private Envelope() {}
 
+  static long size(long contentBytes, @Nullable Encryption encryption) {
+    long body = encryption == null ? contentBytes : encryption.encryptedSize(contentBytes);
+    return HEADER_BYTES + body + CHECKSUM_BYTES;
+  }
+
   static byte[] wrap(String name, int version, byte[] content, @Nullable Encryption encryption)
       throws ArchiveException {
     byte[] body;

@@ -58,6 +58,10 @@ public final class ObjectNames {
     return generation + "/objects/";
   }
 
+  public static String started(String generation) {
+    return generation + "/started/";
+  }
+
   public static String log(String generation) {
     return generation + "/log/";
   }

@@ -58,6 +58,11 @@ public final class ObjectStore {
     return target.place();
   }
 
+  /** The size that an object with so much content has in the target. */
+  public long storedSize(long contentBytes) {
+    return Envelope.size(contentBytes, encryption);
+  }
+
   /** Stores an object, and returns its size in the target. */
   public int put(String name, byte[] content) throws ArchiveException {
     try {

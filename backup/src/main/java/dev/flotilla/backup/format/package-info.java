@@ -7,6 +7,7 @@
  * GENERATION/backups/ID                   a backup's manifest, written last
  * GENERATION/objects/HASH                 parts of checkpoints, and the log up to a backup's cut
  * GENERATION/log/CHAIN/FIRST-LAST[-TIMES] a segment: entries and cuts of all groups
+ * GENERATION/started/ID                   empty; a backup has begun to send files
  * </pre>
  *
  * <p>A generation is one history of a cluster: founding, restoring or rolling it back begins a new

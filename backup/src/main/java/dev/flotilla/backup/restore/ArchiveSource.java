@@ -1,6 +1,7 @@
 package dev.flotilla.backup.restore;
 
 import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Detour;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.archive.RestorePoint;
 import dev.flotilla.backup.format.CutTime;
@@ -19,10 +20,12 @@ import org.jspecify.annotations.Nullable;
 public final class ArchiveSource implements RestoreSource {
   private final Archive archive;
   private final Runnable release;
+  private final Detour detour;
   private final RestorePoint point;
   private @Nullable ReplayedGroups replayed;
 
-  private ArchiveSource(Archive archive, Runnable release, RestorePoint point) {
+  private ArchiveSource(Archive archive, Runnable release, Detour detour, RestorePoint point) {
+    this.detour = detour;
     this.archive = archive;
     this.release = release;
     this.point = point;
@@ -37,7 +40,8 @@ public final class ArchiveSource implements RestoreSource {
       Archive archive, Runnable release, RestoreGoal goal, @Nullable String generation)
       throws IOException {
     try {
-      return new ArchiveSource(archive, release, archive.choose(goal, generation));
+      Detour detour = Detour.of(archive, archive.generations(generation));
+      return new ArchiveSource(archive, release, detour, detour.choose(goal));
     } catch (IOException | RuntimeException e) {
       release.run();
       throw e;
@@ -83,7 +87,7 @@ public final class ArchiveSource implements RestoreSource {
 
   @Override
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
-    replayed = ReplayedGroups.of(archive, point, workspace, progress);
+    replayed = detour.read(point, way -> ReplayedGroups.of(archive, way, workspace, progress));
     return replayed.all();
   }
 

@@ -44,7 +44,7 @@ final class ArchiveState {
     newestBackupMillis = 0;
     restorableMillis = 0;
     for (BackupManifest backup : found.backups()) {
-      if (found.hasObjectsOf(backup)) {
+      if (found.damageOf(backup).isEmpty()) {
         List<SegmentName> log = found.logAfter(backup).stream().map(StoredSegment::name).toList();
         List<SegmentName> intact = log.stream().takeWhile(it -> !damaged.contains(it)).toList();
         newestBackupMillis = backup.getCut().getMillis();

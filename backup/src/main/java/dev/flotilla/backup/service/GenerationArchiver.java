@@ -6,8 +6,8 @@ import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.backup.write.BackupJob;
+import dev.flotilla.backup.write.Pruned;
 import dev.flotilla.backup.write.Pruner;
-import dev.flotilla.backup.write.RetentionPlan;
 import dev.flotilla.backup.write.SegmentMerger;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.control.source.SourceException;
@@ -18,6 +18,7 @@ import dev.flotilla.raft.env.Clock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,7 @@ final class GenerationArchiver {
   private final Clock clock;
   private final ProgressMeter progress;
   private final Consumer<String> log;
+  private final ServicePeriod period;
   private final Spool spool;
   private final ArchiveState state;
   private final LogCollector collector;
@@ -53,6 +55,7 @@ final class GenerationArchiver {
   private boolean spoolWasFull;
   private @Nullable SegmentName notEntered;
   private long pruneAtNanos;
+  private Map<String, ArchiveException> damageMetByPruning = Map.of();
 
   /**
    * Reads the target, which must be reachable now.
@@ -75,6 +78,7 @@ final class GenerationArchiver {
     this.clock = clock;
     this.progress = progress;
     this.log = log;
+    period = new ServicePeriod(settings.keep(), clock);
     Generation found = session.read();
     try {
       session.completeInventory(found);
@@ -230,13 +234,15 @@ final class GenerationArchiver {
   }
 
   private Duration prune() throws IOException {
-    RetentionPlan plan =
-        new Pruner(session, progress, false).prune(settings.keep(), collector::newestChain);
-    if (!plan.backups().isEmpty()) {
-      log.accept("pruned the backups " + String.join(", ", plan.backups()));
+    damageMetByPruning = Map.of();
+    Pruned pruned =
+        new Pruner(session, progress, false).prune(period, collector::newestChain, _ -> {});
+    damageMetByPruning = pruned.damage();
+    if (!pruned.backups().isEmpty()) {
+      log.accept("pruned the backups " + String.join(", ", pruned.backups()));
     }
-    if (!plan.unreadable().isEmpty()) {
-      log.accept("nothing is pruned while these manifests cannot be read: " + plan.unreadable());
+    if (!pruned.problems().isEmpty()) {
+      throw new IOException(String.join("; ", pruned.problems()));
     }
     return settings.pruneEvery();
   }
@@ -245,7 +251,7 @@ final class GenerationArchiver {
    * Objects may be lost in the target. Unless a new backup follows, the log after them is useless.
    */
   private Duration mergeAndCheck() throws IOException {
-    Generation found = session.read();
+    Generation found = session.read().withDamage(damageMetByPruning).intact();
     List<SegmentName> damaged = List.of();
     try {
       damaged = new SegmentMerger(session).merge(found);

@@ -109,19 +109,24 @@ public final class BackupJob {
     Generation found = session.read();
     session.completeInventory(found);
     ObjectUpload upload = new ObjectUpload(session, found, readBack);
+    StartMarkers markers = new StartMarkers(session, found);
     SortedMap<Integer, SourceCheckpoint> checkpoints =
         Collections.synchronizedSortedMap(new TreeMap<>());
     try {
       BackupManifest.Builder manifest;
       try {
         manifest = capture(found, checkpoints, upload);
+        markers.start(manifest.getId());
         copyFiles(manifest, checkpoints, upload);
       } catch (ArchiveException e) {
         // A target that is full should not stay so.
         DiskFiles.closeAfter(e, upload::undo);
+        DiskFiles.closeAfter(e, markers::clear);
         throw e;
       }
-      return commit(manifest.build(), upload);
+      Result result = commit(manifest.build(), upload);
+      markers.clear();
+      return result;
     } finally {
       checkpoints.values().forEach(SourceCheckpoint::close);
     }

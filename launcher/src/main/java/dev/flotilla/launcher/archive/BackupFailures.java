@@ -23,7 +23,7 @@ public final class BackupFailures {
   }
 
   /** Only a lower-case word is capitalized, so that a path or an object's name stays as it is. */
-  static String sentence(String text) {
+  public static String sentence(String text) {
     String ended = text.endsWith(".") ? text : text + ".";
     return ended.matches("(?s)(cannot|wrong|the|several|there|another|no|a) .*")
         ? Character.toUpperCase(ended.charAt(0)) + ended.substring(1)

@@ -79,6 +79,7 @@ final class BackupOptionsTest {
     assertRefused(ExitCode.USAGE, "Expected a folder or s3://", "create gs://bucket");
     assertRefused(ExitCode.USAGE, "either --keep or --drop", "prune DIR/b");
     assertRefused(ExitCode.USAGE, "such as 30s", "prune DIR/b --keep 0d");
+    assertRefused(ExitCode.USAGE, "needs --drop", "prune DIR/b --keep 1d --allow-last");
     assertRefused(ExitCode.USAGE, "--cut-every", "run DIR/b --cut-every 5m");
     assertRefused(ExitCode.USAGE, "--spool-limit", "run DIR/b --spool-limit much");
     assertRefused(ExitCode.NOT_FOUND, "has no backup", "list DIR/b");
