@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -35,6 +36,8 @@ public final class Main {
     if (Boolean.getBoolean("flotilla.lowerCompiler")) {
       CompilerPriority.lower();
     }
+    // Scripts read the output, and some locales have digits of their own.
+    Locale.setDefault(Locale.ROOT);
     CheckedOutput output = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     System.setErr(

@@ -45,7 +45,7 @@ public final class ArchiveService {
     start =
         (writer, reason, gaps) ->
             new GenerationArchiver(
-                writer, spoolFolder, settings, clock, progress, log, reason, gaps);
+                writer, spoolFolder, settings, clock, progress, log, reason, gaps, this::tasks);
     current = start.in(session, session.wentBack() ? OtherHistoryException.WENT_BACK : "", 0);
     Duration cutEvery = settings.cutEvery();
     tasks =

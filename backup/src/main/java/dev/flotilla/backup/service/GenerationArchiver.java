@@ -13,6 +13,7 @@ import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.raft.env.Clock;
 import java.io.IOException;
@@ -21,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the service's tasks do while the cluster stays in one generation. */
@@ -44,6 +47,7 @@ final class GenerationArchiver {
   // They run between backups, which go on whatever becomes of them.
   private final ServiceTask pruning;
   private final ServiceTask merging;
+  private final Supplier<List<ServiceTask>> serviceTasks;
 
   /** Cuts are taken one at a time, so that their labels are in the order of their positions. */
   private final Object cutTurn = new Object();
@@ -71,7 +75,8 @@ final class GenerationArchiver {
       ProgressMeter progress,
       Consumer<String> log,
       String otherHistory,
-      long gaps)
+      long gaps,
+      Supplier<List<ServiceTask>> serviceTasks)
       throws IOException {
     this.session = session;
     this.settings = settings;
@@ -79,6 +84,7 @@ final class GenerationArchiver {
     this.progress = progress;
     this.log = log;
     period = new ServicePeriod(settings.keep(), clock);
+    this.serviceTasks = serviceTasks;
     Generation found = session.read();
     try {
       session.completeInventory(found);
@@ -269,7 +275,10 @@ final class GenerationArchiver {
 
   private void report() throws SourceException {
     synchronized (reportTurn) {
-      session.report(state.progress(collector.end(), spool.bytes()));
+      ArchiveProgress.Builder report = state.progress(collector.end(), spool.bytes()).toBuilder();
+      Stream.concat(serviceTasks.get().stream(), Stream.of(pruning, merging))
+          .forEach(task -> task.failing().ifPresent(report::addFailingTasks));
+      session.report(report.build());
     }
   }
 

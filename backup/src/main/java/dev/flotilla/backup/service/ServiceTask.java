@@ -1,6 +1,8 @@
 package dev.flotilla.backup.service;
 
 import dev.flotilla.control.source.SourceException;
+import dev.flotilla.proto.health.v1.FailingTask;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.env.Clock;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,6 +32,7 @@ public final class ServiceTask {
 
   private int failures;
   private long loggedNanos;
+  private long firstFailureNanos;
   private volatile @Nullable String failure;
 
   ServiceTask(String name, Work work, Duration longestPause, Clock clock, Consumer<String> log) {
@@ -77,14 +80,19 @@ public final class ServiceTask {
     }
   }
 
-  /** What went wrong in the last step; empty if it succeeded. Any thread may ask. */
-  public Optional<String> failure() {
-    return Optional.ofNullable(failure);
+  /** For the cluster's status; empty unless the task keeps failing. Any thread may ask. */
+  Optional<FailingTask> failing() {
+    return Optional.ofNullable(failure)
+        .map(why -> FailingTask.newBuilder().setName(name).setProblem(why).build());
   }
 
   private Duration failed(String why) {
-    failure = why;
     long now = clock.nanoTime();
+    if (failures == 0) {
+      firstFailureNanos = now;
+    } else if (now - firstFailureNanos >= Tasks.KEEPS_FAILING_NANOS) {
+      failure = why;
+    }
     if (failures == 0 || now - loggedNanos >= LOG_EVERY.toNanos()) {
       log.accept(name + " has failed and will be repeated: " + why);
       loggedNanos = now;

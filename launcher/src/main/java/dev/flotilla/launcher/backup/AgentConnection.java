@@ -2,7 +2,6 @@ package dev.flotilla.launcher.backup;
 
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.write.WriterSession;
-import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -25,7 +24,7 @@ final class AgentConnection implements AutoCloseable {
 
   private final @Nullable Credentials credentials;
   private final Network network;
-  private final ClusterSource source;
+  private final GrpcClusterSource source;
 
   /** Uses the certificate {@code backup}, or the operator's where that is missing. */
   AgentConnection(ClusterOption cluster) {
@@ -40,6 +39,10 @@ final class AgentConnection implements AutoCloseable {
             config, asAdmin ? ProcessCredentials.ADMIN : ProcessCredentials.BACKUP);
     network = new Network(1).with(credentials);
     source = new GrpcClusterSource(config.clusterId(), config.grpcAddresses().values(), network);
+  }
+
+  GrpcClusterSource source() {
+    return source;
   }
 
   /** Takes the target's lease. Waits as long as that of a killed writer lasts. */

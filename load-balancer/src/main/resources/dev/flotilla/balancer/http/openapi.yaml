@@ -504,6 +504,19 @@ paths:
                   clusterSize: {type: integer}
                   progress: {$ref: "#/components/schemas/Progress"}
                   spareNodes: {type: array, items: {type: string}, description: "Nodes without a replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
+                  restorableAgeMillis: {type: integer, format: int64, description: Of the newest point that the worst backup target can restore; absent without one.}
+                  backupTargets:
+                    type: array
+                    items:
+                      title: BackupTarget
+                      type: object
+                      properties:
+                        name: {type: string}
+                        continuous: {type: boolean, description: Whether `flotilla backup run` should be writing to it.}
+                        ageKnown: {type: boolean, description: False if no node that answers has the time of `meta`.}
+                        restorableAgeMillis: {type: integer, format: int64, nullable: true, description: Null without a restorable point.}
+                        limitMillis: {type: integer, format: int64, nullable: true, description: The age at which it is late; null if no further backup is expected.}
+                        late: {type: boolean}
                   hotSlots:
                     type: array
                     description: Slots that take a fifth or more of a busy group's requests, the busiest first.
@@ -1285,7 +1298,7 @@ components:
         changed: {type: boolean, description: "False for a dry run, and when the change was wanted already."}
         slots: {type: integer, description: Slots that have to move.}
         bytes: {type: integer, format: int64, description: An estimate.}
-        seconds: {type: integer, format: int64, description: An estimate.}
+        seconds: {type: integer, format: int64, description: "0, because no rate is known yet. See `secondsLeft` of the progress."}
         nodes: {type: array, items: {type: string}, description: Nodes that get new replicas.}
     PlacementReport:
       type: object
@@ -1358,7 +1371,7 @@ components:
         slotsTotal: {type: integer, description: Slots that had to move after the last change.}
         slotsLeft: {type: integer}
         bytesLeft: {type: integer, format: int64, description: An estimate.}
-        secondsLeft: {type: integer, format: int64, description: An estimate.}
+        secondsLeft: {type: integer, format: int64, description: "At the rate so far; 0 until one is measured."}
         moves:
           type: array
           items:
