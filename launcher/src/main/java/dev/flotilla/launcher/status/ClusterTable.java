@@ -202,7 +202,7 @@ public final class ClusterTable {
       document.put("progress", overview.progress());
       document.put("spareNodes", overview.spareNodes());
     }
-    document.put("backupTargets", BackupTarget.in(view));
+    view.backup().ifPresent(backup -> document.put("backupTargets", BackupTarget.in(backup)));
     view.backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
