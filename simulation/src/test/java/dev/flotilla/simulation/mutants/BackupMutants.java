@@ -43,6 +43,15 @@ final class BackupMutants {
                 "RetentionPlan",
                 "firstNeeded.putIfAbsent(liveChain, 1L);",
                 "firstNeeded.putIfAbsent(liveChain, 1L); found.backups().stream().filter(gone -> expired.contains(gone.getId())).forEach(gone -> ManifestObjects.objects(gone).forEach(object -> needed.remove(object.getName())));"),
+        of("prune-without-reading-back", "a backup counts as whole if the listing has its objects")
+            .in(Focus.DAMAGED_BACKUPS)
+            .edit("Expiry", "readBack.isWhole(backup)", "found.damageOf(backup).isEmpty()"),
+        of("prune-by-the-commands-clock", "the command's clock alone says how old a backup is")
+            .in(Focus.WRONG_CLOCKS)
+            .edit(
+                "BackupAges",
+                "Math.min(groupMillis - label, clockMillis - clock)",
+                "clockMillis - clock"),
         of(
                 "recover-only-committed-entries",
                 "a recovery drops what the survivor does not know as committed")
