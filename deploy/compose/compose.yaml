@@ -133,6 +133,8 @@ services:
       AWS_ENDPOINT_URL: ${AWS_ENDPOINT_URL:-}
       AWS_ACCESS_KEY_ID: ${AWS_ACCESS_KEY_ID:-}
       AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:-}
+      AWS_CA_BUNDLE: ${BACKUP_CA_BUNDLE:-}
+      HTTPS_PROXY: ${BACKUP_PROXY:-}
     volumes: ["spool:/var/lib/flotilla", "backups:/var/backups/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
 
   # For a new cluster, in place of flotilla init: docker compose run --rm restore [--to TIME]

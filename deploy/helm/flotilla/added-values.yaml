@@ -17,6 +17,10 @@ backup:
     endpoint: ""
     secret: ""
     credentials: environment
+    roleArn: ""
+    caConfigMap: ""
+  serviceAccount: {name: "", annotations: {}}
+  env: []
   spool: {limit: 1GiB, size: 2Gi}
   resources:
     requests: {cpu: 100m, memory: 512Mi}

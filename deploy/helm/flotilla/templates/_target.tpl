@@ -23,8 +23,11 @@ The spec of a pod that uses the backups' target: the backup service, or a restor
 {{- if and (eq $backup.s3.credentials "environment") (not $backup.s3.secret) }}
 {{- fail "backup.s3: set secret, or name a role in credentials" }}
 {{- end }}
+{{- if and (eq $backup.s3.credentials "web-identity") (not (or $backup.s3.roleArn $backup.serviceAccount.name $backup.serviceAccount.annotations)) }}
+{{- fail "backup.s3: web-identity needs roleArn, or a backup.serviceAccount that has a role" }}
+{{- end }}
 {{- end -}}
-serviceAccountName: {{ include "flotilla.serviceAccount" $root }}
+serviceAccountName: {{ $backup.serviceAccount.name | default (include "flotilla.madeBackupAccount" $root) | default (include "flotilla.serviceAccount" $root) }}
 automountServiceAccountToken: false
 enableServiceLinks: false
 terminationGracePeriodSeconds: 30
@@ -50,7 +53,9 @@ containers:
       {{- toYaml .command | nindent 6 }}
       - {{ default "/var/backups/flotilla" $backup.target | quote }}
       - --cluster=/etc/flotilla/cluster.yaml
-      - --s3-credentials={{ $backup.s3.credentials }}
+      {{- if $backup.target }}
+      - --s3-credentials={{ $backup.s3.credentials | replace "web-identity" "environment" }}
+      {{- end }}
       {{- toYaml .arguments | nindent 6 }}
     # As variables, so that commands in this pod have them too.
     env:
@@ -62,6 +67,16 @@ containers:
       - {name: AWS_REGION, value: {{ $backup.s3.region | quote }}}
       {{- with $backup.s3.endpoint }}
       - {name: AWS_ENDPOINT_URL, value: {{ . | quote }}}
+      {{- end }}
+      {{- if $backup.s3.caConfigMap }}
+      - {name: AWS_CA_BUNDLE, value: /etc/flotilla-s3-ca/ca.crt}
+      {{- end }}
+      {{- with $backup.s3.roleArn }}
+      - {name: AWS_ROLE_ARN, value: {{ . | quote }}}
+      - {name: AWS_WEB_IDENTITY_TOKEN_FILE, value: /var/run/flotilla-role/token}
+      {{- end }}
+      {{- with $backup.env }}
+      {{- toYaml . | nindent 6 }}
       {{- end }}
     {{- with $backup.s3.secret }}
     envFrom:
@@ -80,6 +95,12 @@ containers:
       {{- end }}
       {{- if $backup.keySecret }}
       - {name: key, mountPath: /etc/flotilla-backup, readOnly: true}
+      {{- end }}
+      {{- if $backup.s3.caConfigMap }}
+      - {name: s3-ca, mountPath: /etc/flotilla-s3-ca, readOnly: true}
+      {{- end }}
+      {{- if $backup.s3.roleArn }}
+      - {name: role, mountPath: /var/run/flotilla-role, readOnly: true}
       {{- end }}
       {{- if $backup.targetClaim }}
       - {name: target, mountPath: /var/backups/flotilla{{ if ne .role "backup" }}, readOnly: true{{ end }}}
@@ -104,8 +125,27 @@ volumes:
       secretName: {{ . | quote }}
       defaultMode: 0440
   {{- end }}
+  {{- with $backup.s3.caConfigMap }}
+  - name: s3-ca
+    configMap:
+      name: {{ . | quote }}
+  {{- end }}
+  {{- if $backup.s3.roleArn }}
+  - name: role
+    projected:
+      sources:
+        - serviceAccountToken: {audience: sts.amazonaws.com, path: token}
+  {{- end }}
   {{- with $backup.targetClaim }}
   - name: target
     persistentVolumeClaim: {claimName: {{ . | quote }}}
   {{- end }}
+{{- end -}}
+
+{{/* The name of the service account that the chart makes for such a pod; empty if it makes none. */}}
+{{- define "flotilla.madeBackupAccount" -}}
+{{- $backup := .Values.backup }}
+{{- if and (not $backup.serviceAccount.name) (or $backup.serviceAccount.annotations $backup.s3.roleArn) -}}
+{{ include "flotilla.fullname" . }}-backup
+{{- end -}}
 {{- end -}}

@@ -156,6 +156,43 @@ class HelmOperationsTest {
   }
 
   @Test
+  void theBackupServiceCanHaveAProxyAnAuthorityAndARoleOfItsOwn() throws IOException {
+    Manifests manifests =
+        render(
+            """
+            backup:
+              enabled: true
+              target: s3://b/p
+              noEncryption: true
+              env: [{name: HTTPS_PROXY, value: "http://proxy:3128"}]
+              s3: {region: west, caConfigMap: company, credentials: web-identity, roleArn: "arn:r"}
+            """);
+    JsonNode service = manifests.the("Deployment", "flotilla-backup");
+    JsonNode pod = podOf(service).path("spec");
+    JsonNode container = containerOf(service);
+    assertThat(manifests.the("ServiceAccount", "flotilla-backup")).isNotNull();
+    assertThat(pod.path("serviceAccountName").asString("")).isEqualTo("flotilla-backup");
+    assertThat(variable(container, "HTTPS_PROXY")).isEqualTo("http://proxy:3128");
+    assertThat(variable(container, "AWS_ROLE_ARN")).isEqualTo("arn:r");
+    assertThat(variable(container, "AWS_CA_BUNDLE")).isEqualTo("/etc/flotilla-s3-ca/ca.crt");
+    assertThat(variable(container, "AWS_WEB_IDENTITY_TOKEN_FILE"))
+        .isEqualTo("/var/run/flotilla-role/token");
+    assertThat(container.findValuesAsString("mountPath"))
+        .contains("/etc/flotilla-s3-ca", "/var/run/flotilla-role");
+    assertThat(pod.path("volumes").toString()).contains("company", "sts.amazonaws.com");
+    assertThat(Manifests.list(container.path("args"))).contains("--s3-credentials=environment");
+  }
+
+  @Test
+  void aClaimAsTheTargetGetsNoOptionOfS3() throws IOException {
+    JsonNode service =
+        render("backup: {enabled: true, targetClaim: disk, s3: {credentials: instance}}")
+            .the("Deployment", "flotilla-backup");
+    assertThat(Manifests.list(containerOf(service).path("args")))
+        .noneMatch(argument -> argument.startsWith("--s3"));
+  }
+
+  @Test
   void oneBudgetCoversEveryNode() throws IOException {
     Manifests manifests = render(POOL.formatted(2));
     assertThat(manifests.ofKind("PodDisruptionBudget"))
