@@ -13,7 +13,7 @@ public final class Retries {
   public static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
+  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
 
   /** These are made however long they take. Only later ones are worth a line for the operator. */
   private static final int FIRST_ATTEMPTS = 3;

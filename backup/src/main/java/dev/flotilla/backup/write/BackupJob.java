@@ -119,9 +119,11 @@ public final class BackupJob {
         markers.start(manifest.getId());
         copyFiles(manifest, checkpoints, upload);
       } catch (ArchiveException e) {
-        // A target that is full should not stay so.
-        DiskFiles.closeAfter(e, upload::undo);
-        DiskFiles.closeAfter(e, markers::clear);
+        // What was sent stays for the repeat, unless it leaves the log archive no room.
+        if (e.isFull()) {
+          DiskFiles.closeAfter(e, upload::undo);
+          DiskFiles.closeAfter(e, markers::clear);
+        }
         throw e;
       }
       Result result = commit(manifest.build(), upload);

@@ -16,6 +16,8 @@ public final class BackupFailures {
     return switch (failure) {
       case SourceException cluster when cluster.reason() == SourceException.Reason.UNAVAILABLE ->
           new CommandFailure(ExitCode.NO_QUORUM, text, "See flotilla status.", failure);
+      case ArchiveException object when object.reason() == ArchiveException.Reason.ARCHIVED ->
+          CommandFailure.failed(text, "flotilla backup verify names all such objects.", failure);
       case ArchiveException object when object.concernsOneObject() ->
           CommandFailure.failed(text, "flotilla backup verify names all damage.", failure);
       default -> CommandFailure.failed(text, "", failure);

@@ -28,6 +28,7 @@ import tools.jackson.databind.JsonNode;
  */
 final class LocalRestore {
   private static final long POLL_MILLIS = 100;
+  private static final long STOP_SECONDS = 10;
   private static final int MAX_ANSWER_BYTES = 1 << 20;
 
   @Option(
@@ -120,7 +121,11 @@ final class LocalRestore {
         }
       }
     } finally {
-      process.destroyForcibly();
+      // On SIGTERM it deletes the data that it has decrypted.
+      process.destroy();
+      if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+        process.destroyForcibly();
+      }
     }
     if (process.exitValue() == ExitCode.DONE) {
       FileTree.delete(directory.restoreFolder());

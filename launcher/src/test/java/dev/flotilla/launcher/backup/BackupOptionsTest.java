@@ -60,6 +60,24 @@ final class BackupOptionsTest {
     assertThatThrownBy(() -> settings(KEYS, "s3://")).hasMessageContaining("s3://BUCKET/PREFIX");
   }
 
+  @Test
+  void theVariablesNameAProxyAnAuthorityAndARole() {
+    Map<String, String> pod =
+        Map.of(
+            "AWS_ROLE_ARN", "arn:r\n",
+            "AWS_WEB_IDENTITY_TOKEN_FILE", "/token",
+            "AWS_CA_BUNDLE", "/ca.pem",
+            "HTTPS_PROXY", "u:hidden@proxy",
+            "no_proxy", ".test");
+    S3Settings other = settings(pod, "s3://bucket", "--s3-endpoint=http://127.0.0.1:1");
+    assertThat(other.route())
+        .isEqualTo(new S3Settings.Route("/ca.pem", "", "u:hidden@proxy", ".test"));
+    assertThat(other.login())
+        .isEqualTo(
+            new S3Settings.WebIdentity("arn:r", "flotilla-backup", "/token", other.endpoint()));
+    assertThat(other.toString()).doesNotContain("hidden");
+  }
+
   private void assertRefused(int exitCode, String message, String command) {
     CommandRun run = CommandRun.quick();
     assertThat(run.run(("backup " + command.replace("DIR", temp.toString())).split(" ")))
