@@ -142,7 +142,8 @@ public final class UpCommand implements Callable<Integer> {
         new Supervisor(directory, config, terminal, signals, etcdProblem)) {
       start(supervisor, config, directory);
       if (backup != null
-          && !options.restore.run(directory, terminal, output.json(), signals::isRequested)) {
+          && !options.restore.run(
+              directory, config.tuning().limits(), terminal, output.json(), signals::isRequested)) {
         stop(supervisor);
         throw new CommandFailure(
             ExitCode.INTERRUPTED, "The restore was stopped.", "Repeat the command to finish it.");

@@ -11,6 +11,7 @@ import dev.flotilla.backup.seed.FounderException;
 import dev.flotilla.backup.seed.Founders;
 import dev.flotilla.backup.seed.GrpcSeedNode;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.kv.KvCopy;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.RestoreOptions;
@@ -28,6 +29,8 @@ import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.server.layout.FileLayout;
 import java.io.IOException;
@@ -37,6 +40,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -111,6 +115,10 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;
 
+  /** The {@code --set} of {@code up --restore}, which its cluster file does not have. */
+  @Option(names = "--override", hidden = true)
+  private List<String> overrides = new ArrayList<>();
+
   private final Terminal terminal;
   private final Map<String, @Nullable Object> document = Json.object();
 
@@ -127,7 +135,7 @@ public final class RestoreCommand implements Callable<Integer> {
               Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
         }
       } else {
-        run(options.cluster().config());
+        run(options.cluster().config(Overrides.of(overrides, System.getenv())));
       }
       return ExitCode.DONE;
     } catch (RestoreRefusedException e) {
@@ -157,7 +165,10 @@ public final class RestoreCommand implements Callable<Integer> {
       source.notices().forEach(terminal::problem);
       say((dryRun ? "Dry run of " : "Restoring ") + source.description() + ".");
       if (dryRun) {
-        build(source, founded, work.workspace(), ProgressDisplay.meter(text())).close();
+        try (RestoredCluster built =
+            build(source, founded, work.workspace(), ProgressDisplay.meter(text()))) {
+          built.requireWithin(limits(config));
+        }
         options.print(terminal, document, "Nothing was changed.");
         return;
       }
@@ -196,6 +207,7 @@ public final class RestoreCommand implements Callable<Integer> {
       NewCluster cluster,
       RestoreTarget nodes)
       throws IOException, InterruptedException {
+    terminal.whenInterrupted(REPEAT);
     cluster.awaitNodes("restore", _ -> false);
     Optional<List<Seed>> interrupted = nodes.interrupted();
     document.put("resumed", interrupted.isPresent());
@@ -213,6 +225,7 @@ public final class RestoreCommand implements Callable<Integer> {
       cluster.requireSameClusterFile();
       ProgressMeter progress = ProgressDisplay.meter(text());
       try (RestoredCluster built = build(source, founded, workspace, progress)) {
+        built.requireWithin(limits(cluster.config()));
         if (!built.access().getEnabled() && cluster.config().balancer().access() == null && !open) {
           throw NewCluster.refused(
               "the backup has no access control, so everybody who reaches a balancer could do"
@@ -228,6 +241,11 @@ public final class RestoreCommand implements Callable<Integer> {
       Files.deleteIfExists(pendingFile);
     }
     nodes.finish(seeds);
+  }
+
+  private static KvCopy.Sizes limits(ClusterConfig config) {
+    Tuning.Limits limits = config.tuning().limits();
+    return new KvCopy.Sizes(limits.keyBytes(), limits.valueBytes());
   }
 
   private RestoredCluster build(
