@@ -268,6 +268,14 @@ final class BatchApiTest {
     assertThat(large.subList(100, 200)).as("one by one").doesNotContainSequence(false, false);
   }
 
+  @Test
+  void aCounterWithATimeToLiveSaysWhatIsLeftOfIt() {
+    String add = "{\"ops\":[{\"op\":\"add\",\"key\":\"n\",\"delta\":1,\"max\":1,\"ttl\":\"1m\"}]}";
+
+    assertThat(batch(add).body()).contains("\"status\":201", "\"expires_in_millis\":60000");
+    assertThat(batch(add).body()).contains("\"status\":412", "\"expires_in_millis\":60000");
+  }
+
   private static String operations(int count) {
     StringBuilder ops = new StringBuilder("{\"ops\":[");
     for (int i = 0; i < count; i++) {
