@@ -48,6 +48,7 @@ public final class Main {
       System.setOut(
           System.err); // libraries print their warnings there, and must not spoil a result
     }
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> reportInterruption(terminal)));
     int code;
     try {
       code = CommandTree.execute(terminal, utf8(arguments, Files.readAllBytes(COMMAND_LINE)));
@@ -60,6 +61,14 @@ public final class Main {
     result.flush();
     // Libraries may leave non-daemon threads behind, which would keep the JVM alive after a return.
     System.exit(output.exitCode(code));
+  }
+
+  /** Avoids the terminal's lock, which the command may hold while it writes to a full pipe. */
+  private static void reportInterruption(Terminal terminal) {
+    String notice = terminal.interruptNotice();
+    if (!notice.isEmpty()) {
+      System.err.println((terminal.isInteractive() ? "\n" : "") + "Interrupted. " + notice);
+    }
   }
 
   /**

@@ -80,6 +80,10 @@ public final class ChangeDisplay {
       Predicate<Overview> holds)
       throws InterruptedException {
     Terminal text = options.json() ? terminal.withoutText() : terminal;
+    if (!flags.dryRun) {
+      terminal.whenInterrupted(
+          GOES_ON + " See also: flotilla status" + options.cluster().argument());
+    }
     text.line(change.summary() + estimate(change));
     ObjectNode document = Json.MAPPER.valueToTree(change);
     if (flags.dryRun || flags.noWait) {
