@@ -21,7 +21,8 @@ final class RestoreLimitsTest {
     Files.writeString(
         file,
         Files.readString(temp.resolve("cluster.yaml"))
-            + "\nlimits: {key-bytes: %s, value-bytes: %s}\n".formatted(keyBytes, valueBytes));
+            .replace("key-bytes: 4KiB", "key-bytes: " + keyBytes)
+            .replace("value-bytes: 1MiB", "value-bytes: " + valueBytes));
     return run.run(
         "restore", temp + "/target", "--cluster=" + file, "--work-dir=" + temp, "--dry-run");
   }
