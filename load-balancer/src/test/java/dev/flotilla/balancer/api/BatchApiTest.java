@@ -92,7 +92,8 @@ final class BatchApiTest {
                 .replaceAll("\"(outcome|group|code|detail)\":\"[^\"]*\",?", "")
                 .replaceAll("\"revision\":\\d+,?", ""))
         .isEqualTo(
-            "{\"results\":[{\"status\":201,\"sum\":5},{\"status\":412,\"retryable\":false,},"
+            "{\"results\":[{\"status\":201,\"sum\":5,\"expires_in_millis\":60000},"
+                + "{\"status\":412,\"retryable\":false,},"
                 + "{\"status\":204,},{\"status\":200,\"value\":\"todo\"},"
                 + "{\"status\":200,\"value\":\"todo\"},{\"status\":404,}]}");
   }
