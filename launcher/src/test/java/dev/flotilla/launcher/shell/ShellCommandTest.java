@@ -165,13 +165,16 @@ final class ShellCommandTest {
     Path history = Prompt.historyFile(Map.of("HOME", temp.toString()));
     try (Typist typist = new Typist(history)) {
       typist.enter("set 'typed key' 'wow!!  \\n'");
+      typist.enter("set two \\");
+      typist.enter("lines");
+      typist.enter("get two");
       typist.enter(" set secret hidden");
       typist.enter("watch");
       await(() -> run.err().contains("Watching"));
       typist.console.raise(Signal.INT);
       typist.enter("ge\ttyp\t");
     }
-    assertThat(run.outLines()).endsWith("wow!!  \\n");
+    assertThat(run.outLines()).contains("lines").endsWith("wow!!  \\n");
     assertThat(run.err()).doesNotContain("error");
     assertThat(history).content(UTF_8).contains("typed key").doesNotContain("hidden");
     assertThat(Files.getPosixFilePermissions(history.getParent()))
