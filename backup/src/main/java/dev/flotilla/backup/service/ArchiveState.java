@@ -7,7 +7,9 @@ import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What the service's tasks tell each other, and the cluster. Thread-safe. */
@@ -23,6 +25,10 @@ final class ArchiveState {
   private String uploadedChain = "";
   private long uploadedCutMillis;
   private long gaps;
+
+  /** Merging finds a damaged segment only once. */
+  private final Set<SegmentName> knownDamaged = new HashSet<>();
+
   private String lostChain = "";
   private @Nullable ChainEnd held;
 
@@ -38,6 +44,8 @@ final class ArchiveState {
 
   /** Goes by what the target holds. A chain counts as backed up only if nothing is missing. */
   synchronized void takeStock(Generation found, List<SegmentName> damaged) {
+    knownDamaged.addAll(damaged);
+    knownDamaged.removeIf(segment -> !found.chains().containsKey(segment.chain()));
     hasPromised |= restorableMillis > 0;
     backupChain = "";
     backupMillis = 0;
@@ -46,7 +54,8 @@ final class ArchiveState {
     for (BackupManifest backup : found.backups()) {
       if (found.damageOf(backup).isEmpty()) {
         List<SegmentName> log = found.logAfter(backup).stream().map(StoredSegment::name).toList();
-        List<SegmentName> intact = log.stream().takeWhile(it -> !damaged.contains(it)).toList();
+        List<SegmentName> intact =
+            log.stream().takeWhile(it -> !knownDamaged.contains(it)).toList();
         newestBackupMillis = backup.getCut().getMillis();
         restorableMillis =
             intact.stream()

@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Takes the lease of a target. A path or URL does not tell which target it is: one has many
@@ -35,7 +36,9 @@ record TargetLease(
   /** The time of a node that has just lost the lead of {@code meta} may be a little off. */
   private static final Duration TIME_TOLERANCE = Duration.ofMinutes(1);
 
-  static TargetLease take(ClusterSource source, Archive archive, String writer) throws IOException {
+  static TargetLease take(
+      ClusterSource source, Archive archive, String writer, Predicate<String> isElsewhere)
+      throws IOException {
     // A writer reports a cut after it has stored it, and renews its lease before. So the target has
     // all that the first record knows, and the second record covers all that the target has.
     BackupRecord before = source.record().getRecord();
@@ -52,8 +55,12 @@ record TargetLease(
     for (String name : candidates(recorded, place)) {
       boolean ofAnother = reported(before, name) > Lineage.lastLabel(known);
       // A target that was emptied, or put back from a copy, keeps its name.
-      boolean namedHere = name.startsWith(place) || name.equals(archive.store().location());
-      if (ofAnother && !namedHere) {
+      boolean namedHere =
+          name.equals(place)
+              || name.startsWith(place + " (")
+              || name.equals(archive.store().location());
+      // A place that only looks different must not get past a writer, so that lease must be free.
+      if (!namedHere && (ofAnother || (isFree(after, name) && isElsewhere.test(name)))) {
         continue;
       }
       try {
@@ -89,6 +96,11 @@ record TargetLease(
     }
     names.remove("");
     return List.copyOf(names);
+  }
+
+  private static boolean isFree(RecordReply reply, String name) {
+    TargetRecord target = reply.getRecord().getTargetsMap().get(name);
+    return target == null || target.getWriter().getExpiresAtMillis() <= reply.getMetaMillis();
   }
 
   /** The newest label that the lease's writers have reported; 0 = none. */

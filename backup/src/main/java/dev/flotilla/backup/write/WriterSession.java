@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Predicate;
 
 /** The one writer of a generation in a target, for as long as it has the lease. Thread-safe. */
 public final class WriterSession implements AutoCloseable {
@@ -100,6 +101,20 @@ public final class WriterSession implements AutoCloseable {
    */
   public static WriterSession open(
       ClusterSource source, Archive archive, String writer, Clock clock) throws IOException {
+    return open(source, archive, writer, clock, _ -> false);
+  }
+
+  /**
+   * @param isElsewhere whether a place is known to be another target than this one. A copy is then
+   *     told from its original even before that has gone on
+   */
+  public static WriterSession open(
+      ClusterSource source,
+      Archive archive,
+      String writer,
+      Clock clock,
+      Predicate<String> isElsewhere)
+      throws IOException {
     ClusterLayout layout = source.layout();
     for (String name : archive.generationNames()) {
       String owner = StoredInventory.cluster(archive.store(), name);
@@ -110,7 +125,7 @@ public final class WriterSession implements AutoCloseable {
                 .formatted(archive.store().location(), owner, layout.getClusterId()));
       }
     }
-    TargetLease held = TargetLease.take(source, archive, writer);
+    TargetLease held = TargetLease.take(source, archive, writer, isElsewhere);
     try {
       BackupRecord record = held.lease().record();
       if (held.wentBack()) {

@@ -51,6 +51,19 @@ final class ReportedProgressTest {
   }
 
   @Test
+  void aDamagedSegmentIsNotForgottenWhileNoBackupSucceeds() throws IOException {
+    rig.start();
+    rig.rounds(5);
+    long lastIntact = rig.cuts().get(1);
+    rig.target.flipBit(names("/log/").get(2));
+    rig.cluster.refusesCheckpoints = true;
+
+    rig.rounds(36);
+
+    assertThat(rig.cluster.reported().getRestorableMillis()).isEqualTo(lastIntact);
+  }
+
+  @Test
   void aLogThatCannotBeReadIsLogged() throws IOException {
     rig.start();
     rig.rounds(1);

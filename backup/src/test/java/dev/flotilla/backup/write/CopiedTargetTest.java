@@ -45,6 +45,22 @@ final class CopiedTargetTest {
   }
 
   @Test
+  void soIsACopyThatIsKnownToBeElsewhereBeforeTheOriginalHasGoneOn() throws IOException {
+    ArchiveRig copy = at("/copy", rig.target.objects.copy());
+    assertThatThrownBy(() -> openKnowingThatItIsACopy(copy)).hasMessageContaining("lease");
+
+    rig.cluster.pass(WriterSession.LEASE_TTL);
+    rig.cluster.expireLeases();
+    openKnowingThatItIsACopy(copy);
+
+    assertThat(rig.cluster.record().getRecord().getTargetsMap()).containsKey("/copy");
+  }
+
+  private static void openKnowingThatItIsACopy(ArchiveRig copy) throws IOException {
+    WriterSession.open(copy.cluster, copy.archive, "test", copy.cluster, "memory"::equals).close();
+  }
+
+  @Test
   void soIsACopyWithTheSameNameElsewhere() throws IOException {
     assertASecondTarget(at("memory", rig.target.objects.copy()), "memory (2)");
   }

@@ -54,7 +54,13 @@ final class AgentConnection implements AutoCloseable {
     long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
     for (boolean first = true; ; first = false) {
       try {
-        WriterSession session = WriterSession.open(source, archive, writer, new SystemClock());
+        WriterSession session =
+            WriterSession.open(
+                source,
+                archive,
+                writer,
+                new SystemClock(),
+                other -> Places.areTwo(archive.store().place(), other));
         if (session.wentBack()) {
           terminal.problem(
               "The target has cuts that this cluster does not know, as after its folders were put"
