@@ -139,7 +139,7 @@ public final class ScriptedRuns {
     return backedUp(
         seed,
         seed % 2 == 0
-            ? new Fault(Kind.CLOCKS_AHEAD, 4_000, 0, 0, Topology.META, 30 * 24)
+            ? new Fault(Kind.CLOCKS_AHEAD, 5_700, 0, 0, Topology.META, 30 * 24)
             : fault(Kind.AGENT_CLOCK_WRONG, 4_000, 4_000, 0, 30));
   }
 

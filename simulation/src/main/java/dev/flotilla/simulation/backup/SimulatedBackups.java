@@ -83,7 +83,8 @@ public final class SimulatedBackups {
     }
     long label = ObjectNames.millisOf(backup);
     // A group's time may lag a little behind clocks that are right.
-    long youngNanos = world.timeline().nowNanos() - settings.keep().toNanos() / 2;
+    long slackNanos = clock.hasJumped() ? settings.keep().toNanos() / 2 : 0;
+    long youngNanos = world.timeline().nowNanos() - settings.keep().toNanos() + slackNanos;
     source.cuts().stream()
         .filter(cut -> cut.cut().getLabelMillis() == label)
         .findFirst()

@@ -46,6 +46,13 @@ final class BackupMutants {
         of("prune-without-reading-back", "a backup counts as whole if the listing has its objects")
             .in(Focus.DAMAGED_BACKUPS)
             .edit("Expiry", "readBack.isWhole(backup)", "found.damageOf(backup).isEmpty()"),
+        of("prune-by-the-groups-time", "the time of meta alone says how old a backup is")
+            .in(Focus.WRONG_CLOCKS)
+            .edit(
+                "BackupAges",
+                "Math.min(groupMillis - label, clockMillis - clock)",
+                "groupMillis - label")
+            .edit("ServicePeriod", "return keepMillis + skipped;", "return keepMillis;"),
         of("prune-by-the-commands-clock", "the command's clock alone says how old a backup is")
             .in(Focus.WRONG_CLOCKS)
             .edit(
