@@ -51,6 +51,17 @@
       <artifactId>spring-session-core</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- The registration of its filter, in applications that have servlets. -->
+    <dependency>
+      <groupId>jakarta.servlet</groupId>
+      <artifactId>jakarta.servlet-api</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-web</artifactId>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 
   <properties>
