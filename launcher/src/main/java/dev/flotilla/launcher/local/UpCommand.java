@@ -36,11 +36,9 @@ import dev.flotilla.server.node.ProcessTerminator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -321,8 +319,8 @@ public final class UpCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     boolean isNew =
         config.bootstrap()
-            && Collections.disjoint(
-                DataDirectory.formats(config), Set.of(Levels.V0_1, Levels.V0_2));
+            && DataDirectory.formats(config).stream()
+                .noneMatch(format -> format >= Levels.V0_1 && format < Levels.NEWEST);
     if (isNew || new UpgradeReport(found.view()).level() >= Levels.NEWEST) {
       return;
     }

@@ -11,6 +11,8 @@ import dev.flotilla.backup.seed.FounderException;
 import dev.flotilla.backup.seed.Founders;
 import dev.flotilla.backup.seed.GrpcSeedNode;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.kv.KvCopy;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.ProgressDisplay;
@@ -24,7 +26,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.StateStorageException;
@@ -208,7 +210,8 @@ public final class RestoreCommand implements Callable<Integer> {
       RestoreTarget nodes)
       throws IOException, InterruptedException {
     terminal.whenInterrupted(REPEAT);
-    cluster.awaitNodes("restore", _ -> false);
+    // Nodes of release 0.3 could not follow a meta of a higher level.
+    int level = new UpgradeReport(cluster.awaitNodes("restore", _ -> false)).commonLevel();
     Optional<List<Seed>> interrupted = nodes.interrupted();
     document.put("resumed", interrupted.isPresent());
     List<Seed> seeds;
@@ -224,7 +227,9 @@ public final class RestoreCommand implements Callable<Integer> {
     } else {
       cluster.requireSameClusterFile();
       ProgressMeter progress = ProgressDisplay.meter(text());
-      try (RestoredCluster built = build(source, founded, workspace, progress)) {
+      ClusterState wanted =
+          new StateChange(founded).put(ClusterLevel.newBuilder().setLevel(level).build()).result();
+      try (RestoredCluster built = build(source, wanted, workspace, progress)) {
         built.requireWithin(limits(cluster.config()));
         if (!built.access().getEnabled() && cluster.config().balancer().access() == null && !open) {
           throw NewCluster.refused(
@@ -236,7 +241,7 @@ public final class RestoreCommand implements Callable<Integer> {
       }
     }
     nodes.found(seeds);
-    awaitService(cluster);
+    awaitService(cluster, level);
     if (pendingFile != null) {
       Files.deleteIfExists(pendingFile);
     }
@@ -270,7 +275,7 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   /** Until a node has read {@code meta}, it gives clients the layout of its file. */
-  private void awaitService(NewCluster cluster) throws InterruptedException {
+  private void awaitService(NewCluster cluster, int level) throws InterruptedException {
     List<String> without = cluster.awaitLeaders();
     if (!without.isEmpty()) {
       throw CommandFailure.noQuorum(
@@ -281,7 +286,7 @@ public final class RestoreCommand implements Callable<Integer> {
     Poller.SYSTEM.until(
         () ->
             cluster.cluster().fetchView().nodes().stream()
-                .allMatch(node -> node.status().getLevel() >= Levels.NEWEST),
+                .allMatch(node -> node.status().getLevel() >= level),
         timeout,
         PAUSE_MILLIS);
   }

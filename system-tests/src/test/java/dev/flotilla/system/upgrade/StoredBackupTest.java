@@ -20,6 +20,7 @@ import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,6 +28,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Every release's backups restore. The script {@code record-backup} in {@code formats} has made
@@ -75,6 +77,28 @@ final class StoredBackupTest {
         "restore %1$s/target -c %1$s/cluster.yaml --work-dir %1$s --dry-run".formatted(temp);
     assertThat(restore.run(command.split(" "))).as(restore::err).isEqualTo(ExitCode.DONE);
     assertThat(restore.out()).contains("ann", "shop");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation"})
+  void itIsListedAndVerifiedAndStaysAsItIs(String name) throws IOException {
+    var _ = RecordedData.unpack(name, temp);
+    Path target = temp.resolve("target");
+    var before = RecordedData.checksums(target);
+
+    CommandRun list = CommandRun.quick();
+    assertThat(list.run("backup", "list", target.toString(), "-o", "json")).as(list::err).isZero();
+    JsonNode generation = Json.MAPPER.readTree(list.out()).at("/generations/0");
+    assertThat(generation.path("backups")).hasSize(1);
+    assertThat(generation.path("restorable")).hasSize(1);
+    assertThat(Instant.parse(generation.at("/restorable/0/to").asString()))
+        .isAfter(Instant.parse(generation.at("/backups/0/time").asString()));
+
+    CommandRun verify = CommandRun.quick();
+    assertThat(verify.run("backup", "verify", "" + target, "--deep", "--work-dir", "" + temp))
+        .as(() -> verify.out() + verify.err())
+        .isZero();
+    assertThat(RecordedData.checksums(target)).isEqualTo(before);
   }
 
   private static List<KeyInfo> keys(Replay group, long millis) throws IOException {
