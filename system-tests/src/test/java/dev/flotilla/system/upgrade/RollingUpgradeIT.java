@@ -38,8 +38,9 @@ final class RollingUpgradeIT {
         ClientApplication oldWithToken = everyOperation(old, url, token);
         ClientApplication newWithToken = everyOperation(Release.THIS, url, token);
         NumberedRequests http = new NumberedRequests(url, token)) {
-      Retries retries =
-          new Retries(http, List.of(oldDirect, newDirect), List.of(oldWithToken, newWithToken));
+      RetriedRequests retries =
+          new RetriedRequests(
+              http, List.of(oldDirect, newDirect), List.of(oldWithToken, newWithToken));
       retries.beginAndRepeatAll("old");
 
       cluster.install(Release.THIS);
