@@ -1,4 +1,3 @@
-{{- include "flotilla.completeValues" . -}}
 {{- $fullname := include "flotilla.fullname" . }}
 apiVersion: apps/v1
 kind: Deployment

@@ -1,4 +1,3 @@
-{{- include "flotilla.completeValues" . -}}
 {{- if eq (include "flotilla.tlsSource" .) "certManager" }}
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}

@@ -1,4 +1,3 @@
-{{- include "flotilla.completeValues" . -}}
 {{- include "flotilla.check" . }}
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}

@@ -1,4 +1,3 @@
-{{- include "flotilla.completeValues" . -}}
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}
 {{- with .Values.metrics.serviceMonitor }}

@@ -1,4 +1,3 @@
-{{- include "flotilla.completeValues" . -}}
 {{- if .Values.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount

@@ -1,7 +1,5 @@
 package dev.flotilla.tls;
 
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
@@ -82,8 +80,7 @@ public final class Credentials implements AutoCloseable {
   private final AdvancedTlsX509TrustManager trust;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final List<OpenSslServerSessionContext> sessions = new CopyOnWriteArrayList<>();
-  private final PeriodicTask reloading = Tasks.PROCESS.named("certificates");
-  private final PeriodicTask checking = Tasks.PROCESS.named("connection-check");
+  private final Thread reader;
   private final SslContext server;
   private final SslContext client;
   private volatile CertificateSet current;
@@ -107,6 +104,7 @@ public final class Credentials implements AutoCloseable {
                 SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), PROVIDER));
     this.client =
         build(GrpcSslContexts.configure(SslContextBuilder.forClient().keyManager(keys), PROVIDER));
+    this.reader = Thread.ofVirtual().name("certificates").unstarted(this::reloadLoop);
   }
 
   /**
@@ -124,7 +122,7 @@ public final class Credentials implements AutoCloseable {
   public static Credentials load(CertificateFiles files, InstantSource clock) throws IOException {
     try {
       Credentials loaded = new Credentials(files, clock);
-      loaded.reloading.repeat(RELOAD_INTERVAL, loaded::reloadAndCheck);
+      loaded.reader.start();
       return loaded;
     } catch (GeneralSecurityException e) {
       throw new IOException(files.authorities() + ": " + e.getMessage(), e);
@@ -140,15 +138,19 @@ public final class Credentials implements AutoCloseable {
     sessions.forEach(each -> each.setSessionIdContext(generation));
   }
 
-  private void reloadAndCheck() throws IOException {
+  private void reloadLoop() {
     try {
-      reload();
-    } finally {
-      checking.run(() -> listeners.forEach(Runnable::run));
+      while (true) {
+        Thread.sleep(RELOAD_INTERVAL); // how soon new files are seen
+        reload();
+        listeners.forEach(Runnable::run);
+      }
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
     }
   }
 
-  private void reload() throws IOException {
+  private void reload() {
     try {
       if (!current.revoked().isEmpty() && Files.notExists(files.revoked())) {
         throw new IOException(files.revoked() + ": there is no such file any more");
@@ -170,7 +172,6 @@ public final class Credentials implements AutoCloseable {
         problem = text;
         log.warn("event=certificates-not-replaced problem=\"{}\"", text);
       }
-      throw new IOException(text, e);
     }
   }
 
@@ -298,8 +299,7 @@ public final class Credentials implements AutoCloseable {
   /** Stops reading the files. Connections are not affected. */
   @Override
   public void close() {
-    reloading.close();
-    checking.close();
+    reader.interrupt();
   }
 
   /** Checks revocation and cluster name, in addition to the standard validation. */

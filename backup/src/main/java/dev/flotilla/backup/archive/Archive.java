@@ -15,6 +15,7 @@ import dev.flotilla.raft.env.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,7 +58,7 @@ public final class Archive {
     return names;
   }
 
-  /** All generations; each comes after those that it has replaced. */
+  /** All generations; the one with the newest cut is last. */
   public List<Generation> generations() throws ArchiveException {
     return generations(null);
   }
@@ -79,18 +80,13 @@ public final class Archive {
       generations.add(generation(name));
     }
     generations.removeIf(generation -> generation.objects().isEmpty());
-    return Lineage.of(generations).inOrder();
+    generations.sort(Comparator.comparingLong(Generation::newestMillis));
+    return generations;
   }
 
-  /**
-   * A generation that the target does not have is empty. Its damage is that which the listing hints
-   * at.
-   */
+  /** A generation that the target does not have is empty. */
   public Generation generation(String name) throws ArchiveException {
-    ReadBack readBack =
-        new ReadBack(this, GenerationReader.read(store, name), ProgressMeter.silent());
-    readBack.checkSuspects();
-    return readBack.found();
+    return GenerationReader.read(store, name);
   }
 
   /**

@@ -1,7 +1,6 @@
 package dev.flotilla.backup.service;
 
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.Lineage;
 import dev.flotilla.backup.archive.RestorableRange;
 import dev.flotilla.backup.archive.StoredSegment;
 import dev.flotilla.backup.format.ArchiveException;
@@ -25,19 +24,15 @@ import org.jspecify.annotations.Nullable;
  */
 record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapReason) {
 
-  /**
-   * @param otherHistory how it is known that the cluster went back; empty = it is not
-   */
-  static ChainResumption find(
-      WriterSession session, Generation found, Spool spool, String otherHistory)
+  static ChainResumption find(WriterSession session, Generation found, Spool spool)
       throws ArchiveException {
     SortedSet<String> chains = new TreeSet<>(found.chains().keySet());
     found.inventory().getChainsList().forEach(extent -> chains.add(extent.getChain()));
     found.backups().forEach(backup -> chains.add(backup.getChain()));
     spool.newest().ifPresent(segment -> chains.add(segment.chain()));
     String chain = chains.isEmpty() ? "" : chains.getLast();
-    if (chain.isEmpty() || !otherHistory.isEmpty()) {
-      return new ChainResumption(null, chain, otherHistory);
+    if (chain.isEmpty()) {
+      return new ChainResumption(null, "", "");
     }
     List<StoredSegment> stored = found.chain(chain).segments();
     Optional<SegmentName> spooled = spool.newest().filter(segment -> segment.chain().equals(chain));
@@ -53,18 +48,12 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
                 .mapToLong(backup -> backup.getNextSequence() - 1)
                 .max()
                 .orElse(0));
-    // The cluster hears of a segment sooner than a numbered inventory does.
-    ArchiveProgress known = session.earlierProgress();
-    if (last.isEmpty()
-        || last.get().last() < promised
-        || known.getRestorableMillis()
-            > Math.max(Lineage.lastLabel(found), last.get().lastCutMillis())) {
+    if (last.isEmpty() || last.get().last() < promised) {
       return new ChainResumption(null, chain, "the end of the archived log is missing");
     }
     // The cluster's own record is replicated, so it goes back when its nodes' folders do.
-    boolean killedAtFirstBackup =
-        known.getRestorableMillis() <= WriterSession.NOTHING_RESTORABLE
-            && known.getArchivedCount() > 0;
+    ArchiveProgress known = session.earlierProgress();
+    boolean killedAtFirstBackup = known.getRestorableMillis() == 0 && known.getArchivedCount() > 0;
     if (!killedAtFirstBackup
         && known.getRestorableMillis()
             < found.newestMillis() - RestorableRange.MAX_CUT_DISTANCE_MILLIS) {
@@ -81,7 +70,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
               .mapToLong(it -> it.name().lastCutMillis())
               .reduce(last.get().lastCutMillis(), Math::max);
       return new ChainResumption(
-          new ChainEnd(chain, last.get().last() + 1, ChainEnd.endsOf(segment), lastCut, ""),
+          new ChainEnd(
+              chain, last.get().last() + 1, ChainEnd.byGroup(segment.getEndsList()), lastCut, ""),
           chain,
           "");
     } catch (ArchiveException e) {

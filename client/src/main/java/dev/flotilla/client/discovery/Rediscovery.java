@@ -41,10 +41,7 @@ public final class Rediscovery {
       timer.after(
           0,
           () -> {
-            var unused =
-                CompletableFuture.completedFuture(search)
-                    .thenCompose(Supplier::get)
-                    .whenComplete(this::onResult);
+            var unused = search.get().whenComplete(this::onResult);
           });
     }
   }

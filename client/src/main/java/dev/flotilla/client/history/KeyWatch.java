@@ -6,7 +6,6 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +79,6 @@ public final class KeyWatch {
 
   private final KeyWatches watches;
   private final TaskLoop loop;
-  private final PeriodicTask progress;
   private final KeyInterval range;
   private final Optional<WatchPosition> from;
   private final Listener listener;
@@ -100,7 +98,6 @@ public final class KeyWatch {
   KeyWatch(KeyWatches watches, KeyInterval range, Optional<WatchPosition> from, Listener listener) {
     this.watches = watches;
     this.loop = watches.loop;
-    this.progress = loop.environment().task("watch-progress");
     this.range = range;
     this.from = from;
     this.listener = listener;
@@ -414,7 +411,7 @@ public final class KeyWatch {
       return;
     }
     if (listener.isReady()) {
-      progress.run(this::report);
+      report();
     }
     loop.after(PROGRESS_NANOS, this::reportProgress);
   }

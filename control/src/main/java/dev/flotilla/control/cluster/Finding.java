@@ -46,11 +46,7 @@ public record Finding(
     FOLLOWER_SILENT("FlotillaFollowerSilent"),
     DISK_FULL("FlotillaDiskFull"),
     SLOW_FSYNC("FlotillaSlowFsync"),
-    MOVE_STUCK("FlotillaMoveStuck"),
-    GROUP_FRAGILE("FlotillaGroupFragile"),
-    TIME_AHEAD("FlotillaTimeAhead"),
-    BACKUP_OLD("FlotillaBackupOld"),
-    TASK_FAILING("FlotillaTaskFailing");
+    MOVE_STUCK("FlotillaMoveStuck");
 
     private final String heading;
 

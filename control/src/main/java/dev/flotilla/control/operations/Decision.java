@@ -13,7 +13,8 @@ import java.util.List;
 record Decision(StateChange change, String summary, int slots, long bytes, List<String> nodes) {
 
   ChangeResult result(boolean dryRun) {
-    // No move has shown its rate yet, which depends on the data, the disks and the load.
-    return new ChangeResult(summary, dryRun, !dryRun && !change.isEmpty(), slots, bytes, 0, nodes);
+    long seconds = PendingSlots.guessSeconds(slots, bytes);
+    return new ChangeResult(
+        summary, dryRun, !dryRun && !change.isEmpty(), slots, bytes, seconds, nodes);
   }
 }

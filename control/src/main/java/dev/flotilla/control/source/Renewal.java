@@ -1,7 +1,5 @@
 package dev.flotilla.control.source;
 
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import java.time.Duration;
 
 /** Renews something on a thread of its own, whatever its owner is waiting for. */
@@ -10,22 +8,30 @@ final class Renewal implements AutoCloseable {
     void run() throws SourceException;
   }
 
-  private final PeriodicTask task = Tasks.PROCESS.named("backup-renewal");
+  private final Thread thread;
 
-  /** Ends by itself after a failure that no later attempt can mend, which its owner then meets. */
+  /** Ends by itself after a failure that no later attempt can mend. */
   Renewal(Duration period, Step step) {
-    task.repeat(period, () -> renew(step));
+    thread = Thread.ofVirtual().name("backup-renewal").start(() -> repeat(period, step));
   }
 
-  private void renew(Step step) throws SourceException {
+  private static void repeat(Duration period, Step step) {
+    try {
+      do {
+        Thread.sleep(period);
+      } while (mayGoOn(step));
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static boolean mayGoOn(Step step) {
     try {
       step.run();
+      return true;
     } catch (SourceException e) {
-      if (e.reason() == SourceException.Reason.LEASE_LOST
-          || e.reason() == SourceException.Reason.CHECKPOINT_LOST) {
-        close();
-      }
-      throw e;
+      return e.reason() != SourceException.Reason.LEASE_LOST
+          && e.reason() != SourceException.Reason.CHECKPOINT_LOST;
     }
   }
 
@@ -33,7 +39,7 @@ final class Renewal implements AutoCloseable {
   void end(Step last) {
     close();
     boolean interrupted = Thread.interrupted();
-    task.run(last::run);
+    var _ = mayGoOn(last);
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -41,6 +47,6 @@ final class Renewal implements AutoCloseable {
 
   @Override
   public void close() {
-    task.close();
+    thread.interrupt();
   }
 }

@@ -1,7 +1,5 @@
 package dev.flotilla.kv.engine;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.rocksdb.Cache;
@@ -80,29 +78,14 @@ public final class RocksDbResources implements AutoCloseable {
    * Call it every few seconds.
    */
   public void reclaimSpace() {
-    runEach(List.copyOf(reclaimers));
+    reclaimers.forEach(RocksDbReclaimer::run);
   }
 
   /**
    * Does the work that {@link KvEngine#reclaimSpace} has asked for. Blocks; cheap if there is none.
    */
   public void reclaimRequestedSpace() {
-    runEach(reclaimers.stream().filter(RocksDbReclaimer::isRequested).toList());
-  }
-
-  /** An engine that fails does not keep the others from their turn. */
-  private static void runEach(List<RocksDbReclaimer> due) {
-    List<RuntimeException> failures = new ArrayList<>();
-    for (RocksDbReclaimer reclaimer : due) {
-      try {
-        reclaimer.run();
-      } catch (RuntimeException e) {
-        failures.add(e);
-      }
-    }
-    if (!failures.isEmpty()) {
-      throw failures.getFirst();
-    }
+    reclaimers.stream().filter(RocksDbReclaimer::isRequested).forEach(RocksDbReclaimer::run);
   }
 
   Set<RocksDbReclaimer> reclaimers() {

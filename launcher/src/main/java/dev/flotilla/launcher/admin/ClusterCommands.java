@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.HotSlot;
@@ -29,7 +28,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -125,18 +123,6 @@ public interface ClusterCommands {
                   .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                   .readValue(status.path("progress"))));
     }
-    List<BackupTarget> targets =
-        Json.MAPPER
-            .readerForListOf(BackupTarget.class)
-            .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .readValue(
-                status.has("backupTargets")
-                    ? status.path("backupTargets")
-                    : Json.MAPPER.createArrayNode());
-    if (!targets.isEmpty()) {
-      JsonNode age = status.path("restorableAgeMillis");
-      lines.addAll(ClusterTable.backupLines(targets, age.isNumber() ? age.asLong() : null));
-    }
     status
         .path("hotSlots")
         .forEach(hot ->
@@ -149,11 +135,9 @@ public interface ClusterCommands {
                             .<HotSlot>readValue(hot)
                             .text())));
     status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));
-    UnaryOperator<String> colour =
-        status.path("findings").isEmpty() ? terminal()::green : terminal()::yellow;
     lines.add(
         leaderless.isEmpty()
-            ? colour.apply("Every group has a leader.")
+            ? terminal().green("Every group has a leader.")
             : terminal().red("Without a leader: " + String.join(", ", leaderless)));
     options.print(terminal(), status, lines.toArray(String[]::new));
     return exitCode(leaderless.isEmpty());

@@ -1,15 +1,11 @@
 package dev.flotilla.launcher.backup;
 
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.Lineage;
 import dev.flotilla.backup.archive.ManifestObjects;
 import dev.flotilla.backup.archive.RestorableRange;
-import dev.flotilla.backup.format.ArchiveException;
-import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
 import dev.flotilla.launcher.archive.TargetOptions;
-import dev.flotilla.launcher.backup.Coverage.Gap;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Amounts;
@@ -32,11 +28,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "list",
-    description = {
-      "Shows a target's backups, the times that can be restored, and the gaps. Needs no cluster.",
-      "",
-      "It notices objects that are missing or have the wrong size. flotilla backup verify reads them."
-    })
+    description =
+        "Shows a target's backups, the times that can be restored, and the gaps. Needs no cluster.")
 final class BackupListCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
   private String target = "";
@@ -49,6 +42,9 @@ final class BackupListCommand implements Callable<Integer> {
 
   private final Terminal terminal;
 
+  /** Times between two restorable ranges. */
+  private record Gap(long afterMillis, long beforeMillis, String reason) {}
+
   BackupListCommand(Terminal terminal) {
     this.terminal = terminal;
   }
@@ -56,35 +52,23 @@ final class BackupListCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<Generation> generations;
-    List<Coverage> covered = new ArrayList<>();
-    Forecast forecast;
     try (OpenArchive open = targetOptions.open(target)) {
       generations = open.generations(only);
-      for (Generation generation : generations) {
-        covered.add(Coverage.of(open.archive().store(), generation));
-      }
-      forecast = Forecast.of(open.archive(), generations);
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
     output.print(
         terminal,
-        Json.object(
-            "generations",
-            covered.stream().map(BackupListCommand::document).toList(),
-            "restore",
-            forecast.document()),
-        covered.stream()
+        Json.object("generations", generations.stream().map(BackupListCommand::document).toList()),
+        generations.stream()
             .map(this::text)
-            .collect(Collectors.joining(System.lineSeparator().repeat(2))),
-        forecast.text());
-    return !forecast.damaged() && generations.stream().allMatch(it -> it.allProblems().isEmpty())
+            .collect(Collectors.joining(System.lineSeparator().repeat(2))));
+    return generations.stream().allMatch(it -> it.allProblems().isEmpty())
         ? ExitCode.DONE
         : ExitCode.FAILED;
   }
 
-  private String text(Coverage coverage) {
-    Generation generation = coverage.generation();
+  private String text(Generation generation) {
     List<String> lines = new ArrayList<>();
     lines.add(
         terminal.bold(
@@ -93,24 +77,18 @@ final class BackupListCommand implements Callable<Integer> {
                     generation.name(),
                     generation.cluster(),
                     Amounts.bytes(generation.storedBytes()))));
-    Lineage.parent(generation).ifPresent(parent -> lines.add("It descends from " + parent + "."));
-    Table backups = new Table("BACKUP", "TIME", ">GROUPS", ">SIZE", "");
+    Table backups = new Table("BACKUP", "TIME", ">GROUPS", ">SIZE");
     for (BackupManifest backup : generation.backups()) {
       backups.row(
           backup.getId(),
-          time(CutTime.of(backup.getCut())),
+          time(backup.getCut().getMillis()),
           backup.getGroupsCount(),
-          Amounts.bytes(ManifestObjects.bytes(backup)),
-          new Table.Cell(
-              generation.damageOf(backup).map(BackupListCommand::mark).orElse(""), terminal::red));
+          Amounts.bytes(ManifestObjects.bytes(backup)));
     }
     lines.add(
         generation.backups().isEmpty() ? "It has no complete backup." : backups.text(terminal));
-    List<RestorableRange> ranges = coverage.ranges();
-    List<Gap> gaps = coverage.gaps();
-    if (ranges.isEmpty() && !generation.backups().isEmpty()) {
-      lines.add(terminal.red("Nothing of it can be restored."));
-    }
+    List<RestorableRange> ranges = generation.ranges();
+    List<Gap> gaps = gaps(generation);
     // Between backups that stand alone every time is a gap, and the table has said so.
     if (ranges.stream().anyMatch(range -> range.fromMillis() < range.toMillis())) {
       for (int i = 0; i < ranges.size(); i++) {
@@ -135,35 +113,46 @@ final class BackupListCommand implements Callable<Integer> {
     return String.join(System.lineSeparator(), lines);
   }
 
-  private static String mark(ArchiveException damage) {
-    return damage.reason() == ArchiveException.Reason.ARCHIVED ? "in an archive class" : "damaged";
+  private static List<Gap> gaps(Generation generation) {
+    List<RestorableRange> ranges = generation.ranges();
+    List<Gap> gaps = new ArrayList<>();
+    for (int i = 1; i < ranges.size(); i++) {
+      long before = ranges.get(i).fromMillis();
+      String reason =
+          generation.backups().stream()
+              .filter(backup -> backup.getCut().getMillis() == before)
+              .map(backup ->
+                  backup.getGapReason().isEmpty()
+                      ? "the log was not archived"
+                      : backup.getGapReason())
+              .findFirst()
+              .orElse("no cut was taken");
+      gaps.add(new Gap(ranges.get(i - 1).toMillis(), before, reason));
+    }
+    return gaps;
   }
 
-  private static Map<String, @Nullable Object> document(Coverage coverage) {
-    Generation generation = coverage.generation();
+  private static Map<String, @Nullable Object> document(Generation generation) {
     return Json.object(
         "generation", generation.name(),
         "cluster", generation.cluster(),
-        "parent", Lineage.parent(generation).orElse(null),
         "storedBytes", generation.storedBytes(),
         "backups",
             generation.backups().stream()
                 .map(backup ->
                     Json.object(
                         "id", backup.getId(),
-                        "time", time(CutTime.of(backup.getCut())),
+                        "time", time(backup.getCut().getMillis()),
                         "groups", backup.getGroupsCount(),
-                        "bytes", ManifestObjects.bytes(backup),
-                        "problem",
-                            generation.damageOf(backup).map(Throwable::getMessage).orElse(null)))
+                        "bytes", ManifestObjects.bytes(backup)))
                 .toList(),
         "restorable",
-            coverage.ranges().stream()
+            generation.ranges().stream()
                 .map(range ->
                     Json.object("from", time(range.fromMillis()), "to", time(range.toMillis())))
                 .toList(),
         "gaps",
-            coverage.gaps().stream()
+            gaps(generation).stream()
                 .map(gap ->
                     Json.object(
                         "after",

@@ -1,8 +1,7 @@
 package dev.flotilla.launcher.backup;
 
-import dev.flotilla.backup.format.ArchiveException;
-import dev.flotilla.backup.write.Pruned;
 import dev.flotilla.backup.write.Pruner;
+import dev.flotilla.backup.write.RetentionPlan;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
@@ -19,10 +18,8 @@ import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,9 +31,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Deletes old backups, and the objects that no other backup needs.",
       "",
-      "The newest whole backup always stays: before one goes, a later one is read back. Generations",
-      "from before a restore stay until you name them with --drop. While flotilla backup run writes",
-      "to the target, it prunes by itself."
+      "The newest complete backup always stays. Generations from before a restore stay until you",
+      "name them with --drop. While flotilla backup run writes to the target, it prunes by itself."
     })
 final class BackupPruneCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
@@ -54,11 +50,6 @@ final class BackupPruneCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description = "Instead of --keep: deletes this backup, or this earlier generation.")
   private @Nullable String drop;
-
-  @Option(
-      names = "--allow-last",
-      description = "With --drop: deletes it even if no whole backup remains.")
-  private boolean allowLast;
 
   @Option(names = "--dry-run", description = "Only shows what would be deleted.")
   private boolean dryRun;
@@ -81,75 +72,53 @@ final class BackupPruneCommand implements Callable<Integer> {
           "Name either --keep or --drop.",
           "As in: flotilla backup prune " + target + " --keep 14d");
     }
-    if (allowLast && drop == null) {
-      throw CommandFailure.usage("--allow-last needs --drop with the name of what may go.", "");
-    }
     Terminal text = output.json() ? terminal.withoutText() : terminal;
-    Pruned pruned;
-    String place;
-    AtomicReference<Instant> cutOff = new AtomicReference<>();
+    RetentionPlan plan;
+    Instant cutOff = null;
     try (OpenArchive open = targetOptions.open(target)) {
       var _ = open.generations(null);
-      place = open.archive().store().place();
       try (AgentConnection agent = new AgentConnection(cluster);
           WriterSession session = agent.write(open.archive(), "prune", text)) {
         Pruner pruner = new Pruner(session, ProgressDisplay.meter(text), dryRun);
         if (keep == null) {
-          pruned = pruner.drop(Objects.requireNonNull(drop), allowLast);
+          plan = pruner.drop(Objects.requireNonNull(drop));
         } else {
           // Shown before anything is deleted: whoever wrote 1m may have meant a month.
-          pruned =
-              pruner.prune(
-                  keep,
-                  time -> {
-                    cutOff.set(time);
-                    text.line("The cut-off is " + time + ". What is restorable since then stays.");
-                  });
+          cutOff = pruner.cutOff(keep);
+          text.line("The cut-off is " + cutOff + ". What is restorable since then stays.");
+          plan = pruner.pruneBefore(cutOff);
         }
       }
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
-    List<String> problems = pruned.problems();
     output.print(
         terminal,
         Json.object(
             "dryRun",
             dryRun,
             "cutOff",
-            Objects.toString(cutOff.get(), null),
+            cutOff == null ? null : cutOff.toString(),
             "backups",
-            pruned.backups(),
+            plan.backups(),
             "objects",
-            pruned.objects().size(),
+            plan.objects().size(),
             "bytes",
-            pruned.bytes(),
-            "problems",
-            problems),
-        "%s %d objects with %s, and %s. The target is %s."
+            plan.bytes()),
+        "%s %d objects with %s, and %s."
             .formatted(
                 dryRun ? "Would delete" : "Deleted",
-                pruned.objects().size(),
-                Amounts.bytes(pruned.bytes()),
-                pruned.backups().isEmpty()
+                plan.objects().size(),
+                Amounts.bytes(plan.bytes()),
+                plan.backups().isEmpty()
                     ? "no backup"
-                    : "the backups " + String.join(", ", pruned.backups()),
-                place));
-    if (!problems.isEmpty()) {
+                    : "the backups " + String.join(", ", plan.backups())));
+    if (!plan.unreadable().isEmpty()) {
       throw CommandFailure.failed(
-          String.join(" ", problems.stream().map(BackupFailures::sentence).toList()), hint(pruned));
+          "No object was deleted, because the manifest of %s is missing or damaged."
+              .formatted(String.join(" and ", plan.unreadable())),
+          "Put it back, or give that backup up with --drop " + plan.unreadable().getFirst());
     }
     return ExitCode.DONE;
-  }
-
-  private static String hint(Pruned pruned) {
-    if (!pruned.unreadable().isEmpty()) {
-      return "Put it back, or give that backup up with --drop " + pruned.unreadable().getFirst();
-    }
-    if (pruned.spared().isEmpty()
-        && pruned.failures().stream().noneMatch(ArchiveException::concernsOneObject)) {
-      return "Nothing is lost. Prune again when the target allows it.";
-    }
-    return "Take a new backup. flotilla backup verify names all damage.";
   }
 }

@@ -6,7 +6,6 @@ import dev.flotilla.backup.service.ArchiveService;
 import dev.flotilla.backup.service.ServiceSettings;
 import dev.flotilla.backup.service.ServiceTask;
 import dev.flotilla.backup.storage.FolderTarget;
-import dev.flotilla.backup.storage.PrivateFiles;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
@@ -118,15 +117,13 @@ final class BackupRunCommand implements Callable<Integer> {
         ArchiveService service =
             new ArchiveService(
                 session,
-                segments(folder, location),
+                new FolderTarget(folder.resolve("segments")),
                 settings,
                 new SystemClock(),
                 ProgressDisplay.meter(terminal),
                 this::log);
         StopSignals signals = StopSignals.install();
-        log(
-            "archiving the cluster %s to %s"
-                .formatted(session.cluster(), open.archive().store().place()));
+        log("archiving the cluster %s to %s".formatted(session.cluster(), location));
         serve(service, signals);
       }
       return ExitCode.DONE;
@@ -143,19 +140,9 @@ final class BackupRunCommand implements Callable<Integer> {
         every, keep, cutEvery, pruneEvery, spoolLimit, writeOptions.readBack());
   }
 
-  /** A spool that was deleted is made again, unless that would also make the target again. */
-  private static FolderTarget segments(Path folder, String target) {
-    return new FolderTarget(
-        folder.resolve("segments"), !folder.toAbsolutePath().normalize().startsWith(target));
-  }
-
   private static DirectoryLock lock(Path folder) {
     try {
-      PrivateFiles.createFolders(folder);
-      PrivateFiles.restrict(folder);
-      DirectoryLock lock = DirectoryLock.acquire(folder);
-      var _ = PrivateFiles.handOver(folder.resolve("LOCK"));
-      return lock;
+      return DirectoryLock.acquire(folder);
     } catch (IOException e) {
       throw CommandFailure.failed(
           "The spool " + folder + " cannot be used: " + e + ".",
@@ -204,7 +191,7 @@ final class BackupRunCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Duration pause = Duration.ZERO;
     while (!stop.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-      pause = task.stepDespiteBugs();
+      pause = task.step();
     }
   }
 

@@ -109,9 +109,7 @@ final class FileImport {
     try {
       ExportReader reader = new ExportReader(in);
       for (Optional<JsonNode> next = reader.next(); next.isPresent(); next = reader.next()) {
-        if (!ExportMarks.isEmptyExport(next.get())) {
-          add(reader.line(), next.get());
-        }
+        add(reader.line(), next.get());
       }
       flush();
       Optional<String> problem = reader.whyIncomplete();

@@ -1,8 +1,6 @@
 package dev.flotilla.balancer.access;
 
 import com.nimbusds.jose.jwk.JWKSet;
-import dev.flotilla.proto.task.PeriodicTask;
-import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.net.URI;
@@ -34,7 +32,6 @@ public final class JwtKeys implements AutoCloseable {
   private final URI source;
   private final ScheduledExecutorService reader =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("jwt-keys").factory());
-  private final PeriodicTask reading = Tasks.PROCESS.named("jwt-keys");
   private volatile JWKSet keys = new JWKSet();
   private boolean failing;
 
@@ -62,8 +59,10 @@ public final class JwtKeys implements AutoCloseable {
     } else {
       followed.refresh();
     }
-    Duration interval = isFile ? FILE_INTERVAL : URL_INTERVAL;
-    followed.reading.repeat(followed.reader, interval, interval, followed::refreshOrFail);
+    long millis = (isFile ? FILE_INTERVAL : URL_INTERVAL).toMillis();
+    var _ =
+        followed.reader.scheduleWithFixedDelay(
+            followed::refresh, millis, millis, TimeUnit.MILLISECONDS);
     return followed;
   }
 
@@ -95,13 +94,6 @@ public final class JwtKeys implements AutoCloseable {
     done.complete(null);
   }
 
-  private synchronized void refreshOrFail() throws IOException {
-    refresh();
-    if (failing) {
-      throw new IOException("the issuer's keys cannot be read, so the previous ones stay in use");
-    }
-  }
-
   synchronized void refresh() {
     try {
       keys = read();
@@ -131,7 +123,6 @@ public final class JwtKeys implements AutoCloseable {
 
   @Override
   public void close() {
-    reading.close();
     reader.shutdown();
   }
 }

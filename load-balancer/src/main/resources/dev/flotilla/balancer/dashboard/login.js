@@ -1,6 +1,6 @@
 // The login dialog. The balancer stores the token in an HttpOnly cookie.
 
-/** EventSource hides the HTTP status, so a separate request polls for 401 and 403. */
+/** EventSource hides the HTTP status, so a separate request polls for 401. */
 const CHECK_MILLIS = 5_000;
 
 const dialog = document.createElement('dialog');
@@ -16,12 +16,12 @@ dialog.innerHTML = `
     <div class="line end"><button>Log in</button></div>
   </form>`;
 
-/** The status of a small request that needs the same level as the event stream; 0 = no answer. */
-async function observerStatus() {
+async function isNeeded() {
   try {
-    return (await fetch('/api/locate?key=a', { cache: 'no-store' })).status;
+    const response = await fetch('/api/log-in', { cache: 'no-store' });
+    return response.status === 401;
   } catch {
-    return 0; // the header already shows that the balancer is unreachable
+    return false; // the header already shows that the balancer is unreachable
   }
 }
 
@@ -53,24 +53,14 @@ function show() {
   }
 }
 
-/**
- * Shows the dialog whenever the balancer refuses the page for lack of a token.
- *
- * @param onForbidden called once if the user lacks the level observe
- */
-export function startLogIn(isLive, onForbidden) {
+/** Shows the dialog whenever the balancer refuses the page for lack of a token. */
+export function startLogIn(isLive) {
   document.body.append(dialog);
   dialog.querySelector('form').addEventListener('submit', logIn);
   window.addEventListener('log-in-needed', show);
-  document.getElementById('log-in-other').addEventListener('click', show);
-  let forbidden = false;
   const check = async () => {
-    const status = isLive() || document.hidden || forbidden ? 0 : await observerStatus();
-    if (status === 401) {
+    if (!isLive() && !document.hidden && (await isNeeded())) {
       show();
-    } else if (status === 403) {
-      forbidden = true;
-      onForbidden();
     }
   };
   setInterval(check, CHECK_MILLIS);

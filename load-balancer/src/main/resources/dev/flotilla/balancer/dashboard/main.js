@@ -3,7 +3,6 @@
 import { Actions } from './actions.js';
 import { AdviceView } from './advice.js';
 import { utf8 } from './bytes.js';
-import { BackupsView } from './backups.js';
 import { ChartsView } from './charts.js';
 import { toast } from './dialogs.js';
 import { byId } from './dom.js';
@@ -30,7 +29,6 @@ const advice = new AdviceView();
 const shares = new SharesView();
 const nodes = new NodesView();
 const placement = new PlacementView();
-const backups = new BackupsView();
 
 let charts = null;
 const nextTheme = startTheme(byId('theme-toggle'), () => charts?.repaint());
@@ -89,7 +87,6 @@ function drawAll() {
     draw('groups', () => groups.update(state));
     draw('nodes', () => nodes.update(snapshot));
     draw('placement', () => placement.update(snapshot));
-    draw('backups', () => backups.update(snapshot));
     draw('locate', () => locate.update(state));
     draw('charts', () => charts.update(state));
   }
@@ -137,5 +134,5 @@ startShortcuts(
 byId('help-open').addEventListener('click', () => help.showModal());
 setInterval(() => editor.tick(Date.now()), 1_000);
 
-startLogIn(isLive, () => stream.forbid());
+startLogIn(isLive);
 stream.start();

@@ -3,16 +3,8 @@
 import { byId, h, icon, reconcile, setAttr, setIcon, setText } from './dom.js';
 import { count, seconds } from './format.js';
 
-/** The planner has no steps of its own while slots move, and takes none without meta. */
-function withoutSteps(progress, groups) {
-  if (groups.some((group) => group.name === 'meta' && group.leader === null)) {
-    return 'Nothing can move until the group meta has a leader.';
-  }
-  return progress === null ? 'Nothing needs to move.' : 'A change is under way; its progress is shown with the groups.';
-}
-
 /** What is to be said about the plan as a whole. Pure. */
-export function placementNote({ placement, progress, groups }) {
+export function placementNote(placement) {
   if (placement === null) {
     return 'Not known until the group meta answers.';
   }
@@ -22,7 +14,7 @@ export function placementNote({ placement, progress, groups }) {
   const { paused, steps, moreSteps } = placement;
   return [
     paused ? 'Paused until flotilla placement resume.' : null,
-    steps.length === 0 ? withoutSteps(progress, groups) : null,
+    steps.length === 0 ? 'Nothing needs to move.' : null,
     moreSteps > 0 ? `flotilla placement lists ${count(moreSteps, 'more step')}.` : null,
   ].filter((part) => part !== null).join(' ');
 }
@@ -47,9 +39,8 @@ function item() {
 }
 
 export class PlacementView {
-  update(snapshot) {
-    const { placement } = snapshot;
-    setText(byId('placement-note'), placementNote(snapshot));
+  update({ placement }) {
+    setText(byId('placement-note'), placementNote(placement));
     setAttr(byId('placement-note'), 'data-mark', placement?.paused ? 'warn' : null);
     reconcile(byId('steps'), placement?.steps ?? [], (step) => step.action, item);
   }

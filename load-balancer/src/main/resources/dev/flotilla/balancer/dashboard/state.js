@@ -17,7 +17,6 @@ const MAX_MEMBERS = 64;
 const MAX_FINDINGS = 100;
 const MAX_NODES = 4096;
 const MAX_STEPS = 100;
-const MAX_TARGETS = 64;
 
 const ROLES = new Set([
   'LEADER',
@@ -186,18 +185,7 @@ function backup(raw) {
   if (raw === null || typeof raw !== 'object') {
     return null;
   }
-  return {
-    known: raw.known !== false,
-    restorableAgeMillis: number(raw.restorableAgeMillis),
-    targets: array(raw.targets, MAX_TARGETS).map(object).map((target) => ({
-      name: text(target.name) ?? '?',
-      known: target.ageKnown !== false,
-      continuous: target.continuous === true,
-      restorableAgeMillis: number(target.restorableAgeMillis),
-      limitMillis: number(target.limitMillis),
-      late: target.late === true,
-    })),
-  };
+  return { restorableAgeMillis: number(raw.restorableAgeMillis), continuous: raw.continuous === true };
 }
 
 function finding(raw, at) {

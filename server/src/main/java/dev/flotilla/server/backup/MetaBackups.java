@@ -48,11 +48,11 @@ final class MetaBackups implements AutoCloseable {
 
   CompletableFuture<Cut> cut(ClusterState state) {
     calls.retainOnly(state.addresses().values());
-    return leaderTime().thenCompose(_ -> coordinator.take(state));
+    return leaderMillis().thenCompose(_ -> coordinator.take(state));
   }
 
   /** Continues outside the agent's call, whose end would cancel the streams that it has opened. */
-  private CompletableFuture<BackupHandler.GroupTime> leaderTime() {
+  private CompletableFuture<Long> leaderMillis() {
     return node.timeOf(metaGroup)
         .thenApplyAsync(
             time ->
@@ -60,56 +60,45 @@ final class MetaBackups implements AutoCloseable {
                     .orElseThrow(() ->
                         Status.UNAVAILABLE
                             .withDescription("the node does not lead meta")
-                            .asRuntimeException()),
+                            .asRuntimeException())
+                    .millis(),
             Context.ROOT.fixedContextExecutor(Thread::startVirtualThread));
   }
 
   CompletableFuture<RecordReply> read() {
-    return leaderTime()
-        .thenCompose(time ->
+    return leaderMillis()
+        .thenCompose(millis ->
             meta.get(BackupRecords.KEY)
-                .thenApply(stored -> reply(BackupRecords.parse(stored), time.millis())));
+                .thenApply(stored -> reply(BackupRecords.parse(stored), millis)));
   }
 
-  CompletableFuture<RecordReply> update(UpdateRecordRequest request, int level) {
-    return update(request, level, 1);
+  CompletableFuture<RecordReply> update(UpdateRecordRequest request) {
+    return update(request, 1);
   }
 
-  private CompletableFuture<RecordReply> update(
-      UpdateRecordRequest request, int level, int attempt) {
-    return leaderTime()
-        .thenApply(time -> moment(time, level))
-        .thenCompose(moment ->
-            meta.get(BackupRecords.KEY).thenCompose(stored -> write(request, stored, moment)))
+  private CompletableFuture<RecordReply> update(UpdateRecordRequest request, int attempt) {
+    return leaderMillis()
+        .thenCompose(millis ->
+            meta.get(BackupRecords.KEY).thenCompose(stored -> write(request, stored, millis)))
         .thenCompose(written -> {
           if (written.isEmpty() && attempt == MAX_ATTEMPTS) {
             throw Status.UNAVAILABLE.withDescription("the record is busy").asRuntimeException();
           }
           return written
               .map(CompletableFuture::completedFuture)
-              .orElseGet(() -> update(request, level, attempt + 1));
+              .orElseGet(() -> update(request, attempt + 1));
         });
   }
 
-  /**
-   * While a voter is down, a single slow clock would make the time seem ahead; so this one must
-   * agree.
-   */
-  private static BackupRecords.Moment moment(BackupHandler.GroupTime time, int level) {
-    long aheadMillis =
-        Math.clamp(time.millis() - System.currentTimeMillis(), 0, time.aheadMillis());
-    return new BackupRecords.Moment(time.millis(), aheadMillis, level);
-  }
-
   private CompletableFuture<Optional<RecordReply>> write(
-      UpdateRecordRequest request, Optional<MetaCopy.Entry> stored, BackupRecords.Moment moment) {
+      UpdateRecordRequest request, Optional<MetaCopy.Entry> stored, long millis) {
     BackupRecord next;
     try {
       next =
-          BackupRecords.update(BackupRecords.parse(stored), request, moment, environment.random());
+          BackupRecords.update(BackupRecords.parse(stored), request, millis, environment.random());
     } catch (NotTheWriterException e) {
-      boolean renews = request.getStep() == UpdateRecordRequest.Step.STEP_RENEW;
-      throw (renews ? Status.ABORTED : Status.ALREADY_EXISTS)
+      boolean acquires = request.getStep() == UpdateRecordRequest.Step.STEP_ACQUIRE;
+      throw (acquires ? Status.ALREADY_EXISTS : Status.ABORTED)
           .withDescription(e.getMessage())
           .asRuntimeException();
     }
@@ -117,8 +106,8 @@ final class MetaBackups implements AutoCloseable {
             new MetaTransaction()
                 .ifRevision(BackupRecords.KEY, stored.map(MetaCopy.Entry::revision).orElse(0L))
                 .put(BackupRecords.KEY, next.toByteString()))
-        .thenApply(revision ->
-            revision.isPresent() ? Optional.of(reply(next, moment.millis())) : Optional.empty());
+        .thenApply(
+            revision -> revision.isPresent() ? Optional.of(reply(next, millis)) : Optional.empty());
   }
 
   private static RecordReply reply(BackupRecord record, long millis) {

@@ -1,6 +1,5 @@
 package dev.flotilla.server.node;
 
-import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
@@ -95,7 +94,6 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             status.getBackup().hasRestorableAgeMillis()
                 ? status.getBackup().getRestorableAgeMillis()
                 : null,
-        "backupTargets", BackupTarget.in(status.getBackup()),
         "fsyncs", status.getFsyncs());
   }
 

@@ -53,7 +53,6 @@ class ObservabilityIT {
       client.read("key-" + i);
     }
     client.send("DELETE", HttpApi.keyPath("key-0")).orFail("key-0");
-    LiveScrape.addBackupTarget(config);
     // Pauses are there to be measured once there was one.
     System.gc();
   }
@@ -92,12 +91,7 @@ class ObservabilityIT {
         .atMost(Duration.ofSeconds(60))
         .until(
             () -> LiveScrape.of(config),
-            scrape ->
-                scrape
-                    .names()
-                    .containsAll(
-                        Set.of(
-                            "jvm_gc_pause_seconds_sum", "flotilla_backup_target_failing_tasks")));
+            scrape -> scrape.names().contains("jvm_gc_pause_seconds_sum"));
   }
 
   @Test

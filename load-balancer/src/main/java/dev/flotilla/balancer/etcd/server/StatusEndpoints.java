@@ -82,13 +82,13 @@ final class StatusEndpoints {
                 200,
                 """
                 # TYPE etcd_server_has_leader gauge
-                etcd_server_has_leader %s
+                etcd_server_has_leader %d
                 # TYPE etcd_server_proposals_committed_total gauge
-                etcd_server_proposals_committed_total %s
+                etcd_server_proposals_committed_total %d
                 # TYPE etcd_server_proposals_applied_total gauge
-                etcd_server_proposals_applied_total %s
+                etcd_server_proposals_applied_total %d
                 # TYPE etcd_mvcc_db_total_size_in_bytes gauge
-                etcd_mvcc_db_total_size_in_bytes %s
+                etcd_mvcc_db_total_size_in_bytes %d
                 """
                     .formatted(
                         status.getLeader() == 0 ? 0 : 1,
