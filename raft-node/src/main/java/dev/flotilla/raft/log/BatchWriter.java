@@ -112,15 +112,19 @@ final class BatchWriter {
 
   /**
    * Starts a segment with a checkpoint of all groups. Nothing may be buffered. The checkpoint needs
-   * no sync of its own: the next one includes it.
+   * no sync of its own: the next one includes it. It goes into one batch, however large, because
+   * recovery would take half of it for damage.
    */
   void startSegment(Segment next, Collection<GroupState> groups) throws IOException {
     boolean wasDirty = dirty;
+    boolean wasSplitting = splitting;
+    splitting = false;
     segment = next;
     put(RecordType.CHECKPOINT, (byte) 0, 0, 0, groups.size(), 0, NO_PAYLOAD);
     for (GroupState group : groups) {
       checkpoint(group);
     }
+    splitting = wasSplitting;
     dirty = wasDirty;
   }
 

@@ -51,6 +51,29 @@ final class LogCrashTest {
     }
   }
 
+  /** A kill keeps what was written and loses the buffer, so it would leave half a checkpoint. */
+  @Test
+  void aCheckpointThatIsLargerThanTheBufferSurvivesAKill() throws IOException {
+    int groups = 30;
+    for (int entries = 1; entries <= 20; entries++) {
+      SimulatedDisk disk = new SimulatedDisk();
+      WriteAheadLog log = Logs.open(disk);
+      for (int group = 1; group <= groups; group++) {
+        log.create(group, Logs.base(0, 0));
+      }
+      for (Entry entry : Logs.entries(1, entries, 1)) {
+        log.group(1).orElseThrow().append(List.of(entry));
+        log.sync();
+      }
+
+      disk.kill();
+
+      WriteAheadLog recovered = Logs.open(disk);
+      assertThat(recovered.groups()).hasSize(groups);
+      assertThat(recovered.group(1).orElseThrow().lastIndex()).isEqualTo(entries);
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void theSameSeedMakesTheSameLog(long seed) throws IOException {
