@@ -6,7 +6,7 @@
 
   <groupId>dev.flotilla</groupId>
   <artifactId>flotilla</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
 
   <name>Flotilla</name>
@@ -108,6 +108,7 @@
     <maven-deploy-plugin.version>3.1.4</maven-deploy-plugin.version>
     <maven-shade-plugin.version>3.6.2</maven-shade-plugin.version>
     <maven-javadoc-plugin.version>3.12.0</maven-javadoc-plugin.version>
+    <moditect-maven-plugin.version>1.2.2.Final</moditect-maven-plugin.version>
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
 

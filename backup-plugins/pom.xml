@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.flotilla</groupId>
     <artifactId>flotilla</artifactId>
-    <version>0.3.0</version>
+    <version>0.4.0</version>
   </parent>
 
   <artifactId>flotilla-backup-plugins</artifactId>
@@ -28,7 +28,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Amazon's client signs and repeats the requests. It needs none of its large HTTP clients. -->
+    <!-- Amazon's client signs the requests. One of its HTTP clients is enough. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>
@@ -40,7 +40,19 @@
         </exclusion>
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
+          <artifactId>netty-nio-client</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <!-- It exchanges the token of a service account for a role. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sts</artifactId>
+      <version>${aws-sdk.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache-client</artifactId>
         </exclusion>
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
@@ -48,9 +60,10 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- Unlike the JDK's client, it logs in to a proxy, and reads the error of a put that is refused early. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
+      <artifactId>apache5-client</artifactId>
       <version>${aws-sdk.version}</version>
     </dependency>
     <!-- Tink encrypts objects, and keeps old keys beside the new one. -->

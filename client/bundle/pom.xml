@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.flotilla</groupId>
     <artifactId>flotilla</artifactId>
-    <version>0.3.0</version>
+    <version>0.4.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -145,7 +145,6 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <manifestEntries>
-                    <Automatic-Module-Name>dev.flotilla.client</Automatic-Module-Name>
                     <Implementation-Version>${project.version}</Implementation-Version>
                   </manifestEntries>
                 </transformer>
@@ -154,6 +153,28 @@
                   <file>${maven.multiModuleProjectDirectory}/LICENSE</file>
                 </transformer>
               </transformers>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- ModiTect adds the module's descriptor, which names classes that exist only in the filled jar. -->
+      <plugin>
+        <groupId>org.moditect</groupId>
+        <artifactId>moditect-maven-plugin</artifactId>
+        <version>${moditect-maven-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>module</id>
+            <phase>${bundle.phase}</phase>
+            <goals>
+              <goal>add-module-info</goal>
+            </goals>
+            <configuration>
+              <jvmVersion>base</jvmVersion>
+              <overwriteExistingFiles>true</overwriteExistingFiles>
+              <module>
+                <moduleInfoFile>${project.basedir}/src/main/module/module-info.java</moduleInfoFile>
+              </module>
             </configuration>
           </execution>
         </executions>
@@ -184,6 +205,8 @@
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
           <sourcepath>${project.basedir}/../src/main/java</sourcepath>
+          <!-- The sources have no module descriptor, although the jar has. -->
+          <legacyMode>true</legacyMode>
           <!-- The other packages are internal. -->
           <sourceFileIncludes>
             <sourceFileInclude>dev/flotilla/client/*.java</sourceFileInclude>

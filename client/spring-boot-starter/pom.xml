@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.flotilla</groupId>
     <artifactId>flotilla</artifactId>
-    <version>0.3.0</version>
+    <version>0.4.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -50,6 +50,17 @@
       <groupId>org.springframework.session</groupId>
       <artifactId>spring-session-core</artifactId>
       <optional>true</optional>
+    </dependency>
+    <!-- The registration of its filter, in applications that have servlets. -->
+    <dependency>
+      <groupId>jakarta.servlet</groupId>
+      <artifactId>jakarta.servlet-api</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-web</artifactId>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 

@@ -11,7 +11,7 @@
 name: flotilla
 
 x-service: &service
-  image: ${FLOTILLA_IMAGE:-flotilla:0.3.0}
+  image: ${FLOTILLA_IMAGE:-flotilla:0.4.0}
   # The image is built here. Never pull another one of the same name.
   pull_policy: ${FLOTILLA_PULL_POLICY:-never}
   restart: unless-stopped
@@ -127,13 +127,30 @@ services:
     mem_limit: 512m
     # It has no port. The nodes report the age of the newest restorable point.
     healthcheck: {disable: true}
-    environment:
+    environment: &target
       FLOTILLA_BACKUP_KEY: ${FLOTILLA_BACKUP_KEY:-}
       AWS_REGION: ${AWS_REGION:-}
       AWS_ENDPOINT_URL: ${AWS_ENDPOINT_URL:-}
       AWS_ACCESS_KEY_ID: ${AWS_ACCESS_KEY_ID:-}
       AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:-}
+      AWS_CA_BUNDLE: ${BACKUP_CA_BUNDLE:-}
+      HTTPS_PROXY: ${BACKUP_PROXY:-}
     volumes: ["spool:/var/lib/flotilla", "backups:/var/backups/flotilla", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
+
+  # For a new cluster, in place of flotilla init: docker compose run --rm restore [--to TIME]
+  restore:
+    <<: *service
+    profiles: [restore]
+    restart: "no"
+    entrypoint: flotilla restore ${BACKUP_TARGET:-/var/backups/flotilla} --cluster /etc/flotilla/cluster.yaml --work-dir /var/lib/flotilla --timeout 3m
+    networks: [nodes, default]
+    mem_limit: 1g
+    healthcheck: {disable: true}
+    environment:
+      <<: *target
+      FLOTILLA_TLS_CERTIFICATE: /etc/flotilla-tls/balancer.crt
+      FLOTILLA_TLS_KEY: /etc/flotilla-tls/balancer.key
+    volumes: ["restore:/var/lib/flotilla", "backups:/var/backups/flotilla:ro", "./config:/etc/flotilla:ro", "tls:/etc/flotilla-tls:ro"]
 
   prometheus:
     profiles: [observability]
@@ -204,5 +221,6 @@ volumes:
   balancer:
   spool:
   backups:
+  restore:
   prometheus:
   grafana:

@@ -139,7 +139,16 @@ backup:
     # A Secret with the entries AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
     secret: ""
     # environment: that Secret. instance, container: the role of the machine or of the pod.
+    # web-identity: the role of the pod's service account.
     credentials: environment
+    # The role for web-identity. The pod then gets the service account RELEASE-backup, which the role must trust.
+    roleArn: ""
+    # A ConfigMap whose entry ca.crt has the authorities to trust instead of the public ones.
+    caConfigMap: ""
+  # An existing service account for this pod alone, or the annotations of one that the chart makes.
+  serviceAccount: {name: "", annotations: {}}
+  # More variables, such as HTTPS_PROXY, NO_PROXY and AWS_ENDPOINT_URL_STS, as in a container's `env`.
+  env: []
   # The log waits here while the target is down. The volume must be a little larger than the limit.
   spool: {limit: 1GiB, size: 2Gi}
   resources:
@@ -147,6 +156,22 @@ backup:
     limits: {memory: 512Mi}
   nodeSelector: {}
   tolerations: []
+
+# A Job that founds the cluster on a backup, in place of `flotilla init`: docs/restore.md. It takes the target, the key and
+# all that it needs to reach them from backup, which need not be enabled. Every `helm upgrade` runs it again.
+restore:
+  enabled: false
+  # A time with its zone, a backup's id, or end. Default: the newest cut.
+  to: ""
+  # More options of `flotilla restore`, such as --open or --dry-run.
+  options: []
+  # How long it waits for the nodes, and then for leaders.
+  timeout: 10m
+  # Its volume needs room for twice the data of all groups.
+  size: 40Gi
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+    limits: {memory: 1Gi}
 
 security:
   # The image's user. Volumes belong to it.

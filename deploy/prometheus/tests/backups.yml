@@ -117,3 +117,44 @@ tests:
     alert_rule_test:
       - eval_time: 7m
         alertname: FlotillaBackupOld
+
+  - name: one of two services is dead
+    interval: 1m
+    input_series:
+      - series: flotilla_backup_target_restorable_age_seconds{job="flotilla-node", instance="n1:8081", node="n1", target="/alive"}
+        values: 6+0x30
+      - series: flotilla_backup_target_age_limit_seconds{job="flotilla-node", instance="n1:8081", node="n1", target="/alive"}
+        values: 60+0x30
+      - series: flotilla_backup_target_restorable_age_seconds{job="flotilla-node", instance="n1:8081", node="n1", target="/dead"}
+        values: 0+60x30
+      - series: flotilla_backup_target_age_limit_seconds{job="flotilla-node", instance="n1:8081", node="n1", target="/dead"}
+        values: 60+0x30
+      - series: flotilla_raft_has_leader{job="flotilla-node", instance="n1:8081", node="n1", group="meta"}
+        values: 1+0x30
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: FlotillaBackupOld
+      - eval_time: 12m
+        alertname: FlotillaBackupOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: flotilla-node, target: /dead}
+            exp_annotations:
+              summary: The backups of flotilla-node in /dead are out of date.
+              description: >-
+                The newest restorable point of /dead is 12m 0s old. A restore from there would lose all later writes.
+              runbook_url: docs/runbook.md#flotillabackupold
+
+  - name: a single backup was taken long ago
+    interval: 1m
+    input_series:
+      - series: flotilla_backup_target_restorable_age_seconds{job="flotilla-node", instance="n1:8081", node="n1", target="/once"}
+        values: 2000000+60x30
+      - series: flotilla_backup_target_age_limit_seconds{job="flotilla-node", instance="n1:8081", node="n1", target="/once"}
+        values: Inf Inf Inf Inf Inf Inf Inf Inf
+      - series: flotilla_backup_restorable_age_seconds{job="flotilla-node", instance="n1:8081", node="n1"}
+        values: 2000000+60x30
+      - series: flotilla_raft_has_leader{job="flotilla-node", instance="n1:8081", node="n1", group="meta"}
+        values: 1+0x30
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FlotillaBackupOld

@@ -113,6 +113,33 @@ groups:
             its node restarts. A group of three stops if it loses one more.
           runbook_url: docs/runbook.md#flotillareplicafailed
 
+      # A cluster in which no group has three voters is taken to be meant so.
+      - alert: FlotillaGroupFragile
+        expr: |
+          max by (job, group) (flotilla_raft_voters and flotilla_raft_is_leader == 1) < 3
+          and on (job) max by (job) (flotilla_raft_voters) >= 3
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Group {{ $labels.group }} survives the loss of no node.
+          description: >-
+            The voters of {{ $labels.group }} number {{ $value }}, while other groups have three or more.
+          runbook_url: docs/runbook.md#flotillagroupfragile
+
+      # Only the leader knows. The maximum over time bridges elections.
+      - alert: FlotillaTimeAhead
+        expr: max by (group) (max_over_time(flotilla_raft_time_ahead_seconds[2m])) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The time of group {{ $labels.group }} is ahead of the clocks.
+          description: >-
+            The time of {{ $labels.group }} is {{ $value | humanizeDuration }} ahead of its nodes' clocks, so its keys
+            expire late.
+          runbook_url: docs/runbook.md#flotillatimeahead
+
   - name: flotilla-storage
     rules:
       # A good disk needs less than 10 ms. 100 ms is a fifth of the election timeout, after which a leader with a slow
@@ -187,26 +214,36 @@ groups:
           runbook_url: docs/runbook.md#flotillahistorylong
 
       # Nodes report this, so it also fires when no agent runs. Only replicas of meta count, because they know its time.
-      # The age is +Inf until the first backup is complete.
+      # The age is +Inf until the first backup is complete. The second half is for nodes of release 0.3.
       - alert: FlotillaBackupOld
         expr: |
-          min by (job) (
-            flotilla_backup_restorable_age_seconds
-            and on (instance) (flotilla_raft_has_leader{group="meta"} == 1)
-          ) > 300
-          and on (job) (
-            max by (job) (flotilla_backup_continuous) == 1
-            or
-            min by (job) (flotilla_backup_restorable_age_seconds) > 2 * 86400 < +Inf
+          (
+            min by (job, target) (
+              flotilla_backup_target_restorable_age_seconds
+              and on (instance) (flotilla_raft_has_leader{group="meta"} == 1)
+            ) > 300 > max by (job, target) (flotilla_backup_target_age_limit_seconds)
+          )
+          or
+          (
+            min by (job) (
+              flotilla_backup_restorable_age_seconds
+              and on (instance) (flotilla_raft_has_leader{group="meta"} == 1)
+            ) > 300
+            and on (job) (
+              max by (job) (flotilla_backup_continuous) == 1
+              or
+              min by (job) (flotilla_backup_restorable_age_seconds) > 2 * 86400 < +Inf
+            )
+            unless on (job) flotilla_backup_target_age_limit_seconds
           )
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: The backups of {{ $labels.job }} are out of date.
+          summary: The backups of {{ $labels.job }}{{ with $labels.target }} in {{ . }}{{ end }} are out of date.
           description: >-
-            The newest restorable point of {{ $labels.job }} is {{ $value | humanizeDuration }} old. A loss of the cluster would lose all
-            later writes.
+            The newest restorable point of {{ or $labels.target $labels.job }} is {{ $value | humanizeDuration }} old.
+            {{ if $labels.target }}A restore from there{{ else }}A loss of the cluster{{ end }} would lose all later writes.
           runbook_url: docs/runbook.md#flotillabackupold
 
   - name: flotilla-traffic
@@ -364,6 +401,21 @@ groups:
             Prometheus has had no metrics from {{ or $labels.instance $labels.job }} for a minute (up is {{ $value }}). Clients without
             another balancer cannot connect.
           runbook_url: docs/runbook.md#flotillabalancerdown
+
+      # The service of a backup target has no metrics of its own; the nodes report for it.
+      - alert: FlotillaTaskFailing
+        expr: |
+          max by (instance, task) (flotilla_task_failing) > 0
+          or max by (target) (flotilla_backup_target_failing_tasks) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ if $labels.task }}The task {{ $labels.task }} of {{ $labels.instance }}{{ else }}The backup service for {{ $labels.target }}{{ end }} keeps failing."
+          description: >-
+            Tasks of {{ or $labels.instance $labels.target }} that have failed for five minutes: {{ $value }}. "flotilla
+            status" names the cause.
+          runbook_url: docs/runbook.md#flotillataskfailing
 
       # Without a free descriptor a process accepts no connection and opens no log file.
       - alert: FlotillaTooManyOpenFiles

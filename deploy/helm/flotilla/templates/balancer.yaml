@@ -1,3 +1,4 @@
+{{- include "flotilla.completeValues" . -}}
 {{- $fullname := include "flotilla.fullname" . }}
 apiVersion: apps/v1
 kind: Deployment

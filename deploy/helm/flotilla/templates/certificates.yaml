@@ -1,3 +1,4 @@
+{{- include "flotilla.completeValues" . -}}
 {{- if eq (include "flotilla.tlsSource" .) "certManager" }}
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}

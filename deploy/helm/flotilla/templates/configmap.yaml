@@ -1,3 +1,4 @@
+{{- include "flotilla.completeValues" . -}}
 {{- include "flotilla.check" . }}
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}

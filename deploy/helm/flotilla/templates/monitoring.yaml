@@ -1,3 +1,4 @@
+{{- include "flotilla.completeValues" . -}}
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}
 {{- with .Values.metrics.serviceMonitor }}

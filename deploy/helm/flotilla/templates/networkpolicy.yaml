@@ -1,3 +1,4 @@
+{{- include "flotilla.completeValues" . -}}
 {{- if .Values.networkPolicy.enabled }}
 {{- if and (ne .Values.balancer.service.type "ClusterIP") (not .Values.networkPolicy.clients) }}
 {{- fail "networkPolicy.clients: name who may connect from outside, for instance [{ipBlock: {cidr: 10.0.0.0/8}}]" }}

@@ -1,3 +1,4 @@
+{{- include "flotilla.completeValues" . -}}
 # helm test: every group has a leader that answers through the balancer.
 apiVersion: v1
 kind: Pod

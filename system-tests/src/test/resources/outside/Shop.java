@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -24,6 +25,9 @@ import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.security.config.Customizer;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.stereotype.Service;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -57,6 +61,20 @@ public class Shop {
       session.setAttribute("visits", visits);
       return Integer.toString(visits);
     }
+
+    @GetMapping("/later")
+    public Callable<String> later() {
+      return () -> "done";
+    }
+  }
+
+  @Bean
+  SecurityFilterChain security(HttpSecurity http) throws Exception {
+    return http.authorizeHttpRequests(
+            requests -> requests.requestMatchers("/visits", "/actuator/**").permitAll().anyRequest().authenticated())
+        .formLogin(Customizer.withDefaults())
+        .csrf(csrf -> csrf.disable())
+        .build();
   }
 
   @Bean
@@ -91,6 +109,15 @@ public class Shop {
       System.out.println("visits without the stored session: " + get(browser, site + "/visits"));
       System.out.println("health: " + get(browser, site + "/actuator/health/flotilla"));
 
+      System.out.println("a missing page, signed out: " + send(browser, request(site + "/missing")).statusCode());
+      send(
+          browser,
+          request(site + "/login")
+              .header("Content-Type", "application/x-www-form-urlencoded")
+              .POST(HttpRequest.BodyPublishers.ofString("username=user&password=secret")));
+      System.out.println("a missing page, signed in: " + send(browser, request(site + "/missing")).statusCode());
+      System.out.println("an asynchronous answer: " + get(browser, site + "/later"));
+
       try {
         client.put("bank/balance", "0");
       } catch (NotAppliedException refused) {
@@ -100,8 +127,14 @@ public class Shop {
   }
 
   private static String get(HttpClient browser, String url) throws Exception {
-    return browser
-        .send(HttpRequest.newBuilder(URI.create(url)).build(), HttpResponse.BodyHandlers.ofString())
-        .body();
+    return send(browser, request(url)).body();
+  }
+
+  private static HttpRequest.Builder request(String url) {
+    return HttpRequest.newBuilder(URI.create(url));
+  }
+
+  private static HttpResponse<String> send(HttpClient browser, HttpRequest.Builder request) throws Exception {
+    return browser.send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 }

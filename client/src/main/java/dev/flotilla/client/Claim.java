@@ -6,6 +6,8 @@ import dev.flotilla.client.lock.Contender.Step;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,6 +19,7 @@ final class Claim implements AutoCloseable {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final KeyspaceCalls calls;
+  private final PeriodicTask checks = Tasks.PROCESS.named("lock-check");
   private final Lease lease;
   private final Contender contender;
 
@@ -130,18 +133,21 @@ final class Claim implements AutoCloseable {
    * An operator may delete the key. The lease then lives on, but the next contender has the lock.
    */
   private void checkKey() {
-    if (!isHeld()) {
-      return;
+    if (isHeld()) {
+      checks
+          .start(this::revokeIfKeyIsGone)
+          .whenComplete((done, failure) -> calls.after(CHECK_INTERVAL.toNanos(), this::checkKey));
     }
-    calls
+  }
+
+  private CompletableFuture<?> revokeIfKeyIsGone() {
+    return calls
         .submit(contender.ownKeyQuery())
         .thenAccept(answer -> {
           if (answer instanceof MvccAnswer.Read read
               && read.result().getStatus() == Status.STATUS_OK
               && !contender.hasOwnKey(read.result())) {
             lease.revoke();
-          } else if (isHeld()) {
-            calls.after(CHECK_INTERVAL.toNanos(), this::checkKey);
           }
         });
   }

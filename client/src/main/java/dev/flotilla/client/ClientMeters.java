@@ -6,7 +6,9 @@ import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.Op;
 import dev.flotilla.client.routing.RetryReason;
 import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.proto.task.Tasks;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.Timer;
@@ -45,6 +47,12 @@ final class ClientMeters implements RouterEvents {
               .tag("reason", reason.text())
               .register(registry));
     }
+    FunctionCounter.builder(
+            "flotilla.client.task.failures",
+            Tasks.PROCESS,
+            tasks -> tasks.failures().values().stream().mapToLong(Long::longValue).sum())
+        .description("Failed runs of background tasks, such as the renewal of a lease.")
+        .register(registry);
   }
 
   static RouterEvents global() {

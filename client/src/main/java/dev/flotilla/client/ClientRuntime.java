@@ -111,7 +111,9 @@ final class ClientRuntime implements AutoCloseable {
 
   private static boolean isPresent(String className) {
     try {
-      Class.forName(className, false, ClientRuntime.class.getClassLoader());
+      Class<?> type = Class.forName(className, false, ClientRuntime.class.getClassLoader());
+      // The library may be on the class path while the client is on the module path.
+      ClientRuntime.class.getModule().addReads(type.getModule());
       return true;
     } catch (ClassNotFoundException e) {
       return false;

@@ -6,6 +6,10 @@ import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.RenewLeases;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,6 +28,7 @@ public final class Lease implements AutoCloseable {
   private static final long RETRY_NANOS = 200_000_000L;
 
   private final KeyspaceCalls calls;
+  private final PeriodicTask renewals = Tasks.PROCESS.named("lease-renewal");
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -63,15 +68,25 @@ public final class Lease implements AutoCloseable {
 
   private void renew() {
     if (ended.isDone()) {
+      renewals.close();
       return;
     }
+    renewals
+        .start(this::sendRenewal)
+        .exceptionally(failure -> {
+          calls.after(RETRY_NANOS, this::renew);
+          return null;
+        });
+  }
+
+  private CompletableFuture<?> sendRenewal() {
     long sentNanos = System.nanoTime();
     RenewLeases.Builder renew = RenewLeases.newBuilder().addIds(id);
-    calls
+    return calls
         .submit(Command.newBuilder().setRenewLeases(renew))
         .thenAccept(answer -> {
           if (!(answer instanceof MvccAnswer.Executed executed)) {
-            calls.after(RETRY_NANOS, this::renew);
+            throw new UncheckedIOException(new IOException(answer.toString()));
           } else if (executed.result().getTtlSecondsCount() == 1
               && executed.result().getTtlSeconds(0) > 0) {
             renewed(sentNanos);

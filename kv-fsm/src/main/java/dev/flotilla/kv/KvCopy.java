@@ -5,11 +5,13 @@ import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.move.Transfer.Phase;
 import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.stream.LongStream;
@@ -106,6 +108,29 @@ public final class KvCopy {
 
   public long keyBytes() {
     return state.keyBytes();
+  }
+
+  /** Sizes of a key and of a value, in bytes. */
+  public record Sizes(long key, long value) {
+    public Sizes max(Sizes other) {
+      return new Sizes(Math.max(key, other.key), Math.max(value, other.value));
+    }
+  }
+
+  /** The sizes of the longest key and the largest value. Reads every record. */
+  public Sizes largest() {
+    Sizes[] largest = {new Sizes(0, 0)};
+    scan(
+        0,
+        Slots.COUNT,
+        (key, value) -> {
+          if (RecordKind.of(key) == RecordKind.DATA) {
+            Sizes own = new Sizes(KeyCodec.userKeyBytes(key), DataRecord.parse(value).valueBytes());
+            largest[0] = largest[0].max(own);
+          }
+          return true;
+        });
+    return largest[0];
   }
 
   /** How many stored keys have a deadline at this time or before. */

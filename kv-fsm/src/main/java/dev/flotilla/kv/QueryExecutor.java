@@ -88,9 +88,6 @@ final class QueryExecutor {
     if (key.isEmpty()) {
       return invalid(nowMillis, "the key is empty");
     }
-    if (key.size() > state.slotTable().settings().maxKeyBytes()) {
-      return invalid(nowMillis, "the key is too long");
-    }
     int slot = Slots.of(key.toByteArray());
     QueryResult.Builder result = result(state, Status.STATUS_OK, nowMillis);
     state.countRequest(slot);

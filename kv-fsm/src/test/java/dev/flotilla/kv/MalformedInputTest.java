@@ -76,4 +76,9 @@ class MalformedInputTest {
     Arrays.fill(bytes, (byte) 0);
     assertThat(replica.value("k")).isEqualTo("v");
   }
+
+  @Test
+  void aKeyThatIsTooLongToBeStoredIsAbsent() {
+    assertThat(replica.get("k".repeat(5_000)).getStatus()).isEqualTo(Status.STATUS_NOT_FOUND);
+  }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.kv.v1.Add;
@@ -14,6 +15,7 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Survey;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
@@ -111,9 +113,31 @@ final class RecordedResultsTest {
         replica.waitMillis(millis);
         apply(replica, !migrated, bytes);
         statuses.add(replica.query(get).getStatus());
-        note("queries", replica.machine.query(get.toByteArray(), replica.nowMillis + 300));
+        note("queries", answerAsOf030(replica, get));
         note("queries", replica.machine.query(list.build().toByteArray(), 0));
       }
+    }
+  }
+
+  /**
+   * One answer differs on purpose: 0.3.0 refused to read a key that is too long, which is absent
+   * now. No replica stores the answer of a read.
+   */
+  private static byte[] answerAsOf030(KvReplica replica, Query get) {
+    long millis = replica.nowMillis + 300;
+    if (get.getGet().getKey().size() <= SETTINGS.maxKeyBytes()) {
+      return replica.machine.query(get.toByteArray(), millis);
+    }
+    assertThat(replica.query(get).getStatus())
+        .isIn(Status.STATUS_NOT_FOUND, Status.STATUS_WRONG_SHARD, Status.STATUS_SLOT_MOVING);
+    try {
+      byte[] refusal = replica.machine.query(Commands.get("", 0).toByteArray(), millis);
+      return QueryResult.parseFrom(refusal).toBuilder()
+          .setMessage("the key is too long")
+          .build()
+          .toByteArray();
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
     }
   }
 

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -35,6 +36,8 @@ public final class Main {
     if (Boolean.getBoolean("flotilla.lowerCompiler")) {
       CompilerPriority.lower();
     }
+    // Scripts read the output, and some locales have digits of their own.
+    Locale.setDefault(Locale.ROOT);
     CheckedOutput output = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     System.setErr(
@@ -45,6 +48,7 @@ public final class Main {
       System.setOut(
           System.err); // libraries print their warnings there, and must not spoil a result
     }
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> reportInterruption(terminal)));
     int code;
     try {
       code = CommandTree.execute(terminal, utf8(arguments, Files.readAllBytes(COMMAND_LINE)));
@@ -57,6 +61,14 @@ public final class Main {
     result.flush();
     // Libraries may leave non-daemon threads behind, which would keep the JVM alive after a return.
     System.exit(output.exitCode(code));
+  }
+
+  /** Avoids the terminal's lock, which the command may hold while it writes to a full pipe. */
+  private static void reportInterruption(Terminal terminal) {
+    String notice = terminal.interruptNotice();
+    if (!notice.isEmpty()) {
+      System.err.println((terminal.isInteractive() ? "\n" : "") + "Interrupted. " + notice);
+    }
   }
 
   /**

@@ -1,20 +1,15 @@
 package dev.flotilla.launcher;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.OperatingSystemMXBean;
+import dev.flotilla.launcher.InstalledScript.Started;
 import dev.flotilla.text.InvalidValueException;
 import dev.flotilla.text.Sizes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -23,21 +18,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The start script of an installation, with a {@code java} that prints its arguments. */
+/** How the start script sizes a JVM. */
 final class StartScriptMemoryTest {
   @TempDir private Path home;
 
-  private record Started(int exitCode, List<String> lines) {}
+  private InstalledScript script;
 
   @BeforeEach
   void install() throws IOException {
-    Files.copy(
-        Path.of("../flotilla"), home.resolve("flotilla"), StandardCopyOption.COPY_ATTRIBUTES);
-    Files.createDirectory(home.resolve("lib"));
-    Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25\"\n");
-    Path java = Files.createDirectory(home.resolve("bin")).resolve("java");
-    Files.writeString(java, "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
-    Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
+    script = InstalledScript.in(home);
   }
 
   /** The rows of the manual's table. */
@@ -55,7 +44,7 @@ final class StartScriptMemoryTest {
   })
   void theJvmIsSizedFromTheSetting(
       String command, String memory, int heap, int direct, String collector) throws Exception {
-    assertThat(start(Map.of(), command, "--memory", memory).lines())
+    assertThat(script.start(Map.of(), command, "--memory", memory).lines())
         .contains(
             "-Xmx" + heap + "m",
             "-XX:MaxDirectMemorySize=" + direct + "m",
@@ -64,7 +53,7 @@ final class StartScriptMemoryTest {
 
   @Test
   void theSmallestNodeUsesNoHugePages() throws Exception {
-    assertThat(start(Map.of(), "node", "--memory", "512MiB").lines())
+    assertThat(script.start(Map.of(), "node", "--memory", "512MiB").lines())
         .contains("-Xmx128m")
         .doesNotContain("-XX:+UseTransparentHugePages");
   }
@@ -72,24 +61,26 @@ final class StartScriptMemoryTest {
   @Test
   void theFlagOverridesTheVariable() throws Exception {
     Map<String, String> variable = Map.of("FLOTILLA_MEMORY", "2GiB");
-    assertThat(start(variable, "node").lines()).contains("-Dflotilla.memory=2048");
-    assertThat(start(variable, "node", "--memory=3GiB").lines()).contains("-Dflotilla.memory=3072");
+    assertThat(script.start(variable, "node").lines()).contains("-Dflotilla.memory=2048");
+    assertThat(script.start(variable, "node", "--memory=3GiB").lines())
+        .contains("-Dflotilla.memory=3072");
   }
 
   @Test
   void theDefaultComesFromTheMachineButALocalClusterStaysSmall() throws Exception {
-    assertThat(start(Map.of(), "node").lines())
+    assertThat(script.start(Map.of(), "node").lines())
         .containsAnyOf(
             "-Dflotilla.memory.source=a quarter of the machine",
             "-Dflotilla.memory.source=the container's limit");
-    assertThat(start(Map.of("FLOTILLA_SUPERVISED", "1"), "node").lines()).contains("-Xmx256m");
-    assertThat(start(Map.of("FLOTILLA_MEMORY", "64GiB"), "up").lines()).contains("-Xmx1g");
+    assertThat(script.start(Map.of("FLOTILLA_SUPERVISED", "1"), "node").lines())
+        .contains("-Xmx256m");
+    assertThat(script.start(Map.of("FLOTILLA_MEMORY", "64GiB"), "up").lines()).contains("-Xmx1g");
   }
 
   @Test
   void optionsWrittenForASmallHeapDoNotConflictOnALargeMachine() throws Exception {
     Map<String, String> options = Map.of("FLOTILLA_JAVA_OPTS", "-Xmx512m -XX:+UseZGC");
-    assertThat(start(options, "node", "--memory", "64GiB").lines())
+    assertThat(script.start(options, "node", "--memory", "64GiB").lines())
         .filteredOn(line -> line.matches("-Xm[sx].*|-XX:\\+Use.*GC"))
         .containsOnly("-Xms192m", "-Xmx512m", "-XX:+UseZGC");
   }
@@ -109,7 +100,7 @@ final class StartScriptMemoryTest {
         "99999999999999999999GiB"
       })
   void aWrongSizeIsABadConfiguration(String memory) throws Exception {
-    Started started = start(Map.of("FLOTILLA_MEMORY", memory), "node");
+    Started started = script.start(Map.of("FLOTILLA_MEMORY", memory), "node");
     assertThat(started.exitCode()).isEqualTo(78);
     assertThat(started.lines()).singleElement().asString().startsWith("error: memory: expected");
   }
@@ -155,7 +146,7 @@ final class StartScriptMemoryTest {
     "' ', 0"
   })
   void theScriptReadsSizesAsTheJvmDoes(String size, long mebibytes) throws Exception {
-    Started started = start(Map.of("FLOTILLA_MEMORY", size), "node");
+    Started started = script.start(Map.of("FLOTILLA_MEMORY", size), "node");
     if (mebibytes == 0) {
       assertThatThrownBy(() -> Sizes.parse(size)).isInstanceOf(InvalidValueException.class);
       assertThat(started.exitCode()).isEqualTo(78);
@@ -178,7 +169,7 @@ final class StartScriptMemoryTest {
 
   private long mebibytes(String memory) throws Exception {
     String option = "-Dflotilla.memory=";
-    return start(Map.of(), "node", "--memory", memory).lines().stream()
+    return script.start(Map.of(), "node", "--memory", memory).lines().stream()
         .filter(line -> line.startsWith(option))
         .mapToLong(line -> Long.parseLong(line.substring(option.length())))
         .findFirst()
@@ -193,19 +184,6 @@ final class StartScriptMemoryTest {
     "--processes=off, 1g"
   })
   void aSupervisorIsSmallHoweverItsFlagIsWritten(String flag, String heap) throws Exception {
-    assertThat(start(Map.of(), "up", flag).lines()).contains("-Xmx" + heap);
-  }
-
-  private Started start(Map<String, String> variables, String... arguments) throws Exception {
-    List<String> command = new ArrayList<>(List.of(home.resolve("flotilla").toString()));
-    command.addAll(List.of(arguments));
-    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().keySet().removeIf(name -> name.startsWith("FLOTILLA_"));
-    builder.environment().put("JAVA_HOME", home.toString());
-    builder.environment().putAll(variables);
-    Process process = builder.start();
-    List<String> lines =
-        new String(process.getInputStream().readAllBytes(), UTF_8).lines().toList();
-    return new Started(process.waitFor(), lines);
+    assertThat(script.start(Map.of(), "up", flag).lines()).contains("-Xmx" + heap);
   }
 }

@@ -40,10 +40,12 @@ import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.tls.Credentials;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.core.metrics.Info;
+import io.prometheus.metrics.model.snapshots.Labels;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -135,6 +137,7 @@ public final class BalancerServer implements AutoCloseable {
     });
     registerVersion(registry, options.version());
     options.process().bindTo(registry);
+    TaskMetrics.register(Tasks.PROCESS, registry.getPrometheusRegistry(), Labels.EMPTY);
     // The first request then finds known leaders and open streams.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));

@@ -89,8 +89,11 @@ final class LayoutMetrics {
     gauge(
         progress,
         "left_seconds",
-        "Estimate of the time until all has moved.",
-        Progress::secondsLeft);
+        "Estimate of the time until all has moved; NaN until a rate is measured.",
+        now ->
+            now.secondsLeft() == 0 && (now.slotsLeft() > 0 || now.bytesLeft() > 0)
+                ? Double.NaN
+                : now.secondsLeft());
     gauge(
         progress,
         "oldest_age_seconds",

@@ -1,5 +1,7 @@
 package dev.flotilla.tls;
 
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
@@ -80,7 +82,8 @@ public final class Credentials implements AutoCloseable {
   private final AdvancedTlsX509TrustManager trust;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final List<OpenSslServerSessionContext> sessions = new CopyOnWriteArrayList<>();
-  private final Thread reader;
+  private final PeriodicTask reloading = Tasks.PROCESS.named("certificates");
+  private final PeriodicTask checking = Tasks.PROCESS.named("connection-check");
   private final SslContext server;
   private final SslContext client;
   private volatile CertificateSet current;
@@ -104,7 +107,6 @@ public final class Credentials implements AutoCloseable {
                 SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), PROVIDER));
     this.client =
         build(GrpcSslContexts.configure(SslContextBuilder.forClient().keyManager(keys), PROVIDER));
-    this.reader = Thread.ofVirtual().name("certificates").unstarted(this::reloadLoop);
   }
 
   /**
@@ -122,7 +124,7 @@ public final class Credentials implements AutoCloseable {
   public static Credentials load(CertificateFiles files, InstantSource clock) throws IOException {
     try {
       Credentials loaded = new Credentials(files, clock);
-      loaded.reader.start();
+      loaded.reloading.repeat(RELOAD_INTERVAL, loaded::reloadAndCheck);
       return loaded;
     } catch (GeneralSecurityException e) {
       throw new IOException(files.authorities() + ": " + e.getMessage(), e);
@@ -138,19 +140,15 @@ public final class Credentials implements AutoCloseable {
     sessions.forEach(each -> each.setSessionIdContext(generation));
   }
 
-  private void reloadLoop() {
+  private void reloadAndCheck() throws IOException {
     try {
-      while (true) {
-        Thread.sleep(RELOAD_INTERVAL); // how soon new files are seen
-        reload();
-        listeners.forEach(Runnable::run);
-      }
-    } catch (InterruptedException closed) {
-      Thread.currentThread().interrupt();
+      reload();
+    } finally {
+      checking.run(() -> listeners.forEach(Runnable::run));
     }
   }
 
-  private void reload() {
+  private void reload() throws IOException {
     try {
       if (!current.revoked().isEmpty() && Files.notExists(files.revoked())) {
         throw new IOException(files.revoked() + ": there is no such file any more");
@@ -172,6 +170,7 @@ public final class Credentials implements AutoCloseable {
         problem = text;
         log.warn("event=certificates-not-replaced problem=\"{}\"", text);
       }
+      throw new IOException(text, e);
     }
   }
 
@@ -299,7 +298,8 @@ public final class Credentials implements AutoCloseable {
   /** Stops reading the files. Connections are not affected. */
   @Override
   public void close() {
-    reader.interrupt();
+    reloading.close();
+    checking.close();
   }
 
   /** Checks revocation and cluster name, in addition to the standard validation. */

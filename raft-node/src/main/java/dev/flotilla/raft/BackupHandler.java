@@ -9,6 +9,7 @@ import dev.flotilla.proto.source.v1.OpenedCheckpoint;
 import dev.flotilla.proto.source.v1.ReadLogRequest;
 import dev.flotilla.proto.source.v1.ReleaseReply;
 import dev.flotilla.proto.source.v1.ReleaseRequest;
+import dev.flotilla.proto.source.v1.TargetRecord;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,8 +28,13 @@ public interface BackupHandler {
   /**
    * @param millis since 1970
    * @param leads whether the replica leads its group; a follower's time may be behind
+   * @param aheadMillis of the voters' clocks; only a leader knows
    */
-  record GroupTime(long millis, boolean leads) {}
+  record GroupTime(long millis, boolean leads, long aheadMillis) {
+    public GroupTime(long millis, boolean leads) {
+      this(millis, leads, 0);
+    }
+  }
 
   /** Step 1 of a cut: the groups that this node leads keep new proposals back. */
   CompletableFuture<HoldReply> hold(HoldRequest request);
@@ -60,7 +66,12 @@ public interface BackupHandler {
    *
    * @param clockGroup the group whose time the labels are
    */
-  void showProgress(ArchiveProgress progress, int clockGroup);
+  void showTargets(Map<String, TargetRecord> targets, int clockGroup);
+
+  /** The same for a single target without a name. */
+  default void showProgress(ArchiveProgress progress, int clockGroup) {
+    showTargets(Map.of("", TargetRecord.newBuilder().setProgress(progress).build()), clockGroup);
+  }
 
   /** Empty when the node has no replica of the group. */
   CompletableFuture<Optional<GroupTime>> timeOf(int group);

@@ -232,7 +232,7 @@ public final class Scenarios {
               Fault.Kind.ADD_EMPTY_GROUP,
               Fault.Kind.DRAIN_NODE);
       kinds.add(Fault.Kind.STEP_TROUBLE);
-      kinds.addAll(kinds(Fault.Kind.CLOCKS_AHEAD, Fault.Kind.LEADER_DESERTED));
+      kinds.addAll(kinds(Fault.Kind.CLOCKS_AHEAD, Fault.Kind.BACKUPS_DAMAGED));
       return kinds;
     }
 

@@ -12,6 +12,7 @@ import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,23 @@ class BackupSimulationTest {
   void everyCutRestoresOverManySeeds() {
     assertThat(SimulationTest.run(Profile.BACKUP, Math.max(1, SEEDS)).hits())
         .containsKeys(Mark.CUT_RESTORED_FROM_ARCHIVE, Mark.MOVE_COMMITTED);
+  }
+
+  @Tag("slow")
+  @Test
+  void aWholeBackupRemainsBesideDamageAndWrongClocks() {
+    Marks marks = new Marks();
+    for (long seed = 1; seed <= 2; seed++) {
+      for (Scenario scenario :
+          List.of(ScriptedRuns.damagedBackups(seed), ScriptedRuns.wrongClocks(seed))) {
+        RunResult result = Simulation.run(scenario);
+        assertThat(result.passed())
+            .as(() -> SimulationTest.report(result, Profile.BACKUP))
+            .isTrue();
+        marks.addAll(result.marks());
+      }
+    }
+    assertThat(marks.hits()).containsKeys(Mark.BACKUP_DAMAGED, Mark.AGENT_READ_A_WRONG_CLOCK);
   }
 
   /** Only the nodes of {@code meta} and the keyspace are ahead, so slots can move meanwhile. */

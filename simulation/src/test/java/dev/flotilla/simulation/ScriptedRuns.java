@@ -129,6 +129,26 @@ public final class ScriptedRuns {
         6_000);
   }
 
+  /** The first backup is whole, and the later ones are not. */
+  public static Scenario damagedBackups(long seed) {
+    return backedUp(seed, fault(Kind.BACKUPS_DAMAGED, 2_000, 7_000, 0, 0));
+  }
+
+  /** The time of {@code meta} jumps a month ahead, or the agent's clock does. */
+  public static Scenario wrongClocks(long seed) {
+    return backedUp(
+        seed,
+        seed % 2 == 0
+            ? new Fault(Kind.CLOCKS_AHEAD, 5_700, 0, 0, Topology.META, 30 * 24)
+            : fault(Kind.AGENT_CLOCK_WRONG, 4_000, 4_000, 0, 30));
+  }
+
+  /** The node of {@code meta} has no other group, so its clock ends no session of a client. */
+  private static Scenario backedUp(long seed, Fault fault) {
+    return BackupScenarios.of(
+        seed, withKeyspace(cluster(2, 2, 0, "1", "2"), "2"), List.of(fault), 9_000);
+  }
+
   /** Leaders that have lost their followers still answer the leader of {@code meta}. */
   public static Scenario desertedLeaders(long seed) {
     return BackupScenarios.of(

@@ -16,7 +16,11 @@ import com.google.crypto.tink.streamingaead.PredefinedStreamingAeadParameters;
 import com.google.crypto.tink.streamingaead.StreamingAeadConfig;
 import com.google.crypto.tink.streamingaead.StreamingAeadKey;
 import dev.flotilla.backup.format.Encryption;
+import dev.flotilla.backup.storage.PrivateFiles;
+import dev.flotilla.text.TextEncoding;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -25,11 +29,12 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
+import java.util.HashSet;
 import java.util.Set;
 
 /**
@@ -83,6 +88,7 @@ final class KeyFile {
   static void create(Path file) throws IOException {
     try {
       write(file, withNewPair(KeysetHandle.newBuilder()));
+      var _ = PrivateFiles.handOver(file);
       syncFolder(file);
     } catch (FileAlreadyExistsException e) {
       throw new IOException(
@@ -121,7 +127,9 @@ final class KeyFile {
       PosixFileAttributeView view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
       view.setOwner(was.owner());
       view.setGroup(was.group());
-      view.setPermissions(was.permissions());
+      Set<PosixFilePermission> modes = new HashSet<>(was.permissions());
+      modes.removeAll(PosixFilePermissions.fromString("------rwx"));
+      view.setPermissions(modes);
       Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       Files.deleteIfExists(next);
@@ -150,13 +158,21 @@ final class KeyFile {
         throw notAKey(file);
       }
       return TinkJsonProtoKeysetFormat.parseKeyset(
-          new String(Files.readAllBytes(file), UTF_8),
+          text(Files.readAllBytes(file)),
           RegistryConfiguration.get(),
           InsecureSecretKeyAccess.get());
     } catch (NoSuchFileException e) {
       throw new IOException("there is no key file " + file, e);
     } catch (AccessDeniedException e) {
       throw new IOException("the key file " + file + " may not be read by this user", e);
+    }
+  }
+
+  private static String text(byte[] bytes) throws GeneralSecurityException {
+    try (InputStream in = TextEncoding.toUtf8(new ByteArrayInputStream(bytes))) {
+      return new String(in.readAllBytes(), UTF_8);
+    } catch (IOException e) {
+      throw new GeneralSecurityException(e);
     }
   }
 
@@ -167,22 +183,20 @@ final class KeyFile {
             TinkJsonProtoKeysetFormat.serializeKeyset(
                     keys, RegistryConfiguration.get(), InsecureSecretKeyAccess.get())
                 + "\n");
-    try (FileChannel out =
-        FileChannel.open(
-            file,
-            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+    FileChannel out = PrivateFiles.createFile(file);
+    try (out) {
       while (json.hasRemaining()) {
         out.write(json);
       }
       out.force(true);
+    } catch (IOException e) {
+      Files.deleteIfExists(file);
+      throw e;
     }
   }
 
   private static void syncFolder(Path file) throws IOException {
-    try (FileChannel folder = FileChannel.open(file.toAbsolutePath().resolveSibling("."))) {
-      folder.force(true);
-    }
+    PrivateFiles.sync(file.toAbsolutePath().resolveSibling("."));
   }
 
   /** Without the cause, whose message may quote the file. */

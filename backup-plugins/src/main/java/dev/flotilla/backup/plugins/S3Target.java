@@ -1,116 +1,131 @@
 package dev.flotilla.backup.plugins;
 
 import dev.flotilla.backup.plugin.S3Settings;
+import dev.flotilla.backup.storage.ForeignFiles;
 import dev.flotilla.backup.storage.Target;
+import dev.flotilla.backup.storage.TargetException;
+import dev.flotilla.backup.storage.TargetException.Kind;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.UnknownHostException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
-import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
-import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
-import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
-import software.amazon.awssdk.profiles.ProfileFile;
-import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.S3ClientBuilder;
-import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.OptionalObjectAttributes;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** A prefix of a bucket as a target. It uses only the calls that every S3 server has. */
 final class S3Target implements Target {
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(3);
+  private static final int ATTEMPTS_AT_A_PAGE = 4;
 
+  /** The class Intelligent-Tiering archives no younger object. */
+  private static final Duration TIERING_AGE = Duration.ofDays(90);
+
+  private final S3Clients clients;
   private final S3Client client;
   private final S3Settings settings;
+  private volatile boolean reached;
 
-  private S3Target(S3Client client, S3Settings settings) {
-    this.client = client;
+  /** Whether the last put needed {@code If-None-Match}, by which a policy forbids overwriting. */
+  private volatile boolean conditional;
+
+  private S3Target(S3Clients clients, S3Settings settings) {
+    this.clients = clients;
     this.settings = settings;
+    client = clients.s3();
   }
 
-  /**
-   * The region, the credentials and the defaults mode are always set, and no profile is read. For
-   * each of them the SDK's own search may end at the cloud's metadata address.
-   */
   static S3Target open(S3Settings settings) throws IOException {
-    return call(() -> {
-      S3ClientBuilder builder =
-          S3Client.builder()
-              .region(Region.of(settings.region()))
-              .credentialsProvider(credentials(settings.login()))
-              .defaultsMode(DefaultsMode.STANDARD)
-              .overrideConfiguration(overrides ->
-                  overrides
-                      .defaultProfileFile(ProfileFile.aggregator().build())
-                      .apiCallAttemptTimeout(ATTEMPT_TIMEOUT))
-              .httpClientBuilder(
-                  UrlConnectionHttpClient.builder()
-                      .connectionTimeout(CONNECT_TIMEOUT)
-                      .socketTimeout(READ_TIMEOUT))
-              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-              .serviceConfiguration(s3 ->
-                  s3.pathStyleAccessEnabled(settings.pathStyle()).chunkedEncodingEnabled(false));
-      if (settings.endpoint() != null) {
-        builder.endpointOverride(settings.endpoint());
-      }
-      return new S3Target(builder.build(), settings);
-    });
+    return open(settings, READ_TIMEOUT);
   }
 
-  private static AwsCredentialsProvider credentials(S3Settings.Login login) {
-    return switch (login) {
-      case S3Settings.AccessKey key ->
-          StaticCredentialsProvider.create(
-              key.token() == null
-                  ? AwsBasicCredentials.create(key.id(), key.secret())
-                  : AwsSessionCredentials.create(key.id(), key.secret(), key.token()));
-      case S3Settings.Role.INSTANCE -> InstanceProfileCredentialsProvider.create();
-      case S3Settings.Role.CONTAINER -> ContainerCredentialsProvider.builder().build();
-    };
+  static S3Target open(S3Settings settings, Duration readTimeout) throws IOException {
+    try {
+      return new S3Target(new S3Clients(settings, readTimeout), settings);
+    } catch (SdkException | IllegalArgumentException e) {
+      throw S3Failures.of(e, false);
+    }
   }
 
   @Override
   public void put(String name, byte[] content) throws IOException {
     var _ =
-        call(() ->
-            client.putObject(
-                request ->
-                    request.bucket(settings.bucket()).key(key(name)).contentMD5(md5(content)),
-                RequestBody.fromContentProvider(
-                    () -> new ByteArrayInputStream(content),
-                    content.length,
-                    "application/octet-stream")));
+        call(() -> {
+          boolean first = conditional;
+          Optional<S3Exception> refusal = send(name, content, first);
+          if (refusal.isEmpty()) {
+            return true;
+          }
+          S3Exception e = refusal.get();
+          if (first ? e.statusCode() == 412 : S3Failures.isDenied(e)) {
+            Optional<S3Exception> second = send(name, content, !first);
+            if (second.isEmpty()) {
+              conditional = !first;
+              return true;
+            }
+            e = first ? second.get() : e;
+          }
+          if (S3Failures.isLocked(e) || has(name)) {
+            throw new TargetException(
+                Kind.PROTECTED, S3Failures.describe(e) + ". The object may not be replaced", e);
+          }
+          throw new IOException(lacks(e, "s3:PutObject"), e);
+        });
   }
 
-  /** With it the server refuses an object that was damaged on the way. */
+  /** Returns the answer if a right or a rule forbids the put. */
+  private Optional<S3Exception> send(String name, byte[] content, boolean onlyIfAbsent) {
+    try {
+      client.putObject(
+          request ->
+              request
+                  .bucket(settings.bucket())
+                  .key(key(name))
+                  .contentMD5(md5(content))
+                  .ifNoneMatch(onlyIfAbsent ? "*" : null),
+          RequestBody.fromContentProvider(
+              () -> new ByteArrayInputStream(content), content.length, "application/octet-stream"));
+      return Optional.empty();
+    } catch (S3Exception e) {
+      if (S3Failures.isDenied(e)
+          || S3Failures.isLocked(e)
+          || (onlyIfAbsent && e.statusCode() == 501)) {
+        return Optional.of(e);
+      }
+      throw e;
+    }
+  }
+
+  /** With it the server refuses an object that was damaged on the way. Object lock demands it. */
   private static String md5(byte[] content) {
     try {
       return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(content));
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JDK has MD5", e);
     }
+  }
+
+  private static String lacks(S3Exception denial, String right) {
+    return S3Failures.describe(denial) + ". This needs the right " + right;
   }
 
   @Override
@@ -121,17 +136,45 @@ final class S3Target implements Target {
             client.getObject(
                 request -> request.bucket(settings.bucket()).key(key(name)),
                 (response, body) -> read(name, response.contentLength(), body)));
-      } catch (NoSuchKeyException e) {
-        return Optional.empty();
+      } catch (S3Exception e) {
+        if (S3Failures.code(e).equals("InvalidObjectState")) {
+          throw archived(name, e);
+        }
+        // Who may list only a prefix is denied an object that does not exist.
+        if (isAbsence(name, e) || (S3Failures.isDenied(e) && listed(name).isEmpty())) {
+          return Optional.empty();
+        }
+        if (S3Failures.isDenied(e)) {
+          throw new IOException(lacks(e, "s3:GetObject"), e);
+        }
+        throw e;
       }
     });
+  }
+
+  /** A 404 without a code may come from a proxy that has lost its server. */
+  private boolean isAbsence(String name, S3Exception e) throws IOException {
+    String code = S3Failures.code(e);
+    return e.statusCode() == 404
+        && (code.equals("NoSuchKey") || (!code.equals("NoSuchBucket") && listed(name).isEmpty()));
+  }
+
+  private TargetException archived(String name, S3Exception e) throws IOException {
+    return new TargetException(
+        Kind.ARCHIVED,
+        "%s. It is in the storage class %s, so have the service restore it first"
+            .formatted(
+                S3Failures.describe(e),
+                listed(name).map(S3Object::storageClassAsString).orElse("of an archive")),
+        e);
   }
 
   /** An answer that ends early is a failure of the connection, not damage of the object. */
   private static byte[] read(String name, @Nullable Long length, InputStream body)
       throws IOException {
     if (length == null || length > MAX_OBJECT_BYTES) {
-      throw new IOException(name + " has no size, or is larger than any object of a backup");
+      throw new IllegalArgumentException(
+          name + " has no size, or is larger than any object of a backup");
     }
     byte[] content = new byte[length.intValue()];
     if (body.readNBytes(content, 0, content.length) < content.length) {
@@ -140,38 +183,179 @@ final class S3Target implements Target {
     return content;
   }
 
+  /** A listing costs ten times as much as a HEAD, but only its errors have a code. */
+  @Override
+  public boolean has(String name) throws IOException {
+    return call(() -> {
+      try {
+        var _ = head(key(name));
+        return true;
+      } catch (S3Exception _) {
+        return listed(name).isPresent();
+      }
+    });
+  }
+
+  private HeadObjectResponse head(String key) {
+    return client.headObject(request -> request.bucket(settings.bucket()).key(key));
+  }
+
+  private Optional<S3Object> listed(String name) throws IOException {
+    return page(request -> request.prefix(key(name)).maxKeys(1)).contents().stream()
+        .filter(object -> object.key().equals(key(name)))
+        .findFirst();
+  }
+
   @Override
   public List<Listed> list(String folder) throws IOException {
-    return call(() ->
-        client
-            .listObjectsV2Paginator(
-                request -> request.bucket(settings.bucket()).prefix(key(folder)))
-            .contents()
-            .stream()
-            .filter(object -> !object.key().endsWith("/"))
-            .map(object -> new Listed(name(object.key()), object.size()))
-            .sorted(Comparator.comparing(Listed::name))
-            .toList());
+    List<Listed> objects = objects(request -> request.prefix(key(folder)));
+    if (objects.stream().noneMatch(Listed::isArchived)) {
+      return objects;
+    }
+    try {
+      return objects(request ->
+          request
+              .prefix(key(folder))
+              .optionalObjectAttributes(OptionalObjectAttributes.RESTORE_STATUS));
+    } catch (IOException e) {
+      if (e instanceof TargetException) {
+        throw e;
+      }
+      return objects; // few services know that attribute
+    }
+  }
+
+  private List<Listed> objects(Consumer<ListObjectsV2Request.Builder> query) throws IOException {
+    List<Listed> objects = new ArrayList<>();
+    for (ListObjectsV2Response page : pages(query)) {
+      for (S3Object object : page.contents()) {
+        String name = name(object.key());
+        if (!object.key().endsWith("/") && !ForeignFiles.includes(name)) {
+          boolean thawed =
+              object.restoreStatus() != null
+                  && Boolean.FALSE.equals(object.restoreStatus().isRestoreInProgress());
+          objects.add(new Listed(name, object.size(), archiveClass(object), thawed));
+        }
+      }
+    }
+    objects.sort(Comparator.comparing(Listed::name));
+    return objects;
+  }
+
+  private String archiveClass(S3Object object) throws IOException {
+    String name = String.valueOf(object.storageClassAsString());
+    boolean archived =
+        switch (name) {
+          case "GLACIER", "DEEP_ARCHIVE" -> true;
+          case "INTELLIGENT_TIERING" ->
+              object.lastModified() != null
+                  && object.lastModified().plus(TIERING_AGE).isBefore(Instant.now())
+                  && call(() -> isInArchiveTier(object.key()));
+          default -> false;
+        };
+    return archived ? name : "";
+  }
+
+  private boolean isInArchiveTier(String key) {
+    try {
+      return head(key).archiveStatusAsString() != null;
+    } catch (S3Exception e) {
+      if (e.statusCode() == 403 || e.statusCode() == 404) {
+        return false; // it was deleted meanwhile
+      }
+      throw e;
+    }
   }
 
   @Override
   public List<String> folders() throws IOException {
-    return call(() ->
-        client
-            .listObjectsV2Paginator(request ->
-                request.bucket(settings.bucket()).prefix(settings.prefix()).delimiter("/"))
-            .commonPrefixes()
-            .stream()
-            .map(folder -> name(folder.prefix()).replace("/", ""))
-            .sorted()
-            .toList());
+    return pages(request -> request.prefix(settings.prefix()).delimiter("/")).stream()
+        .flatMap(page -> page.commonPrefixes().stream())
+        .map(folder -> name(folder.prefix()))
+        .filter(name -> !name.isEmpty() && !ForeignFiles.includes(name))
+        .map(name -> name.replace("/", ""))
+        .sorted()
+        .toList();
+  }
+
+  private List<ListObjectsV2Response> pages(Consumer<ListObjectsV2Request.Builder> query)
+      throws IOException {
+    List<ListObjectsV2Response> pages = new ArrayList<>(List.of(page(query)));
+    Set<String> tokens = new HashSet<>();
+    while (Boolean.TRUE.equals(pages.getLast().isTruncated())) {
+      String token = pages.getLast().nextContinuationToken();
+      if (token == null || !tokens.add(token)) {
+        throw new IOException("the server does not continue a long listing (ListObjectsV2)");
+      }
+      pages.add(laterPage(query.andThen(request -> request.continuationToken(token))));
+    }
+    return pages;
+  }
+
+  /** If each error began the listing again, a long one would never end. */
+  private ListObjectsV2Response laterPage(Consumer<ListObjectsV2Request.Builder> query)
+      throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return page(query);
+      } catch (TargetException e) {
+        if (attempt == ATTEMPTS_AT_A_PAGE) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private ListObjectsV2Response page(Consumer<ListObjectsV2Request.Builder> query)
+      throws IOException {
+    return call(() -> {
+      ListObjectsV2Response page;
+      try {
+        page = client.listObjectsV2(query.andThen(request -> request.bucket(settings.bucket())));
+      } catch (S3Exception e) {
+        if (S3Failures.isDenied(e)) {
+          throw new IOException(lacks(e, "s3:ListBucket for the prefix " + key("*")), e);
+        }
+        if (S3Failures.code(e).equals("NoSuchKey")) {
+          throw new IOException(
+              S3Failures.describe(e) + ". The endpoint must not name a bucket", e);
+        }
+        throw e;
+      }
+      String type = page.sdkHttpResponse().firstMatchingHeader("Content-Type").orElse("");
+      if (page.name() == null && type.startsWith("text/html")) {
+        throw new IOException("the endpoint answers with a web page, not as an S3 server");
+      }
+      if (settings.endpoint() != null
+          && !settings.endpoint().getPath().isEmpty()
+          && page.name() != null
+          && !page.name().equals(settings.bucket())) {
+        throw new IOException(
+            "the endpoint's path names the bucket " + page.name() + ". Leave it out");
+      }
+      return page;
+    });
   }
 
   @Override
   public void delete(String name) throws IOException {
     var _ =
-        call(
-            () -> client.deleteObject(request -> request.bucket(settings.bucket()).key(key(name))));
+        call(() -> {
+          try {
+            client.deleteObject(request -> request.bucket(settings.bucket()).key(key(name)));
+          } catch (S3Exception e) {
+            if (S3Failures.isLocked(e)) {
+              throw new TargetException(Kind.PROTECTED, S3Failures.describe(e), e);
+            }
+            if (S3Failures.isDenied(e)) {
+              throw new TargetException(Kind.PROTECTED, lacks(e, "s3:DeleteObject"), e);
+            }
+            if (!isAbsence(name, e)) {
+              throw e;
+            }
+          }
+          return true;
+        });
   }
 
   private String key(String name) {
@@ -188,30 +372,26 @@ final class S3Target implements Target {
   }
 
   @Override
-  public void close() {
-    client.close();
+  public String place() {
+    return location() + (settings.endpoint() == null ? "" : " at " + settings.endpoint());
   }
 
-  private static <R> R call(Supplier<R> request) throws IOException {
+  @Override
+  public void close() {
+    clients.close();
+  }
+
+  private interface Call<R> {
+    R run() throws IOException;
+  }
+
+  private <R> R call(Call<R> request) throws IOException {
     try {
-      return request.get();
-    } catch (S3Exception e) {
-      var details = e.awsErrorDetails();
-      throw new IOException(
-          details == null || details.errorCode() == null
-              ? "the server answers with status " + e.statusCode()
-              : "the server answers " + details.errorCode() + ": " + details.errorMessage(),
-          e);
+      R result = request.run();
+      reached = true;
+      return result;
     } catch (SdkException | UncheckedIOException | IllegalArgumentException e) {
-      Throwable cause = e;
-      while (cause.getCause() != null) {
-        cause = cause.getCause();
-      }
-      throw new IOException(
-          cause instanceof UnknownHostException
-              ? "unknown host " + cause.getMessage()
-              : cause.getMessage(),
-          e);
+      throw S3Failures.of(e, reached);
     }
   }
 }

@@ -17,6 +17,11 @@ import java.util.Arrays;
 final class TinkEncryption implements Encryption {
   private static final int HASH_BYTES = 32;
 
+  // The layout of AES256_GCM_HKDF_4KB. The header is a part of the first segment.
+  private static final int HEADER_BYTES = 40;
+  private static final int SEGMENT_BYTES = 4096;
+  private static final int TAG_BYTES = 16;
+
   private final StreamingAead aead;
   private final PrfSet names;
 
@@ -53,6 +58,12 @@ final class TinkEncryption implements Encryption {
     } catch (IOException e) {
       throw new GeneralSecurityException(e);
     }
+  }
+
+  @Override
+  public long encryptedSize(long contentBytes) {
+    long bytes = HEADER_BYTES + contentBytes;
+    return bytes + TAG_BYTES * Math.ceilDiv(bytes, SEGMENT_BYTES - TAG_BYTES);
   }
 
   @Override

@@ -3,12 +3,14 @@ package dev.flotilla.backup.plugins;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.storage.MemoryTarget;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -44,6 +46,14 @@ final class KeyFileTest {
     assertThat(store.reference(SECRET).getName())
         .isEqualTo(store(temp.resolve("k")).reference(SECRET).getName())
         .isNotEqualTo(new ObjectStore(target, null).reference(SECRET).getName());
+  }
+
+  @Test
+  void theSizeOfAnObjectFollowsFromThatOfItsContent() throws IOException {
+    ObjectStore store = store(newKey("k"));
+    for (int size : new int[] {0, 1, 4039, 4040, 4041, 8119, 8120, 8121, 100_000}) {
+      assertThat(store.storedSize(size)).isEqualTo(store.put("a", new byte[size]));
+    }
   }
 
   @Test
@@ -100,6 +110,40 @@ final class KeyFileTest {
     assertThat(store.get("object")).asString(UTF_8).isEqualTo("written by release 0.3.0");
     assertThat(store.reference(new byte[0]).getName())
         .isEqualTo("450adfe56e2790569bccd453f8d7b7b848700894933517e019fb401f2a95a3fa");
+  }
+
+  @Test
+  void aKeyIsReadAsWindowsSavesIt() throws IOException {
+    Path file = newKey("k");
+    store(file).put("a", SECRET);
+    String text = Files.readString(file).replace("\n", "\r\n");
+    for (String charset : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
+      for (String mark : List.of("", "\uFEFF")) {
+        Files.writeString(file, mark + text, Charset.forName(charset));
+        assertThat(store(file).get("a")).isEqualTo(SECRET);
+        assertThat(KeyFile.rotate(file)).isEqualTo(2);
+      }
+    }
+  }
+
+  @Test
+  void aRotationDoesNotShowTheNewKeyToEverybody() throws IOException {
+    Path file = newKey("k");
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+    KeyFile.rotate(file);
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-r-----");
+  }
+
+  @Test
+  void aKeyThatRootMakesInAUsersFolderBelongsToThatUser() throws IOException {
+    assumeTrue(Files.getAttribute(temp, "unix:uid").equals(0), "only root can give files away");
+    Files.setAttribute(temp, "unix:uid", 4242);
+    Path file = newKey("k");
+    assertThat(Files.getAttribute(file, "unix:uid")).isEqualTo(4242);
+    Files.setAttribute(file, "unix:uid", 4243);
+    KeyFile.rotate(file);
+    assertThat(Files.getAttribute(file, "unix:uid")).isEqualTo(4243);
   }
 
   @Test

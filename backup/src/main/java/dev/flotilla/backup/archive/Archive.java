@@ -15,7 +15,6 @@ import dev.flotilla.raft.env.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +57,7 @@ public final class Archive {
     return names;
   }
 
-  /** All generations; the one with the newest cut is last. */
+  /** All generations; each comes after those that it has replaced. */
   public List<Generation> generations() throws ArchiveException {
     return generations(null);
   }
@@ -80,13 +79,18 @@ public final class Archive {
       generations.add(generation(name));
     }
     generations.removeIf(generation -> generation.objects().isEmpty());
-    generations.sort(Comparator.comparingLong(Generation::newestMillis));
-    return generations;
+    return Lineage.of(generations).inOrder();
   }
 
-  /** A generation that the target does not have is empty. */
+  /**
+   * A generation that the target does not have is empty. Its damage is that which the listing hints
+   * at.
+   */
   public Generation generation(String name) throws ArchiveException {
-    return GenerationReader.read(store, name);
+    ReadBack readBack =
+        new ReadBack(this, GenerationReader.read(store, name), ProgressMeter.silent());
+    readBack.checkSuspects();
+    return readBack.found();
   }
 
   /**

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -26,6 +27,8 @@ import java.util.stream.Stream;
  * @param chains by name, which sorts them by age
  * @param objects everything in the generation's folder, by name
  * @param problems with the inventory and the manifests
+ * @param damage what is wrong with other objects that were read, by their names. Backups, logs and
+ *     ranges are what the names promise; {@link #intact} has what is left of them
  */
 public record Generation(
     String name,
@@ -33,7 +36,39 @@ public record Generation(
     List<BackupManifest> backups,
     SortedMap<String, LogChainListing> chains,
     List<Target.Listed> objects,
-    List<ArchiveException> problems) {
+    List<ArchiveException> problems,
+    SortedMap<String, ArchiveException> damage) {
+
+  Generation(
+      String name,
+      Inventory inventory,
+      List<BackupManifest> backups,
+      SortedMap<String, LogChainListing> chains,
+      List<Target.Listed> objects,
+      List<ArchiveException> problems) {
+    this(name, inventory, backups, chains, objects, problems, new TreeMap<>());
+  }
+
+  public Generation withDamage(Map<String, ArchiveException> more) {
+    SortedMap<String, ArchiveException> all = new TreeMap<>(more);
+    all.putAll(damage);
+    return new Generation(name, inventory, backups, chains, objects, problems, all);
+  }
+
+  /** Without the backups and the segments that are known to be damaged. */
+  public Generation intact() {
+    if (damage.isEmpty()) {
+      return this;
+    }
+    SortedMap<String, LogChainListing> left = new TreeMap<>(chains);
+    left.replaceAll((_, chain) ->
+        LogChainListing.of(
+            Stream.concat(chain.segments().stream(), chain.replaced().stream())
+                .filter(segment -> !damage.containsKey(segment.name().object()))
+                .toList()));
+    List<BackupManifest> whole = backups.stream().filter(it -> damageOf(it).isEmpty()).toList();
+    return new Generation(name, inventory, whole, left, objects, problems, damage);
+  }
 
   /** The cluster's name; empty when no object that has it can be read. */
   public String cluster() {
@@ -53,12 +88,24 @@ public record Generation(
     return GenerationReader.backupIds(name, inventory, objects);
   }
 
-  /** Whether the listing has every object that a backup names. */
-  public boolean hasObjectsOf(BackupManifest backup) {
-    Comparator<Target.Listed> byName = Comparator.comparing(Target.Listed::name);
-    return ManifestObjects.objects(backup).stream()
-        .map(object -> new Target.Listed(ObjectNames.objects(name) + object.getName(), 0))
-        .allMatch(object -> Collections.binarySearch(objects, object, byName) >= 0);
+  public Optional<Target.Listed> listed(String object) {
+    int at =
+        Collections.binarySearch(
+            objects, new Target.Listed(object, 0), Comparator.comparing(Target.Listed::name));
+    return at < 0 ? Optional.empty() : Optional.of(objects.get(at));
+  }
+
+  /** Why a backup's own cut cannot be restored, if that is known. */
+  public Optional<ArchiveException> damageOf(BackupManifest backup) {
+    if (damage.isEmpty()) {
+      return Optional.empty();
+    }
+    return Stream.concat(
+            Stream.of(ObjectNames.backups(name) + backup.getId()),
+            ManifestObjects.objects(backup).stream()
+                .map(object -> ObjectNames.objects(name) + object.getName()))
+        .flatMap(object -> Stream.ofNullable(damage.get(object)))
+        .findFirst();
   }
 
   /** The last round of a chain that the inventory knows; 0 = none. */
@@ -93,11 +140,12 @@ public record Generation(
             ArchiveException.missing(SegmentName.describe(name, backup.getChain(), absent)));
   }
 
-  /** The {@link #problems}, and the segments that are missing after a backup. */
+  /** The {@link #problems}, the segments that are missing after a backup, and the damage. */
   public List<ArchiveException> allProblems() {
     Map<String, ArchiveException> all = new LinkedHashMap<>();
     Stream.concat(problems.stream(), backups.stream().flatMap(it -> missingAfter(it).stream()))
         .forEach(problem -> all.putIfAbsent(String.valueOf(problem.getMessage()), problem));
+    damage.values().forEach(it -> all.putIfAbsent(String.valueOf(it.getMessage()), it));
     return List.copyOf(all.values());
   }
 

@@ -12,7 +12,9 @@ import dev.flotilla.proto.archive.v1.GroupBackup;
 import dev.flotilla.proto.archive.v1.Inventory;
 import dev.flotilla.proto.archive.v1.ObjectReference;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -26,18 +28,27 @@ final class GenerationReader {
   private GenerationReader() {}
 
   static Generation read(ObjectStore store, String name) throws ArchiveException {
-    List<ArchiveException> problems = new ArrayList<>();
     // Before the listing, so that the listing has everything that the inventory names.
-    Inventory inventory = Inventory.getDefaultInstance();
-    try {
-      inventory = store.get(ObjectNames.inventory(name), Inventory.parser());
-    } catch (ArchiveException e) {
-      note(e, problems);
-    }
+    StoredInventory stored = StoredInventory.read(store, name);
+    List<ArchiveException> problems = new ArrayList<>(stored.problems());
+    Inventory inventory = stored.inventory();
     List<Target.Listed> objects = store.list(name + "/");
     // The inventory is the first object, and a writer may be killed while it writes it.
-    if (objects.stream().allMatch(object -> object.name().endsWith(FolderTarget.UNFINISHED))) {
+    if (objects.stream()
+        .map(Target.Listed::name)
+        .allMatch(it ->
+            it.endsWith(FolderTarget.UNFINISHED)
+                || (stored.hasMarker() && it.equals(ObjectNames.inventory(name))))) {
       problems.clear();
+    }
+    if (stored.isNumbered() && hasHoleBeyond(inventory, chains(objects))) {
+      // A numbered inventory lags behind the log. But segments are stored in order, so all before
+      // one that was listed must be in a second listing.
+      Inventory.Builder certain = inventory.toBuilder();
+      chains(objects)
+          .forEach((chain, log) -> StoredInventory.extend(certain, chain, log.lastSequence()));
+      inventory = certain.build();
+      objects = store.list(name + "/");
     }
     String folder = ObjectNames.backups(name);
     List<BackupManifest> backups = new ArrayList<>();
@@ -49,6 +60,15 @@ final class GenerationReader {
       }
     }
     return new Generation(name, inventory, backups, chains(objects), objects, problems);
+  }
+
+  private static boolean hasHoleBeyond(Inventory inventory, Map<String, LogChainListing> chains) {
+    Map<String, Long> recorded = new HashMap<>();
+    inventory.getChainsList().forEach(it -> recorded.put(it.getChain(), it.getLastSequence()));
+    return chains.entrySet().stream()
+        .anyMatch(chain ->
+            chain.getValue().firstAbsent(recorded.getOrDefault(chain.getKey(), 0L) + 1)
+                < chain.getValue().lastSequence());
   }
 
   static SortedSet<String> backupIds(

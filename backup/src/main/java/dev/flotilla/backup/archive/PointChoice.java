@@ -3,20 +3,27 @@ package dev.flotilla.backup.archive;
 import static java.util.stream.Collectors.joining;
 
 import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.archive.v1.LogSegment;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.stream.Stream;
 
 /** Finds the backup and the segments of the point that an operator asks for. */
 final class PointChoice {
+  /** How far after all of an archive's times a time must be, to be taken for a label. */
+  private static final long LABEL_DISTANCE_MILLIS = Duration.ofDays(1).toMillis();
+
   private final ObjectStore store;
 
   PointChoice(ObjectStore store) {
@@ -32,11 +39,15 @@ final class PointChoice {
         switch (goal) {
           case RestoreGoal.Backup(String id) -> backup(generations, id);
           case RestoreGoal.Time(long millis) -> time(generations, millis);
+          case RestoreGoal.Label(long label) -> label(generations, label);
           case RestoreGoal.NewestCut() -> {
-            Generation newest = newest(generations);
-            yield time(List.of(newest), newest.newestMillis());
+            Generation living = living(generations);
+            yield at(living, living.newestMillis()).with(Lineage.of(generations).notices(living));
           }
-          case RestoreGoal.End() -> end(newest(generations));
+          case RestoreGoal.End() -> {
+            Generation living = living(generations);
+            yield end(living).with(Lineage.of(generations).notices(living));
+          }
         };
     checkLevel(point.generation(), point.backup());
     return point;
@@ -69,14 +80,51 @@ final class PointChoice {
   }
 
   private RestorePoint time(List<Generation> generations, long millis) throws ArchiveException {
-    List<Generation> having =
-        generations.stream()
-            .filter(it -> it.ranges().stream().anyMatch(range -> range.contains(millis)))
-            .toList();
-    if (having.isEmpty()) {
-      throw notRestorable(generations, millis);
+    List<Generation> having = new ArrayList<>();
+    List<RestorableRange> times = new ArrayList<>();
+    long label = 0;
+    for (Generation generation : generations) {
+      CutTimes cuts = new CutTimes(store, generation);
+      times.addAll(cuts.ranges());
+      OptionalLong found = cuts.labelAt(millis);
+      if (found.isPresent()) {
+        having.add(generation);
+        label = found.getAsLong();
+      }
     }
-    Generation generation = only(having, "the time " + Instant.ofEpochMilli(millis));
+    if (!having.isEmpty()) {
+      return at(only(having, "the time " + Instant.ofEpochMilli(millis)), label);
+    }
+    // The command's clock may have been the wrong one. But with a small lead, a time just after
+    // the archive would be taken for the label of an older cut.
+    if (times.stream().allMatch(range -> millis > range.toMillis() + LABEL_DISTANCE_MILLIS)
+        && !withLabel(generations, millis).isEmpty()) {
+      return label(generations, millis)
+          .with(
+              List.of(
+                  "%s is taken as the cluster's time, which was ahead of the backup command's clock."
+                      .formatted(Instant.ofEpochMilli(millis))));
+    }
+    throw notRestorable(generations, times, millis);
+  }
+
+  private RestorePoint label(List<Generation> generations, long label) throws ArchiveException {
+    List<Generation> having = withLabel(generations, label);
+    if (having.isEmpty()) {
+      throw notRestorable(
+          generations, generations.stream().flatMap(it -> it.ranges().stream()).toList(), label);
+    }
+    return at(only(having, "the time " + Instant.ofEpochMilli(label)), label);
+  }
+
+  private static List<Generation> withLabel(List<Generation> generations, long label) {
+    return generations.stream()
+        .filter(it -> it.ranges().stream().anyMatch(range -> range.contains(label)))
+        .toList();
+  }
+
+  /** The newest cut with this label or an earlier one, which one of the ranges must have. */
+  private RestorePoint at(Generation generation, long millis) throws ArchiveException {
     BackupManifest backup =
         generation.backups().reversed().stream()
             .filter(it -> generation.ranges(it).stream().anyMatch(range -> range.contains(millis)))
@@ -117,6 +165,9 @@ final class PointChoice {
             .mapToLong(it -> it.name().lastCutMillis())
             .reduce(backup.getCut().getMillis(), Math::max);
     ArchivedCut.Builder end = ArchivedCut.newBuilder().setMillis(label);
+    Stream.concat(Stream.of(backup.getCut()), last.getCutsList().stream())
+        .filter(cut -> CutTime.of(cut) < cut.getMillis())
+        .forEach(cut -> end.setClockMillis(label - cut.getMillis() + CutTime.of(cut)));
     for (CutPosition atBackup : backup.getCut().getPositionsList()) {
       // A log that is catching up may not have reached the backup's cut.
       last.getEndsList().stream()
@@ -135,38 +186,35 @@ final class PointChoice {
         .orElseThrow();
   }
 
-  /** The generation with the newest cut, provided that no damage hides a newer one. */
-  private Generation newest(List<Generation> generations) throws ArchiveException {
-    List<Generation> usable = generations.stream().filter(it -> !it.backups().isEmpty()).toList();
-    Generation newest =
-        usable.stream().max(Comparator.comparingLong(Generation::newestMillis)).orElseThrow();
-    long began = newest.ranges().getFirst().fromMillis();
-    // Another cluster, or a restored copy that ran beside its original.
-    only(
-        usable.stream()
-            .filter(it -> !it.cluster().equals(newest.cluster()) || it.newestMillis() >= began)
-            .toList(),
-        "recent backups");
-    BackupManifest furthest = furthest(newest);
+  /** The living generation, provided that no damage hides a newer cut or generation. */
+  private Generation living(List<Generation> generations) throws ArchiveException {
+    Generation living = Lineage.of(generations).living();
+    BackupManifest furthest = furthest(living);
     List<ArchiveException> problems = new ArrayList<>();
     for (Generation generation : generations) {
+      SortedSet<String> ids = generation.backupIds();
+      SortedSet<String> mayBeLater =
+          Lineage.follows(generation, living) ? ids : ids.tailSet(furthest.getId() + "+");
       boolean laterBackup =
-          !generation.backupIds().tailSet(furthest.getId() + "+").stream()
-              .allMatch(id -> generation.backups().stream().anyMatch(it -> it.getId().equals(id)));
-      boolean noInventory = generation.equals(newest) && !generation.hasInventory();
+          !Lineage.follows(living, generation)
+              && !mayBeLater.stream()
+                  .allMatch(
+                      id -> generation.backups().stream().anyMatch(it -> it.getId().equals(id)));
+      boolean noInventory = generation.equals(living) && !generation.hasInventory();
       if (laterBackup || noInventory) {
         problems.addAll(generation.problems());
       }
     }
-    newest.missingAfter(furthest).ifPresent(problems::add);
+    living.missingAfter(furthest).ifPresent(problems::add);
     if (!problems.isEmpty()) {
       throw new ArchiveException(
           problems.getFirst().reason(),
           "%s, so the archive's end is not certain. The newest point that is left can be restored with --to %s"
               .formatted(
-                  problems.getFirst().getMessage(), Instant.ofEpochMilli(newest.newestMillis())));
+                  problems.getFirst().getMessage(),
+                  Instant.ofEpochMilli(new CutTimes(store, living).of(living.newestMillis()))));
     }
-    return newest;
+    return living;
   }
 
   private Generation only(List<Generation> candidates, String what) throws ArchiveException {
@@ -176,9 +224,7 @@ final class PointChoice {
               .formatted(
                   store.location(),
                   what,
-                  candidates.stream()
-                      .map(it -> it.name() + " of the cluster " + it.cluster())
-                      .collect(joining(", "))));
+                  candidates.stream().map(Lineage::describe).collect(joining(", "))));
     }
     return candidates.getFirst();
   }
@@ -191,8 +237,8 @@ final class PointChoice {
     }
   }
 
-  private static ArchiveException notRestorable(List<Generation> generations, long millis) {
-    List<RestorableRange> ranges = generations.stream().flatMap(g -> g.ranges().stream()).toList();
+  private static ArchiveException notRestorable(
+      List<Generation> generations, List<RestorableRange> ranges, long millis) {
     Optional<Instant> before =
         ranges.stream()
             .map(RestorableRange::toMillis)

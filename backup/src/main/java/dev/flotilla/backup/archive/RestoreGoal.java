@@ -7,8 +7,11 @@ import java.time.Instant;
 
 /** The point that an operator asks for. */
 public sealed interface RestoreGoal {
-  /** The newest cut with this label or an earlier one. */
+  /** The newest cut at or before this time; see {@link CutTimes}. */
   record Time(long millis) implements RestoreGoal {}
+
+  /** The newest cut with this label or an earlier one, whatever the command's clock showed. */
+  record Label(long millis) implements RestoreGoal {}
 
   /** The cut of one backup. */
   record Backup(String id) implements RestoreGoal {}

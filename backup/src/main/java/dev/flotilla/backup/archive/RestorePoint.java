@@ -8,6 +8,7 @@ import dev.flotilla.proto.archive.v1.GroupBackup;
 import dev.flotilla.proto.archive.v1.ObjectReference;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a restore reads: a backup, and the log after it up to one position of each group.
@@ -16,13 +17,34 @@ import java.util.Optional;
  *     instant, and the label is that of the last real cut before them
  * @param consistent whether the positions are a real cut
  * @param segments of the log after the backup, in order
+ * @param notices sentences for the operator, about a choice that may not be the one meant
  */
 public record RestorePoint(
     String generation,
     BackupManifest backup,
     ArchivedCut cut,
     boolean consistent,
-    List<StoredSegment> segments) {
+    List<StoredSegment> segments,
+    List<String> notices) {
+
+  public RestorePoint(
+      String generation,
+      BackupManifest backup,
+      ArchivedCut cut,
+      boolean consistent,
+      List<StoredSegment> segments) {
+    this(generation, backup, cut, consistent, segments, List.of());
+  }
+
+  RestorePoint with(List<String> more) {
+    return new RestorePoint(
+        generation,
+        backup,
+        cut,
+        consistent,
+        segments,
+        Stream.concat(notices.stream(), more.stream()).toList());
+  }
 
   /** The groups that exist at this point, {@code meta} included, with their checkpoints. */
   public List<GroupBackup> groups() {

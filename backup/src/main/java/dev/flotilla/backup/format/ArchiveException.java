@@ -1,5 +1,7 @@
 package dev.flotilla.backup.format;
 
+import dev.flotilla.backup.storage.TargetException;
+import dev.flotilla.raft.env.DiskFullException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +18,11 @@ public final class ArchiveException extends IOException {
     /** The request does not fit what the target holds, such as a time in a gap. */
     REFUSED,
     /** The target is full, unreachable or refuses access. */
-    UNAVAILABLE
+    UNAVAILABLE,
+    /** The target does not let an object be replaced or deleted. */
+    PROTECTED,
+    /** An object is in a storage class that cannot be read at once. It is not damaged. */
+    ARCHIVED
   }
 
   private final Reason reason;
@@ -46,8 +52,20 @@ public final class ArchiveException extends IOException {
     return reason;
   }
 
+  /** Whether the target has no room left. */
+  public boolean isFull() {
+    return DiskFullException.isCauseOf(this)
+        || (getCause() instanceof TargetException target
+            && target.kind() == TargetException.Kind.FULL);
+  }
+
+  /** Whether this object is the one at fault. */
+  public boolean names(String object) {
+    return concernsOneObject() && String.valueOf(getMessage()).contains(object + " ");
+  }
+
   /** Whether one object is at fault, so that others may still be read. */
   public boolean concernsOneObject() {
-    return reason == Reason.MISSING || reason == Reason.DAMAGED;
+    return reason == Reason.MISSING || reason == Reason.DAMAGED || reason == Reason.ARCHIVED;
   }
 }

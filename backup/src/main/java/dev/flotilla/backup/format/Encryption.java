@@ -12,6 +12,9 @@ public interface Encryption {
    */
   byte[] decrypt(String name, byte[] bytes, int offset, int length) throws GeneralSecurityException;
 
+  /** The size of what {@link #encrypt} returns. */
+  long encryptedSize(long contentBytes);
+
   /** A keyed hash of a content's hash, so that names do not tell what the objects hold. */
   byte[] keyedHash(byte[] sha256);
 }

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 final class Envelope {
   static final int VERSION = 1;
 
+  /** Only of the marker that stands for numbered inventories, so that release 0.3 refuses them. */
+  static final int MARKER_VERSION = 2;
+
   private static final int MAGIC = 0x464c424b; // "FLBK"
   private static final int HEADER_BYTES = 7;
   private static final int CHECKSUM_BYTES = 4;
@@ -21,7 +24,12 @@ final class Envelope {
 
   private Envelope() {}
 
-  static byte[] wrap(String name, byte[] content, @Nullable Encryption encryption)
+  static long size(long contentBytes, @Nullable Encryption encryption) {
+    long body = encryption == null ? contentBytes : encryption.encryptedSize(contentBytes);
+    return HEADER_BYTES + body + CHECKSUM_BYTES;
+  }
+
+  static byte[] wrap(String name, int version, byte[] content, @Nullable Encryption encryption)
       throws ArchiveException {
     byte[] body;
     try {
@@ -30,7 +38,7 @@ final class Envelope {
       throw new ArchiveException(Reason.KEY, "cannot encrypt " + name + ": " + e.getMessage(), e);
     }
     ByteBuffer object = ByteBuffer.allocate(HEADER_BYTES + body.length + CHECKSUM_BYTES);
-    object.putInt(MAGIC).putShort((short) VERSION).put(encryption == null ? PLAIN : ENCRYPTED);
+    object.putInt(MAGIC).putShort((short) version).put(encryption == null ? PLAIN : ENCRYPTED);
     return object.put(body).putInt(checksum(name, object.array())).array();
   }
 
@@ -45,7 +53,7 @@ final class Envelope {
       throw ArchiveException.damaged(name, "its checksum does not match");
     }
     int version = Short.toUnsignedInt(bytes.getShort());
-    if (version != VERSION) {
+    if (version != VERSION && !(version == MARKER_VERSION && ObjectNames.isMarker(name))) {
       throw new ArchiveException(
           Reason.VERSION,
           "%s has format version %d, and this release reads only version %d. Use the release that wrote it, or a later one"

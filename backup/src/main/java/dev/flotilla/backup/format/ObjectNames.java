@@ -12,6 +12,7 @@ public final class ObjectNames {
   public static final Pattern GENERATION = Pattern.compile("[0-9a-f]{16}");
   public static final Pattern BACKUP_ID = Pattern.compile("[0-9]{8}-[0-9]{6}-[0-9]{3}");
   public static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
+  public static final Pattern INVENTORY_NUMBER = Pattern.compile("[0-9]{12}");
 
   private static final DateTimeFormatter ID =
       DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -37,12 +38,28 @@ public final class ObjectNames {
     return generation + "/inventory";
   }
 
+  public static String inventory(String generation, long number) {
+    return String.format(Locale.ROOT, "%s%012d", inventories(generation), number);
+  }
+
+  public static String inventories(String generation) {
+    return generation + "/inventories/";
+  }
+
+  static boolean isMarker(String object) {
+    return object.endsWith(inventory(""));
+  }
+
   public static String backups(String generation) {
     return generation + "/backups/";
   }
 
   public static String objects(String generation) {
     return generation + "/objects/";
+  }
+
+  public static String started(String generation) {
+    return generation + "/started/";
   }
 
   public static String log(String generation) {

@@ -5,11 +5,15 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.flotilla.backup.format.ArchiveException.Reason;
 import dev.flotilla.backup.storage.Target;
+import dev.flotilla.backup.storage.TargetException;
+import dev.flotilla.backup.storage.TargetException.Kind;
+import dev.flotilla.control.source.SourceException;
 import dev.flotilla.proto.archive.v1.ObjectReference;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -17,15 +21,27 @@ import org.jspecify.annotations.Nullable;
 
 /** A target whose objects are checked, versioned and, with a key, encrypted. */
 public final class ObjectStore {
+  /** Is asked before each attempt at a change, so that no retry outlives a writer's lease. */
+  public interface Permit {
+    void check() throws SourceException;
+  }
+
   private final Target target;
   private final @Nullable Encryption encryption;
+  private final @Nullable Retries retries;
+
+  /** A store that repeats no call. */
+  public ObjectStore(Target target, @Nullable Encryption encryption) {
+    this(target, encryption, null);
+  }
 
   /**
    * @param encryption null for a target without a key
    */
-  public ObjectStore(Target target, @Nullable Encryption encryption) {
+  public ObjectStore(Target target, @Nullable Encryption encryption, @Nullable Retries retries) {
     this.target = target;
     this.encryption = encryption;
+    this.retries = retries;
   }
 
   /** A store on another target, with the same key. */
@@ -37,30 +53,68 @@ public final class ObjectStore {
     return target.location();
   }
 
+  /** See {@link Target#place}. */
+  public String place() {
+    return target.place();
+  }
+
+  /** The size that an object with so much content has in the target. */
+  public long storedSize(long contentBytes) {
+    return Envelope.size(contentBytes, encryption);
+  }
+
   /** Stores an object, and returns its size in the target. */
   public int put(String name, byte[] content) throws ArchiveException {
-    byte[] object = Envelope.wrap(name, content, encryption);
+    try {
+      return put(name, content, () -> {});
+    } catch (SourceException e) {
+      throw new IllegalStateException("only a permit refuses", e);
+    }
+  }
+
+  public int put(String name, byte[] content, Permit permit)
+      throws ArchiveException, SourceException {
+    return put(name, Envelope.VERSION, content, permit);
+  }
+
+  /** Stores a generation's marker, in a version of the format that release 0.3 refuses. */
+  public void putMarker(String name, byte[] content, Permit permit)
+      throws ArchiveException, SourceException {
+    var _ = put(name, Envelope.MARKER_VERSION, content, permit);
+  }
+
+  private int put(String name, int version, byte[] content, Permit permit)
+      throws ArchiveException, SourceException {
+    byte[] object = Envelope.wrap(name, version, content, encryption);
     if (object.length > Target.MAX_OBJECT_BYTES) {
       throw ArchiveException.refused(name + " would have " + object.length + " bytes: too many");
     }
     try {
-      target.put(name, object);
-    } catch (IOException e) {
-      throw unavailable("write " + name + " to", e);
+      change("write " + name + " to", permit, () -> target.put(name, object));
+    } catch (ArchiveException e) {
+      // An attempt whose answer was lost may have stored it.
+      if (e.reason() != Reason.PROTECTED || !holds(name, content)) {
+        throw e;
+      }
     }
     return object.length;
   }
 
-  public byte[] get(String name) throws ArchiveException {
-    byte[] object;
+  private boolean holds(String name, byte[] content) throws ArchiveException {
     try {
-      object = target.get(name).orElse(null);
-    } catch (IOException e) {
-      throw unavailable("read " + name + " from", e);
+      return Arrays.equals(get(name), content);
+    } catch (ArchiveException e) {
+      if (e.concernsOneObject()) {
+        return false;
+      }
+      throw e;
     }
-    if (object == null) {
-      throw ArchiveException.missing(name);
-    }
+  }
+
+  public byte[] get(String name) throws ArchiveException {
+    byte[] object =
+        call("read " + name + " from", () -> target.get(name))
+            .orElseThrow(() -> ArchiveException.missing(name));
     return Envelope.unwrap(name, object, encryption);
   }
 
@@ -102,30 +156,59 @@ public final class ObjectStore {
   }
 
   public List<Target.Listed> list(String folder) throws ArchiveException {
-    try {
-      return target.list(folder);
-    } catch (IOException e) {
-      throw unavailable("list", e);
-    }
+    return call("list", () -> target.list(folder));
   }
 
   public List<String> folders() throws ArchiveException {
-    try {
-      return target.folders();
-    } catch (IOException e) {
-      throw unavailable("list", e);
-    }
+    return call("list", target::folders);
   }
 
   public void delete(String name) throws ArchiveException {
+    var _ = call("delete " + name + " from", () -> done(() -> target.delete(name)));
+  }
+
+  public void delete(String name, Permit permit) throws ArchiveException, SourceException {
+    change("delete " + name + " from", permit, () -> target.delete(name));
+  }
+
+  private interface Change {
+    void run() throws IOException;
+  }
+
+  private static boolean done(Change change) throws IOException {
+    change.run();
+    return true;
+  }
+
+  private void change(String action, Permit permit, Change change)
+      throws ArchiveException, SourceException {
     try {
-      target.delete(name);
-    } catch (IOException e) {
-      throw unavailable("delete " + name + " from", e);
+      var _ =
+          call(
+              action,
+              () -> {
+                permit.check();
+                return done(change);
+              });
+    } catch (ArchiveException e) {
+      if (e.getCause() instanceof SourceException refusal) {
+        throw refusal;
+      }
+      throw e;
     }
   }
 
-  private ArchiveException unavailable(String action, IOException e) {
+  private <R> R call(String action, Retries.Attempt<R> attempt) throws ArchiveException {
+    try {
+      return retries == null
+          ? attempt.run()
+          : retries.run(action + " " + target.location(), attempt);
+    } catch (IOException e) {
+      throw failure(action, e);
+    }
+  }
+
+  private ArchiveException failure(String action, IOException e) {
     if (e instanceof ArchiveException known) {
       return known;
     }
@@ -133,8 +216,14 @@ public final class ObjectStore {
         e instanceof AccessDeniedException
             ? "permission denied: " + e.getMessage()
             : Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
+    Reason reason =
+        switch (e) {
+          case TargetException it when it.kind() == Kind.PROTECTED -> Reason.PROTECTED;
+          case TargetException it when it.kind() == Kind.ARCHIVED -> Reason.ARCHIVED;
+          default -> Reason.UNAVAILABLE;
+        };
     return new ArchiveException(
-        Reason.UNAVAILABLE, "cannot " + action + " " + target.location() + ": " + why, e);
+        reason, "cannot " + action + " " + target.location() + ": " + why, e);
   }
 
   private static ByteString sha256(byte[] content) {

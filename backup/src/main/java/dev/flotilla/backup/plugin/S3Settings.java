@@ -17,7 +17,37 @@ public record S3Settings(
     String region,
     @Nullable URI endpoint,
     boolean pathStyle,
-    Login login) {
+    Login login,
+    Route route) {
+
+  public S3Settings(
+      String bucket,
+      String prefix,
+      String region,
+      @Nullable URI endpoint,
+      boolean pathStyle,
+      Login login) {
+    this(bucket, prefix, region, endpoint, pathStyle, login, new Route("", "", "", ""));
+  }
+
+  /**
+   * What lies between the command and the server. Each part may be empty.
+   *
+   * @param authorities the file of the certificates to trust
+   * @param noProxy the hosts that are reached directly
+   */
+  public record Route(String authorities, String httpProxy, String httpsProxy, String noProxy) {
+    /** A proxy's URL may have a password. */
+    @Override
+    public String toString() {
+      return "Route[" + authorities + "]";
+    }
+  }
+
+  /** Another prefix of the same bucket. */
+  public S3Settings withPrefix(String other) {
+    return new S3Settings(bucket, other, region, endpoint, pathStyle, login, route);
+  }
 
   /** Where the credentials come from. */
   public sealed interface Login {}
@@ -29,6 +59,14 @@ public record S3Settings(
       return "AccessKey[" + id + "]";
     }
   }
+
+  /**
+   * A role that a token service grants for a token, such as that of a pod's service account.
+   *
+   * @param endpoint of a token service other than Amazon's
+   */
+  public record WebIdentity(String role, String session, String tokenFile, @Nullable URI endpoint)
+      implements Login {}
 
   /** Credentials that the platform hands out and renews. */
   public enum Role implements Login {

@@ -2,6 +2,8 @@ package dev.flotilla.backup.recover;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Detour;
+import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.RestorePoint;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
@@ -41,7 +43,12 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
     }
     for (GroupBackup meta : end.groups()) {
       if (meta.getName().equals(GroupView.META) && meta.getFilesCount() > 0) {
-        archive.fetchCheckpoint(end, meta, workspace.disk(), DOWNLOAD, ProgressMeter.silent());
+        var _ =
+            read(way -> {
+              archive.fetchCheckpoint(
+                  way, groupIn(way, meta), workspace.disk(), DOWNLOAD, ProgressMeter.silent());
+              return way;
+            });
         try (Replay replay =
             new Replay(workspace, meta.getGroup(), meta.getName(), meta.getKind())) {
           replay.install(DOWNLOAD);
@@ -88,6 +95,19 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
     }
   }
 
+  private <R> R read(Detour.Reader<R> reader) throws IOException {
+    List<Generation> generation = archive.generations(end.generation());
+    return Detour.of(archive, generation).read(end, reader);
+  }
+
+  /** An earlier backup of a chain has all groups of a later one. */
+  private static GroupBackup groupIn(RestorePoint way, GroupBackup group) {
+    return way.groups().stream()
+        .filter(it -> it.getGroup() == group.getGroup())
+        .findFirst()
+        .orElseThrow();
+  }
+
   /** Empty if the group is younger than the newest backup. */
   Optional<LogSource> of(int group) {
     return end.groups().stream()
@@ -121,7 +141,9 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
     @Override
     public Replay replay(GroupSpec group, Workspace workspace, ProgressMeter progress)
         throws IOException {
-      return ReplayedGroups.of(log.archive, log.end, List.of(backup), workspace, progress)
+      return log.read(way ->
+              ReplayedGroups.of(
+                  log.archive, way, List.of(groupIn(way, backup)), workspace, progress))
           .all()
           .getFirst();
     }

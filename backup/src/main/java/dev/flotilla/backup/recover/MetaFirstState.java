@@ -197,6 +197,8 @@ final class MetaFirstState implements FirstState {
     change.result().copy().entries().forEach((key, entry) -> keys.put(key, entry.value()));
     KvEngine engine = empty;
     if (own != null) {
+      BackupRecords.ofChild(MvccRestore.valueOf(own.engine(), BackupRecords.KEY))
+          .ifPresent(record -> keys.put(BackupRecords.KEY, record));
       deleteOldRecords(own);
       engine = own.engine();
     }

@@ -1,8 +1,10 @@
 package dev.flotilla.backup.restore;
 
 import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Detour;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.ReplayedGroups;
@@ -18,10 +20,12 @@ import org.jspecify.annotations.Nullable;
 public final class ArchiveSource implements RestoreSource {
   private final Archive archive;
   private final Runnable release;
+  private final Detour detour;
   private final RestorePoint point;
   private @Nullable ReplayedGroups replayed;
 
-  private ArchiveSource(Archive archive, Runnable release, RestorePoint point) {
+  private ArchiveSource(Archive archive, Runnable release, Detour detour, RestorePoint point) {
+    this.detour = detour;
     this.archive = archive;
     this.release = release;
     this.point = point;
@@ -36,7 +40,8 @@ public final class ArchiveSource implements RestoreSource {
       Archive archive, Runnable release, RestoreGoal goal, @Nullable String generation)
       throws IOException {
     try {
-      return new ArchiveSource(archive, release, archive.choose(goal, generation));
+      Detour detour = Detour.of(archive, archive.generations(generation));
+      return new ArchiveSource(archive, release, detour, detour.choose(goal));
     } catch (IOException | RuntimeException e) {
       release.run();
       throw e;
@@ -48,7 +53,7 @@ public final class ArchiveSource implements RestoreSource {
     return "%s %s of the cluster %s"
         .formatted(
             point.consistent() ? "the cut" : "the end of the log after the cut",
-            Instant.ofEpochMilli(millis()),
+            Instant.ofEpochMilli(trueMillis()),
             cluster());
   }
 
@@ -63,6 +68,16 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   @Override
+  public long trueMillis() {
+    return CutTime.of(point.cut());
+  }
+
+  @Override
+  public List<String> notices() {
+    return point.notices();
+  }
+
+  @Override
   public List<String> keyspaces() {
     return point.groups().stream()
         .filter(group -> group.getKind() == GroupKind.GROUP_KIND_MVCC)
@@ -72,7 +87,7 @@ public final class ArchiveSource implements RestoreSource {
 
   @Override
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
-    replayed = ReplayedGroups.of(archive, point, workspace, progress);
+    replayed = detour.read(point, way -> ReplayedGroups.of(archive, way, workspace, progress));
     return replayed.all();
   }
 

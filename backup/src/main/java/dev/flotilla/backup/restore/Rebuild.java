@@ -5,6 +5,7 @@ import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.KvCopy;
@@ -25,6 +26,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.stream.IntStream;
 
 /**
@@ -153,8 +155,11 @@ public final class Rebuild {
     GroupLayout meta =
         founded.groups().values().stream().filter(Rebuild::isMeta).findFirst().orElseThrow();
     KvEngine engine = newEngine(meta);
-    MvccRestore.rebase(
-        engine, origin, RestoredMeta.keys(founded, origin, options.generation(), settings, access));
+    SortedMap<String, ByteString> keys =
+        RestoredMeta.keys(founded, origin, options.generation(), settings, access);
+    BackupRecords.ofChild(inOldMeta(BackupRecords.KEY))
+        .ifPresent(record -> keys.put(BackupRecords.KEY, record));
+    MvccRestore.rebase(engine, origin, keys);
     built.add(new RestoredCluster.Group(meta, engine, 0, 0));
     progress.end();
     return new RestoredCluster(origin, options.generation(), built, access, expiredKeys);

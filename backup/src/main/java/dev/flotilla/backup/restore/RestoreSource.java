@@ -13,7 +13,18 @@ public interface RestoreSource extends AutoCloseable {
 
   String cluster();
 
+  /** By the cluster's own time, from which its deadlines count. */
   long millis();
+
+  /** When the point was taken, which is earlier if the cluster's time was ahead. */
+  default long trueMillis() {
+    return millis();
+  }
+
+  /** Sentences about a choice of the point that may not be the one meant. */
+  default List<String> notices() {
+    return List.of();
+  }
 
   /** The names of the groups of the kind {@code mvcc}. */
   List<String> keyspaces();

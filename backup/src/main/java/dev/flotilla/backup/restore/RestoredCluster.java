@@ -2,6 +2,7 @@ package dev.flotilla.backup.restore;
 
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.backup.seed.SeedFiles;
+import dev.flotilla.kv.KvCopy;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.client.v1.GroupLayout;
@@ -31,6 +32,44 @@ public record RestoredCluster(
    * @param bytes of the keys and values
    */
   public record Group(GroupLayout layout, KvEngine engine, long keys, long bytes) {}
+
+  /**
+   * Refuses limits under which a balancer would list a key, but not read, delete or write it again.
+   *
+   * @param limits of the new cluster
+   */
+  public void requireWithin(KvCopy.Sizes limits) throws RestoreRefusedException {
+    KvCopy.Sizes largest = new KvCopy.Sizes(0, 0);
+    for (Group group : groups) {
+      if (Rebuild.isKv(group.layout())) {
+        KvCopy copy = new KvCopy(group.engine());
+        // A group has nothing above its own limits, so most restores need not read it again.
+        if (copy.settings().maxKeyBytes() > limits.key()
+            || copy.settings().maxValueBytes() > limits.value()) {
+          largest = largest.max(copy.largest());
+        }
+      }
+    }
+    List<String> found = new ArrayList<>();
+    List<String> needed = new ArrayList<>();
+    if (largest.key() > limits.key()) {
+      found.add(
+          "a key of %s bytes, and limits.key-bytes is %s".formatted(largest.key(), limits.key()));
+      needed.add("limits.key-bytes=" + largest.key());
+    }
+    if (largest.value() > limits.value()) {
+      found.add(
+          "a value of %s bytes, and limits.value-bytes is %s"
+              .formatted(largest.value(), limits.value()));
+      needed.add("limits.value-bytes=" + largest.value());
+    }
+    if (!found.isEmpty()) {
+      throw new RestoreRefusedException(
+          "the backup has " + String.join("; it has ", found),
+          "Set at least %s in the cluster file, start nodes and balancers with it, and repeat the restore. flotilla up also takes --set."
+              .formatted(String.join(" and ", needed)));
+    }
+  }
 
   /**
    * Writes a checkpoint of each group.

@@ -1,6 +1,7 @@
 package dev.flotilla.backup.service;
 
 import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.Lineage;
 import dev.flotilla.backup.archive.RestorableRange;
 import dev.flotilla.backup.archive.StoredSegment;
 import dev.flotilla.backup.format.ArchiveException;
@@ -24,15 +25,19 @@ import org.jspecify.annotations.Nullable;
  */
 record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapReason) {
 
-  static ChainResumption find(WriterSession session, Generation found, Spool spool)
+  /**
+   * @param otherHistory how it is known that the cluster went back; empty = it is not
+   */
+  static ChainResumption find(
+      WriterSession session, Generation found, Spool spool, String otherHistory)
       throws ArchiveException {
     SortedSet<String> chains = new TreeSet<>(found.chains().keySet());
     found.inventory().getChainsList().forEach(extent -> chains.add(extent.getChain()));
     found.backups().forEach(backup -> chains.add(backup.getChain()));
     spool.newest().ifPresent(segment -> chains.add(segment.chain()));
     String chain = chains.isEmpty() ? "" : chains.getLast();
-    if (chain.isEmpty()) {
-      return new ChainResumption(null, "", "");
+    if (chain.isEmpty() || !otherHistory.isEmpty()) {
+      return new ChainResumption(null, chain, otherHistory);
     }
     List<StoredSegment> stored = found.chain(chain).segments();
     Optional<SegmentName> spooled = spool.newest().filter(segment -> segment.chain().equals(chain));
@@ -48,12 +53,18 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
                 .mapToLong(backup -> backup.getNextSequence() - 1)
                 .max()
                 .orElse(0));
-    if (last.isEmpty() || last.get().last() < promised) {
+    // The cluster hears of a segment sooner than a numbered inventory does.
+    ArchiveProgress known = session.earlierProgress();
+    if (last.isEmpty()
+        || last.get().last() < promised
+        || known.getRestorableMillis()
+            > Math.max(Lineage.lastLabel(found), last.get().lastCutMillis())) {
       return new ChainResumption(null, chain, "the end of the archived log is missing");
     }
     // The cluster's own record is replicated, so it goes back when its nodes' folders do.
-    ArchiveProgress known = session.earlierProgress();
-    boolean killedAtFirstBackup = known.getRestorableMillis() == 0 && known.getArchivedCount() > 0;
+    boolean killedAtFirstBackup =
+        known.getRestorableMillis() <= WriterSession.NOTHING_RESTORABLE
+            && known.getArchivedCount() > 0;
     if (!killedAtFirstBackup
         && known.getRestorableMillis()
             < found.newestMillis() - RestorableRange.MAX_CUT_DISTANCE_MILLIS) {
@@ -70,8 +81,7 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
               .mapToLong(it -> it.name().lastCutMillis())
               .reduce(last.get().lastCutMillis(), Math::max);
       return new ChainResumption(
-          new ChainEnd(
-              chain, last.get().last() + 1, ChainEnd.byGroup(segment.getEndsList()), lastCut, ""),
+          new ChainEnd(chain, last.get().last() + 1, ChainEnd.endsOf(segment), lastCut, ""),
           chain,
           "");
     } catch (ArchiveException e) {

@@ -45,6 +45,9 @@ final class LogCollector {
   private long segmentBytes;
   private int level;
 
+  /** Why a group was not read in this round. */
+  private @Nullable SourceException unread;
+
   /**
    * @param resumed where an earlier run has stopped, if its chain can go on
    * @param newestChain the greatest name that any chain has; empty = there is none
@@ -85,15 +88,17 @@ final class LogCollector {
    *
    * @param cut just taken; null when none could be
    * @param afterSegment runs after each full segment, so that nodes can compact during a long round
+   * @throws OtherHistoryException before anything of that history is spooled
    */
   void collect(@Nullable ArchivedCut cut, int clusterLevel, Runnable afterSegment)
       throws IOException {
     level = clusterLevel;
+    unread = null;
     ChainEnd from = end;
     if (from != null) {
       begin(from.positions());
       if (cut != null) {
-        contradiction(cut).ifPresent(this::endChain);
+        requireSameHistory(cut);
       }
     }
     if (end != null) {
@@ -121,6 +126,11 @@ final class LogCollector {
     }
   }
 
+  /** Why the last round lacks the entries of a group that it has asked for. */
+  Optional<SourceException> unread() {
+    return Optional.ofNullable(unread);
+  }
+
   private void begin(SortedMap<Integer, CutPosition> from) {
     positions = new TreeMap<>(from);
     segment = LogSegment.newBuilder();
@@ -134,22 +144,70 @@ final class LogCollector {
     }
     newestChain = chain;
     begin(ChainEnd.byGroup(cut.getPositionsList()));
+    for (CutPosition at : cut.getPositionsList()) {
+      positions.put(at.getGroup(), withChecksum(at));
+    }
     segment.addCuts(cut);
     flush(new ChainEnd(chain, 1, positions, 0, gapReason));
   }
 
+  private CutPosition withChecksum(CutPosition at) {
+    try {
+      LogPage page = session.source().readLog(at.getGroup(), at.getIndex(), 1);
+      return page.getEntriesCount() == 0
+          ? at
+          : ChainEnd.at(at.getGroup(), page.getEntries(0)).mergeFrom(at).build();
+    } catch (SourceException _) {
+      return at; // it gets one with the group's next entry
+    }
+  }
+
   /** Committed entries never change, unless someone has put older folders under the nodes. */
-  private Optional<String> contradiction(ArchivedCut cut) {
+  private void requireSameHistory(ArchivedCut cut) throws OtherHistoryException {
     for (CutPosition at : cut.getPositionsList()) {
       CutPosition known = positions.get(at.getGroup());
       if (known != null
           && (at.getIndex() < known.getIndex()
               || at.getTerm() < known.getTerm()
-              || (at.getIndex() == known.getIndex() && at.getTerm() != known.getTerm()))) {
-        return Optional.of("the log of group " + at.getGroup() + " is not the archived one");
+              || (at.getIndex() == known.getIndex() && !isSameState(at, known)))) {
+        throw new OtherHistoryException(at.getGroup());
       }
     }
-    return Optional.empty();
+  }
+
+  private static boolean isSameState(CutPosition one, CutPosition other) {
+    return one.getTerm() == other.getTerm()
+        && (!one.hasStateHash()
+            || !other.hasStateHash()
+            || one.getStateHash() == other.getStateHash());
+  }
+
+  /**
+   * Another history may have the same indexes and terms. So a page begins with the last archived
+   * entry, which must be the same.
+   */
+  private LogPage readAfter(CutPosition last) throws IOException {
+    int group = last.getGroup();
+    try {
+      if (last.hasEntryCrc()) {
+        LogPage page = session.source().readLog(group, last.getIndex(), BackupJob.PAGE_BYTES);
+        if (page.getEntriesCount() == 0) {
+          return page;
+        }
+        if (ChainEnd.at(group, page.getEntries(0)).getEntryCrc() != last.getEntryCrc()) {
+          throw new OtherHistoryException(group);
+        }
+        // A large entry comes alone.
+        if (page.getEntriesCount() > 1 || page.getAppliedIndex() <= last.getIndex()) {
+          return page.toBuilder().removeEntries(0).build();
+        }
+      }
+    } catch (SourceException e) {
+      if (e.reason() != SourceException.Reason.COMPACTED) {
+        throw e;
+      }
+    }
+    return session.source().readLog(group, last.getIndex() + 1, BackupJob.PAGE_BYTES);
   }
 
   private boolean reached(Map<Integer, CutPosition> wanted) {
@@ -175,15 +233,18 @@ final class LogCollector {
       }
       LogPage page;
       try {
-        page =
-            session.source().readLog(group, position(group).getIndex() + 1, BackupJob.PAGE_BYTES);
+        page = readAfter(position(group));
       } catch (SourceException e) {
         switch (e.reason()) {
           case COMPACTED -> {
             return Optional.of(
                 "the nodes have compacted entries of group " + group + " that the archive lacks");
           }
-          case UNAVAILABLE, NO_SUCH_GROUP -> {
+          case UNAVAILABLE -> {
+            unread = e;
+            continue;
+          }
+          case NO_SUCH_GROUP -> {
             continue;
           }
           default -> throw e;
@@ -208,8 +269,7 @@ final class LogCollector {
     Entry last = page.getEntriesList().getLast();
     GroupEntries.Builder entries =
         segment.addLogsBuilder().setGroup(group).addAllEntries(page.getEntriesList());
-    CutPosition.Builder position =
-        CutPosition.newBuilder().setGroup(group).setIndex(last.getIndex()).setTerm(last.getTerm());
+    CutPosition.Builder position = ChainEnd.at(group, last);
     if (page.hasStateHash()) {
       entries.setStateHash(page.getStateHash());
       position.setStateHash(page.getStateHash());

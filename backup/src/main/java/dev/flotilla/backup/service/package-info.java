@@ -11,6 +11,9 @@
  * <p>Collecting never calls the target, so it goes on while the target is down. When the spool is
  * full it pauses, and the nodes keep the log as far as their limit allows. If they compact it, the
  * chain ends with a gap. The next cut begins a new chain, which needs a new backup.
+ *
+ * <p>If the cluster's log is not the archived one, its nodes' folders were put back from a copy.
+ * The service then begins a new generation, so that the two histories share no folder.
  */
 @NullMarked
 package dev.flotilla.backup.service;

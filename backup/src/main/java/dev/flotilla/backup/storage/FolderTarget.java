@@ -1,21 +1,26 @@
 package dev.flotilla.backup.storage;
 
 import dev.flotilla.raft.env.DiskFiles;
-import dev.flotilla.raft.env.NioDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.DirectoryNotEmptyException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.FileSystemLoopException;
+import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
@@ -23,18 +28,32 @@ import java.util.stream.Stream;
 /**
  * A folder as a target. An object is written under a temporary name, synced and renamed. What an
  * interrupted write leaves is listed with the suffix {@link #UNFINISHED}, so that pruning finds it.
+ * Symbolic links are followed. Objects hold all data, so they are {@link PrivateFiles}.
  */
 public final class FolderTarget implements Target {
   public static final String UNFINISHED = ".tmp";
 
+  /** Down to a generation's folders, a link stands for many objects. */
+  private static final int FOLDER_DEPTH = 2;
+
   private final Path root;
+  private final boolean madeAgain;
+  private volatile boolean seen;
 
   /** Shared while a call uses a folder, and exclusive while empty folders are deleted. */
   private final ReadWriteLock folderUse = new ReentrantReadWriteLock();
 
-  /** The folder is created by the first write. */
+  /** The folder is created by the first write. If it vanishes later, every call fails. */
   public FolderTarget(Path root) {
+    this(root, false);
+  }
+
+  /**
+   * @param madeAgain whether a folder that has vanished counts as empty
+   */
+  public FolderTarget(Path root, boolean madeAgain) {
     this.root = root.toAbsolutePath().normalize();
+    this.madeAgain = madeAgain;
   }
 
   @Override
@@ -48,30 +67,59 @@ public final class FolderTarget implements Target {
   }
 
   private void write(String name, byte[] content) throws IOException {
-    NioDisk disk = disk();
-    String folder = DiskFiles.parent(name);
-    // One at a time, so that nobody writes into a folder that is not durable yet.
-    synchronized (this) {
-      disk.createDirectories(folder);
-    }
+    Path folder = createFolders(DiskFiles.parent(name));
+    Path file = root.resolve(name);
+    Path unfinished = root.resolve(name + UNFINISHED);
     try {
-      DiskFiles.write(disk, name + UNFINISHED, ByteBuffer.wrap(content));
-      disk.rename(name + UNFINISHED, name);
+      Files.deleteIfExists(unfinished);
+      try (FileChannel out = PrivateFiles.createFile(unfinished)) {
+        if (!PrivateFiles.handOver(unfinished)) {
+          throw new IOException(
+              "%s belongs to %s, who could not read this user's files. Run the command as that user or as root"
+                  .formatted(folder, Files.getOwner(folder)));
+        }
+        for (ByteBuffer rest = ByteBuffer.wrap(content); rest.hasRemaining(); ) {
+          out.write(rest);
+        }
+        out.force(true);
+      }
+      Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      DiskFiles.closeAfter(e, () -> disk.delete(name + UNFINISHED));
-      throw e;
+      DiskFiles.closeAfter(e, () -> Files.deleteIfExists(unfinished));
+      throw Files.exists(file) ? protectedIfDenied(e) : e;
     }
-    disk.syncDirectory(folder);
+    PrivateFiles.sync(folder);
   }
 
-  /** Backups hold all data and the hashes of passwords, so a new folder is its owner's alone. */
-  private synchronized NioDisk disk() throws IOException {
-    boolean existed = Files.exists(root);
-    NioDisk disk = new NioDisk(root);
-    if (!existed) {
-      Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
+  /** One at a time, so that nobody writes into a folder that is not durable yet. */
+  private synchronized Path createFolders(String folder) throws IOException {
+    if (!exists()) {
+      PrivateFiles.createFolders(root);
+      seen = true;
     }
-    return disk;
+    Path at = root;
+    if (!folder.isEmpty()) {
+      for (Path name : Path.of(folder)) {
+        boolean top = at.equals(root);
+        at = at.resolve(name);
+        PrivateFiles.createFolder(at);
+        if (top) {
+          PrivateFiles.restrict(at);
+        }
+      }
+    }
+    return at;
+  }
+
+  private static IOException protectedIfDenied(IOException e) {
+    boolean denied =
+        e instanceof AccessDeniedException
+            || (e instanceof FileSystemException system
+                && "Operation not permitted".equals(system.getReason()));
+    return denied
+        ? new TargetException(
+            TargetException.Kind.PROTECTED, "permission denied: " + e.getMessage(), e)
+        : e;
   }
 
   @Override
@@ -83,57 +131,112 @@ public final class FolderTarget implements Target {
       }
       return Optional.of(Files.readAllBytes(file));
     } catch (NoSuchFileException e) {
+      var _ = exists();
       return Optional.empty();
     }
   }
 
   @Override
+  public boolean has(String name) {
+    return Files.isRegularFile(root.resolve(name));
+  }
+
+  @Override
   public List<Listed> list(String folder) throws IOException {
-    if (isAbsent()) {
+    if (!exists()) {
       return List.of();
     }
-    Path top = root.toRealPath();
     List<Listed> found = new ArrayList<>();
     Files.walkFileTree(
-        top.resolve(folder),
+        root.resolve(folder),
+        Set.of(FileVisitOption.FOLLOW_LINKS),
+        Integer.MAX_VALUE,
         new SimpleFileVisitor<>() {
           @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            found.add(new Listed(top.relativize(file).toString(), attributes.size()));
+          public FileVisitResult preVisitDirectory(Path inner, BasicFileAttributes attributes) {
+            return isForeign(inner) ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+              throws IOException {
+            Path name = root.relativize(file);
+            if (isForeign(file)) {
+              return FileVisitResult.CONTINUE;
+            }
+            if (attributes.isRegularFile()) {
+              found.add(new Listed(name.toString(), attributes.size()));
+            } else if (attributes.isSymbolicLink() && name.getNameCount() <= FOLDER_DEPTH) {
+              throw leadsNowhere(file);
+            }
             return FileVisitResult.CONTINUE;
           }
 
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            if (e instanceof NoSuchFileException) { // a writer may delete it meanwhile
+            // A writer may delete it meanwhile.
+            if (e instanceof NoSuchFileException
+                || e instanceof FileSystemLoopException
+                || isForeign(file)) {
               return FileVisitResult.CONTINUE;
             }
             throw e;
           }
         });
+    var _ = exists(); // a folder that was moved meanwhile is listed only in part
     found.sort(Comparator.comparing(Listed::name));
     return found;
   }
 
+  private boolean isForeign(Path file) {
+    return ForeignFiles.includes(root.relativize(file).toString());
+  }
+
+  /**
+   * Also the links that lead nowhere, so that a generation on a missing disk is not passed over.
+   */
   @Override
   public List<String> folders() throws IOException {
-    if (isAbsent()) {
+    if (!exists()) {
       return List.of();
     }
     try (Stream<Path> children = Files.list(root)) {
       return children
-          .filter(Files::isDirectory)
+          .filter(child -> !isForeign(child) && (Files.isDirectory(child) || isBrokenLink(child)))
           .map(child -> String.valueOf(child.getFileName()))
           .sorted()
           .toList();
     }
   }
 
-  private boolean isAbsent() throws IOException {
-    if (Files.isRegularFile(root)) {
-      throw new IOException("it is a file, not a folder");
+  /** False only for a folder that is still to be made. */
+  private boolean exists() throws IOException {
+    try {
+      if (!Files.readAttributes(root, BasicFileAttributes.class).isDirectory()) {
+        throw new IOException("it is a file, not a folder");
+      }
+      seen = true;
+      return true;
+    } catch (NoSuchFileException e) {
+      if (seen && !madeAgain) {
+        throw new IOException("the folder has vanished, as after an unmount", e);
+      }
+      for (Path at = root; at != null; at = at.getParent()) {
+        if (isBrokenLink(at)) {
+          throw leadsNowhere(at);
+        }
+      }
+      return false;
     }
-    return Files.notExists(root);
+  }
+
+  private static boolean isBrokenLink(Path path) {
+    return Files.isSymbolicLink(path) && !Files.exists(path);
+  }
+
+  private static IOException leadsNowhere(Path link) throws IOException {
+    return new IOException(
+        "the link %s leads nowhere: %s is missing".formatted(link, Files.readSymbolicLink(link)));
   }
 
   @Override
@@ -142,14 +245,17 @@ public final class FolderTarget implements Target {
     folderUse.readLock().lock();
     try {
       if (!Files.deleteIfExists(root.resolve(name))) {
+        var _ = exists();
         return;
       }
-      disk().syncDirectory(folder);
+      PrivateFiles.sync(root.resolve(folder));
       try (Stream<Path> left = Files.list(root.resolve(folder))) {
         if (left.findAny().isPresent()) {
           return;
         }
       }
+    } catch (IOException e) {
+      throw protectedIfDenied(e);
     } finally {
       folderUse.readLock().unlock();
     }
@@ -159,11 +265,13 @@ public final class FolderTarget implements Target {
   private void deleteEmptyFolders(String innermost) throws IOException {
     folderUse.writeLock().lock();
     try {
-      for (String folder = innermost; !folder.isEmpty(); folder = DiskFiles.parent(folder)) {
-        Files.deleteIfExists(root.resolve(folder));
+      for (String folder = innermost;
+          !folder.isEmpty() && Files.isDirectory(root.resolve(folder), LinkOption.NOFOLLOW_LINKS);
+          folder = DiskFiles.parent(folder)) {
+        Files.delete(root.resolve(folder));
       }
-    } catch (DirectoryNotEmptyException _) {
-      // This folder and those around it are still in use.
+    } catch (FileSystemException _) {
+      // This folder is still in use, or a disk is mounted on it.
     } finally {
       folderUse.writeLock().unlock();
     }
@@ -172,5 +280,17 @@ public final class FolderTarget implements Target {
   @Override
   public String location() {
     return root.toString();
+  }
+
+  @Override
+  public String place() {
+    for (Path known = root; known != null; known = known.getParent()) {
+      try {
+        return known.toRealPath().resolve(known.relativize(root)).toString();
+      } catch (IOException _) {
+        // It is still to be made, so a folder around it decides.
+      }
+    }
+    return location();
   }
 }

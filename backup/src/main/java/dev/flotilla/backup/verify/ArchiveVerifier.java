@@ -1,16 +1,19 @@
 package dev.flotilla.backup.verify;
 
 import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Detour;
 import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ManifestObjects;
 import dev.flotilla.backup.archive.RestorePoint;
 import dev.flotilla.backup.archive.StoredSegment;
 import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.ObjectReference;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -36,14 +39,22 @@ public final class ArchiveVerifier {
   /**
    * @param problems each names its object
    * @param affected ids of the backups that cannot be restored, or not with all of their log
+   * @param generations with the damage that was found
    */
   public record Findings(
-      int backups, long bytes, List<String> problems, SortedSet<String> affected) {}
+      int backups,
+      long bytes,
+      List<String> problems,
+      SortedSet<String> affected,
+      List<Generation> generations) {}
 
   private final Archive archive;
   private final ProgressMeter progress;
   private final Set<String> problems = new LinkedHashSet<>();
   private final SortedSet<String> affected = new TreeSet<>();
+
+  /** By the object's name. A backup that is wrong as a whole stands under its manifest's. */
+  private final Map<String, ArchiveException> damage = new HashMap<>();
 
   private ArchiveVerifier(Archive archive, ProgressMeter progress) {
     this.archive = archive;
@@ -75,13 +86,31 @@ public final class ArchiveVerifier {
     if (deep != null) {
       for (RestorePoint point : intact) {
         for (String problem : deep.check(point)) {
-          problems.add("backup " + point.backup().getId() + ": " + problem);
+          String text = "backup " + point.backup().getId() + ": " + problem;
+          problems.add(text);
+          damage.put(
+              manifestOf(point), new ArchiveException(ArchiveException.Reason.DAMAGED, text));
           affected.add(point.backup().getId());
         }
       }
     }
     int backups = generations.stream().mapToInt(it -> it.backupIds().size()).sum();
-    return new Findings(backups, bytes, List.copyOf(problems), affected);
+    return new Findings(
+        backups,
+        bytes,
+        List.copyOf(problems),
+        affected,
+        generations.stream().map(this::withDamage).toList());
+  }
+
+  private Generation withDamage(Generation generation) {
+    Map<String, ArchiveException> own = new HashMap<>(damage);
+    own.keySet().removeIf(object -> !object.startsWith(generation.name()));
+    return generation.withDamage(own);
+  }
+
+  private static String manifestOf(RestorePoint point) {
+    return ObjectNames.backups(point.generation()) + point.backup().getId();
   }
 
   private long check(Generation generation, List<RestorePoint> intact) throws IOException {
@@ -138,7 +167,7 @@ public final class ArchiveVerifier {
       } catch (ArchiveException e) {
         noteOrThrow(e, !log.isEmpty());
         affected.add(backup.getId());
-        log.removeLast();
+        damage.put(log.removeLast().name().object(), e);
       }
     }
   }
@@ -154,6 +183,7 @@ public final class ArchiveVerifier {
       return true;
     } catch (ArchiveException e) {
       noteOrThrow(e, true);
+      damage.put(Detour.objectAtFault(point, e).orElse(manifestOf(point)), e);
     }
     readObjects(
         generation,
@@ -165,6 +195,7 @@ public final class ArchiveVerifier {
         var _ = archive.store().get(segment.name().object());
       } catch (ArchiveException e) {
         noteOrThrow(e, true);
+        damage.put(segment.name().object(), e);
       }
     }
     return false;
@@ -190,6 +221,8 @@ public final class ArchiveVerifier {
               if (problem.isPresent()) {
                 noteOrThrow(problem.get(), true);
                 damaged.add(object.getName());
+                damage.put(
+                    ObjectNames.objects(generation.name()) + object.getName(), problem.get());
               }
               progress.advance(object.getSize());
             });

@@ -7,6 +7,7 @@ import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
+import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.GroupBackup;
 import dev.flotilla.proto.archive.v1.GroupEntries;
@@ -108,19 +109,26 @@ public final class BackupJob {
     Generation found = session.read();
     session.completeInventory(found);
     ObjectUpload upload = new ObjectUpload(session, found, readBack);
+    StartMarkers markers = new StartMarkers(session, found);
     SortedMap<Integer, SourceCheckpoint> checkpoints =
         Collections.synchronizedSortedMap(new TreeMap<>());
     try {
       BackupManifest.Builder manifest;
       try {
         manifest = capture(found, checkpoints, upload);
+        markers.start(manifest.getId());
         copyFiles(manifest, checkpoints, upload);
       } catch (ArchiveException e) {
-        // A target that is full should not stay so.
-        DiskFiles.closeAfter(e, upload::undo);
+        // What was sent stays for the repeat, unless it leaves the log archive no room.
+        if (e.isFull()) {
+          DiskFiles.closeAfter(e, upload::undo);
+          DiskFiles.closeAfter(e, markers::clear);
+        }
         throw e;
       }
-      return commit(manifest.build(), upload);
+      Result result = commit(manifest.build(), upload);
+      markers.clear();
+      return result;
     } finally {
       checkpoints.values().forEach(SourceCheckpoint::close);
     }
@@ -129,7 +137,7 @@ public final class BackupJob {
   private Result commit(BackupManifest manifest, ObjectUpload upload) throws IOException {
     String name = ObjectNames.backups(session.generation()) + manifest.getId();
     long sent = upload.sentBytes() + session.put(name, manifest.toByteArray());
-    session.enterBackup(manifest.getId());
+    session.enterBackup(manifest);
     log.completed(manifest);
     return new Result(manifest, ManifestObjects.bytes(manifest), sent);
   }
@@ -140,12 +148,14 @@ public final class BackupJob {
     progress.begin("taking checkpoints", 0);
     log.hold();
     Cut cut = checkpointsAndCut(found, checkpoints);
+    ArchivedCut archived = session.archived(cut);
     BackupManifest.Builder manifest =
         BackupManifest.newBuilder()
             .setId(freeId(found, cut.getLabelMillis()))
             .setCluster(session.cluster())
-            .setLevel(session.source().layout().getLevel().getLevel())
-            .setCut(CutFormat.archived(cut));
+            .setLevel(session.refreshLevel())
+            .setDescent(session.descent())
+            .setCut(archived);
     progress.begin("copying the log", 0);
     for (CutGroup group : cut.getGroupsList()) {
       OpenedCheckpoint checkpoint =

@@ -4,16 +4,21 @@ import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.backup.storage.Target;
 import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.proto.archive.v1.ObjectReference;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.TreeSet;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /** Stores the objects of one backup, apart from those that the target has. Thread-safe. */
 final class ObjectUpload {
@@ -21,12 +26,20 @@ final class ObjectUpload {
   private final ObjectStore store;
   private final String folder;
   private final boolean readBack;
-  private final Set<String> existing = new HashSet<>();
+  private final Map<String, Target.Listed> existing = new HashMap<>();
 
-  /** Stored by this backup, or being stored: the backup fails unless all of them arrive. */
-  private final Set<String> claimed = ConcurrentHashMap.newKeySet();
+  /** By the usual name of each content that this backup sends: it fails unless all arrive. */
+  private final Map<String, Claim> claims = new ConcurrentHashMap<>();
+
+  /** Whether the target has refused to replace an object. */
+  private volatile boolean writeOnce;
 
   private final AtomicLong sentBytes = new AtomicLong();
+
+  /** Its lock is held while the content is sent. */
+  private static final class Claim {
+    @Nullable ObjectReference sent;
+  }
 
   /**
    * @param readBack whether an object is read and checked before a backup relies on it
@@ -38,16 +51,17 @@ final class ObjectUpload {
     folder = ObjectNames.objects(session.generation());
     found.objects().stream()
         .filter(object -> object.name().startsWith(folder))
-        .forEach(object -> existing.add(object.name().substring(folder.length())));
+        .forEach(object -> existing.put(object.name().substring(folder.length()), object));
   }
 
   /** Reads a part from its node only if the target lacks it. */
   ObjectReference store(SourceCheckpoint checkpoint, SourceCheckpoint.Part part)
       throws IOException {
     if (!existing.isEmpty()) {
-      ObjectReference known = store.reference(checkpoint.sha256(part), part.length());
-      if (isIntact(known)) {
-        return known;
+      Optional<ObjectReference> known =
+          findIntact(store.reference(checkpoint.sha256(part), part.length()));
+      if (known.isPresent()) {
+        return known.get();
       }
     }
     byte[] content = new byte[part.length()];
@@ -63,12 +77,28 @@ final class ObjectUpload {
 
   ObjectReference store(byte[] content) throws IOException {
     ObjectReference reference = store.reference(content);
-    return isIntact(reference) ? reference : send(reference, content);
+    Optional<ObjectReference> known = findIntact(reference);
+    return known.isPresent() ? known.get() : send(reference, content);
   }
 
-  /** A damaged object is written again, which also repairs the earlier backups that share it. */
+  private Optional<ObjectReference> findIntact(ObjectReference usual) throws ArchiveException {
+    for (var at = usual; existing.containsKey(at.getName()); at = underNextName(at)) {
+      if (isIntact(at)) {
+        return Optional.of(at);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** For content whose name is taken by a useless object that cannot be replaced. */
+  private ObjectReference underNextName(ObjectReference taken) {
+    byte[] seed = ("the name after " + taken.getName()).getBytes(StandardCharsets.US_ASCII);
+    return taken.toBuilder().setName(store.reference(seed).getName()).build();
+  }
+
+  /** A damaged or archived object is written again, which also repairs the earlier backups. */
   private boolean isIntact(ObjectReference reference) throws ArchiveException {
-    if (!existing.contains(reference.getName())) {
+    if (!Objects.requireNonNull(existing.get(reference.getName())).archiveClass().isEmpty()) {
       return false;
     }
     try {
@@ -84,11 +114,38 @@ final class ObjectUpload {
     }
   }
 
-  private ObjectReference send(ObjectReference reference, byte[] content) throws IOException {
-    if (claimed.add(reference.getName())) {
-      sentBytes.addAndGet(session.put(folder + reference.getName(), content));
+  private ObjectReference send(ObjectReference usual, byte[] content) throws IOException {
+    Claim claim = claims.computeIfAbsent(usual.getName(), _ -> new Claim());
+    synchronized (claim) {
+      for (var at = usual; claim.sent == null; at = underNextName(at)) {
+        if (tryPut(at, content)) {
+          claim.sent = at;
+        }
+      }
+      return claim.sent;
     }
-    return reference;
+  }
+
+  private boolean tryPut(ObjectReference reference, byte[] content) throws IOException {
+    Target.Listed there = existing.get(reference.getName());
+    // If the put were refused, a thawed object would pass for its result, and freeze again later.
+    if (there != null && (writeOnce || there.thawed())) {
+      return false;
+    }
+    try {
+      put(reference, content);
+      return true;
+    } catch (ArchiveException e) {
+      if (there == null || e.reason() != ArchiveException.Reason.PROTECTED) {
+        throw e;
+      }
+      writeOnce = true;
+      return false;
+    }
+  }
+
+  private void put(ObjectReference reference, byte[] content) throws IOException {
+    sentBytes.addAndGet(session.put(folder + reference.getName(), content));
   }
 
   long sentBytes() {
@@ -97,9 +154,9 @@ final class ObjectUpload {
 
   /** Deletes what this backup has added. No manifest may name it yet. */
   void undo() throws IOException {
-    for (String name : new TreeSet<>(claimed)) {
-      if (!existing.contains(name)) {
-        session.delete(folder + name);
+    for (Claim claim : new TreeMap<>(claims).values()) {
+      if (claim.sent != null && !existing.containsKey(claim.sent.getName())) {
+        session.delete(folder + claim.sent.getName());
       }
     }
   }

@@ -1,24 +1,38 @@
 package dev.flotilla.backup.write;
 
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.LogChainListing;
-import dev.flotilla.backup.archive.StoredSegment;
+import dev.flotilla.backup.archive.ReadBack;
+import dev.flotilla.backup.archive.RestorableRange;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.ObjectNames;
-import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.storage.Target;
+import dev.flotilla.proto.archive.v1.BackupManifest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Deletes what a target need not keep. Age deletes only from the writer's own generation: another
- * one may belong to a cluster that still runs, or be the last copy from before a restore.
+ * Deletes what a target need not keep, once it has read a backup that remains and found it whole.
+ * Age deletes only from the writer's own generation: another one may belong to a cluster that still
+ * runs, or be the last copy from before a restore.
  */
 public final class Pruner {
+  private static final String WAY_OUT = ", or add --allow-last to delete it all the same";
+
+  /** How far back every time stays restorable. */
+  public interface Period {
+    long millis(Generation found, long groupMillis);
+  }
+
   private final WriterSession session;
   private final ProgressMeter progress;
   private final boolean dryRun;
@@ -29,134 +43,187 @@ public final class Pruner {
     this.dryRun = dryRun;
   }
 
-  /** Keeps every restorable time of this period, by the cluster's clock, and the newest backup. */
-  public RetentionPlan prune(Duration keep) throws IOException {
-    return prune(keep, () -> "");
+  /** Keeps every restorable time of this period, and the newest backup that is whole. */
+  public Pruned prune(Duration keep) throws IOException {
+    return prune(keep, _ -> {});
+  }
+
+  /**
+   * @param cutOff hears the start of the period by the earlier clock, before anything is deleted
+   */
+  public Pruned prune(Duration keep, Consumer<Instant> cutOff) throws IOException {
+    return prune((_, _) -> keep.toMillis(), () -> "", cutOff);
   }
 
   /**
    * @param liveChain the chain that the service is extending
    */
-  public RetentionPlan prune(Duration keep, Supplier<String> liveChain) throws IOException {
-    return pruneBefore(cutOff(keep), liveChain);
-  }
-
-  /** The start of the period that ends now, by the cluster's clock. */
-  public Instant cutOff(Duration keep) throws IOException {
-    return Instant.ofEpochMilli(
-        Math.max(0, session.source().record().getMetaMillis() - keep.toMillis()));
-  }
-
-  /** Keeps every restorable time from the cut-off on, and the newest backup. */
-  public RetentionPlan pruneBefore(Instant cutOff) throws IOException {
-    return pruneBefore(cutOff, () -> "");
-  }
-
-  private RetentionPlan pruneBefore(Instant cutOff, Supplier<String> liveChain) throws IOException {
-    Generation found = session.read();
-    // Asked after the listing, so that no chain in it is newer.
-    return carryOut(
-        found, RetentionPlan.keepingFrom(found, cutOff.toEpochMilli(), liveChain.get()));
+  public Pruned prune(Period period, Supplier<String> liveChain, Consumer<Instant> cutOff)
+      throws IOException {
+    Generation found = read();
+    // Asked after the listing, so that no chain and no cut in it is newer.
+    String chain = liveChain.get();
+    long groupMillis = groupMillis();
+    long clockMillis = session.clock().wallMillis();
+    long keepMillis = period.millis(found, groupMillis);
+    cutOff.accept(
+        Instant.ofEpochMilli(Math.max(0, Math.min(groupMillis, clockMillis) - keepMillis)));
+    ReadBack readBack = new ReadBack(session.archive(), found, progress);
+    Expiry expiry =
+        Expiry.decide(new BackupAges(found, groupMillis, clockMillis), keepMillis, readBack);
+    return carryOut(readBack.found(), expiry.expired(), expiry.spared(), chain, groupMillis);
   }
 
   /** Deletes one backup of the writer's generation, or the whole of another generation. */
-  public RetentionPlan drop(String name) throws IOException {
-    Generation own = session.read();
+  public Pruned drop(String name) throws IOException {
+    return drop(name, false);
+  }
+
+  /**
+   * @param allowLast whether it goes even if no whole backup remains
+   */
+  public Pruned drop(String name, boolean allowLast) throws IOException {
+    Generation own = read();
     if (own.backupIds().contains(name)) {
-      if (own.backups().stream().allMatch(backup -> backup.getId().equals(name))) {
-        throw ArchiveException.refused(name + " is the last backup. Create another one first");
+      if (!allowLast) {
+        requireWhole(own, name, name + " is the last backup%s. Create another one first");
       }
-      return carryOut(own, RetentionPlan.without(own, new TreeSet<>(Set.of(name)), ""));
+      return carryOut(own, new TreeSet<>(Set.of(name)), new TreeSet<>(), "", groupMillis());
     }
     if (name.equals(own.name()) || !session.archive().generationNames().contains(name)) {
       throw ArchiveException.refused(
           name
               + " is neither a backup of the cluster's current generation nor an earlier generation");
     }
-    if (own.backups().isEmpty()) {
+    if (!allowLast) {
+      requireWhole(own, "", "the cluster's current generation has no backup%s. Create one first");
+    }
+    Generation other = session.archive().generation(name);
+    if (isStillWritten(other, own)) {
       throw ArchiveException.refused(
-          "the cluster's current generation has no backup yet. Create one first");
+          "another cluster still writes the generation %s. Stop its backups, and try again in a minute"
+              .formatted(name));
     }
-    return dropGeneration(session.archive().generation(name));
+    return dropGeneration(other);
   }
 
-  private RetentionPlan dropGeneration(Generation other) throws IOException {
-    RetentionPlan plan = RetentionPlan.without(other, other.backupIds(), "");
-    if (!dryRun) {
-      String inventory = ObjectNames.inventory(other.name());
-      try {
-        session.put(
-            inventory,
-            other.inventory().toBuilder().clearBackups().clearChains().build().toByteArray());
-      } catch (ArchiveException _) {
-        session.delete(inventory); // the target may be full
+  private long groupMillis() throws IOException {
+    return session.source().record().getMetaMillis();
+  }
+
+  /** What a missing manifest names would look unused, so its absence must be certain. */
+  private Generation read() throws ArchiveException {
+    Generation found = session.read();
+    String folder = ObjectNames.backups(found.name());
+    SortedSet<String> manifests = new TreeSet<>();
+    found.backups().forEach(backup -> manifests.add(folder + backup.getId()));
+    session.archive().store().list(folder).stream()
+        .map(Target.Listed::name)
+        .forEach(manifests::add);
+    for (String manifest : manifests) {
+      if (found.listed(manifest).isEmpty()) {
+        throw new ArchiveException(
+            ArchiveException.Reason.UNAVAILABLE,
+            "the listing of %s lacks %s, which is there, so nothing is deleted"
+                .formatted(session.archive().store().place(), manifest));
       }
-      delete(other, plan);
-      session.delete(inventory);
     }
-    return plan;
+    return found;
   }
 
-  private RetentionPlan carryOut(Generation found, RetentionPlan plan) throws IOException {
-    if (!dryRun && !found.objects().isEmpty()) {
-      checkMergedSegments(found, plan);
-      try {
-        session.withdraw(found, plan.backups(), plan.chains());
-      } catch (ArchiveException e) {
-        if (plan.backups().isEmpty() && plan.objects().isEmpty()) {
-          throw e;
+  /**
+   * @param refusal has a place for the qualification of the word "backup"
+   */
+  private void requireWhole(Generation own, String except, String refusal) throws IOException {
+    ReadBack readBack = new ReadBack(session.archive(), own, progress);
+    String why = "";
+    for (BackupManifest backup : own.backups().reversed()) {
+      if (!backup.getId().equals(except)) {
+        if (readBack.isWhole(backup)) {
+          return;
         }
-        // A full target has no room for a new inventory, and the old one would soon be wrong.
-        session.delete(ObjectNames.inventory(found.name()));
-      }
-      delete(found, plan);
-      session.withdraw(found, plan.backups(), plan.chains());
-    }
-    return plan;
-  }
-
-  /** A merged segment is about to become the only copy. If it is damaged, it goes instead. */
-  private void checkMergedSegments(Generation found, RetentionPlan plan) throws IOException {
-    for (LogChainListing chain : found.chains().values()) {
-      for (StoredSegment merged : chain.segments()) {
-        SegmentName name = merged.name();
-        if (name.first() < name.last()
-            && !plan.chains().contains(name.chain())
-            && chain.replaced().stream()
-                .anyMatch(
-                    it -> it.name().first() >= name.first() && it.name().last() <= name.last())) {
-          try {
-            var _ = session.archive().store().get(name.object());
-          } catch (ArchiveException e) {
-            if (e.concernsOneObject()
-                && LogChainListing.of(chain.replaced()).firstAbsent(name.first()) > name.last()) {
-              session.delete(name.object());
-            }
-            throw e;
-          }
-        }
+        why = readBack.found().damageOf(backup).orElseThrow().getMessage();
       }
     }
+    throw ArchiveException.refused(
+        refusal.formatted("".equals(why) ? "" : " that may be whole (" + why + ")") + WAY_OUT);
   }
 
-  private void delete(Generation found, RetentionPlan plan) throws IOException {
-    for (String id : plan.backups()) {
-      session.delete(ObjectNames.backups(found.name()) + id);
+  /** A restored copy may run beside its original, which has a lease of its own. */
+  private boolean isStillWritten(Generation other, Generation own) {
+    long newest = other.newestMillis();
+    return Math.abs(session.clock().wallMillis() - newest) < RestorableRange.MAX_CUT_DISTANCE_MILLIS
+        && own.backups().stream().anyMatch(backup -> backup.getCut().getMillis() < newest);
+  }
+
+  private Pruned dropGeneration(Generation other) throws IOException {
+    SortedSet<String> all = other.backupIds();
+    if (dryRun) {
+      return planned(RetentionPlan.without(other, all, "", ""), new TreeSet<>(), Map.of());
     }
-    progress.begin("deleting", plan.bytes());
+    session.emptyInventoryOf(other);
+    Pruned pruned =
+        delete(other, all, new TreeSet<>(), gone -> RetentionPlan.without(other, gone, "", ""));
+    if (pruned.failures().isEmpty()) {
+      session.deleteInventoryOf(other);
+    }
+    return pruned;
+  }
+
+  private Pruned carryOut(
+      Generation found,
+      SortedSet<String> expired,
+      SortedSet<String> spared,
+      String liveChain,
+      long groupMillis)
+      throws IOException {
+    String marker = StartMarkers.pending(found, groupMillis).orElse("");
+    Function<SortedSet<String>, RetentionPlan> planner =
+        ids -> {
+          RetentionPlan all = RetentionPlan.without(found, ids, liveChain, marker);
+          return found.hasInventory() ? all : all.onlyWhatItsBackupsName(found);
+        };
+    RetentionPlan plan = planner.apply(expired);
+    if (dryRun || found.objects().isEmpty()) {
+      return planned(plan, spared, found.damage());
+    }
     try {
-      session
-          .archive()
-          .work()
-          .forEach(
-              plan.objects(),
-              object -> {
-                session.delete(object.name());
-                return object.size();
-              },
-              (_, size) -> progress.advance(size));
-    } finally {
-      progress.end();
+      session.withdraw(found, plan.backups(), plan.chains());
+    } catch (ArchiveException e) {
+      if (e.reason() == ArchiveException.Reason.PROTECTED
+          || (plan.backups().isEmpty() && plan.objects().isEmpty())) {
+        throw e;
+      }
+      // A full target has no room for a new inventory, and the old one would soon be wrong.
+      session.discardInventory();
     }
+    Pruned pruned = delete(found, expired, spared, planner);
+    // This also enters again the backups that the target has not let go.
+    session.withdraw(found, pruned.backups(), planner.apply(pruned.backups()).chains());
+    return pruned;
+  }
+
+  private static Pruned planned(
+      RetentionPlan plan, SortedSet<String> spared, Map<String, ArchiveException> damage) {
+    return new Pruned(plan.backups(), plan.objects(), plan.unreadable(), spared, damage, List.of());
+  }
+
+  /** A backup whose manifest stays keeps its objects, so those are chosen afterwards. */
+  private Pruned delete(
+      Generation found,
+      SortedSet<String> backups,
+      SortedSet<String> spared,
+      Function<SortedSet<String>, RetentionPlan> planner)
+      throws IOException {
+    Deletion deletion = new Deletion(session, found, progress);
+    RetentionPlan plan = planner.apply(deletion.deleteManifests(backups));
+    deletion.deleteObjects(plan);
+    return new Pruned(
+        plan.backups(),
+        deletion.deleted(),
+        plan.unreadable(),
+        spared,
+        found.damage(),
+        deletion.failures());
   }
 }

@@ -26,38 +26,20 @@ import java.util.TreeSet;
  * @param unreadable ids of kept backups whose manifest cannot be read. What they name is unknown,
  *     so no object of any backup is deleted
  */
-public record RetentionPlan(
+record RetentionPlan(
     SortedSet<String> backups,
     SortedSet<String> chains,
     List<Target.Listed> objects,
     SortedSet<String> unreadable) {
 
   /**
-   * Keeps every restorable time from the horizon on, and the newest complete backup however old.
+   * Deletes these backups, and all that only they need.
    *
    * @param liveChain the chain that the service is extending; empty = none
+   * @param marker of an interrupted backup, whose objects no manifest names; empty = none
    */
-  static RetentionPlan keepingFrom(Generation found, long horizonMillis, String liveChain) {
-    SortedSet<String> expired = new TreeSet<>();
-    List<BackupManifest> complete = found.backups().stream().filter(found::hasObjectsOf).toList();
-    if (!complete.isEmpty()) {
-      expired.addAll(found.backupIds().headSet(ObjectNames.backupId(horizonMillis)));
-      expired.removeIf(id -> id.compareTo(complete.getLast().getId()) >= 0);
-      // A later backup may stand alone, or its log may have a gap that an earlier one's has not.
-      long covered = horizonMillis - 1;
-      for (BackupManifest backup : complete.reversed()) {
-        long reach = found.ranges(backup).getLast().toMillis();
-        if (backup.getCut().getMillis() < horizonMillis && reach > covered) {
-          expired.remove(backup.getId());
-          covered = reach;
-        }
-      }
-    }
-    return without(found, expired, liveChain);
-  }
-
-  /** Deletes these backups, and all that only they need. */
-  static RetentionPlan without(Generation found, SortedSet<String> expired, String liveChain) {
+  static RetentionPlan without(
+      Generation found, SortedSet<String> expired, String liveChain, String marker) {
     List<BackupManifest> kept =
         found.backups().stream().filter(backup -> !expired.contains(backup.getId())).toList();
     SortedSet<String> unreadable = new TreeSet<>(found.backupIds());
@@ -73,6 +55,7 @@ public record RetentionPlan(
       firstNeeded.merge(backup.getChain(), backup.getNextSequence(), Math::min);
     }
     firstNeeded.putIfAbsent(liveChain, 1L);
+    Set<String> named = namedObjects(found);
     SortedSet<String> chains = new TreeSet<>(found.chains().keySet());
     found.inventory().getChainsList().forEach(extent -> chains.add(extent.getChain()));
     chains.removeAll(firstNeeded.keySet());
@@ -100,7 +83,10 @@ public record RetentionPlan(
                     ? it.first() <= end || !it.chain().equals(liveChain)
                     : it.last() < Math.min(end, firstNeeded.getOrDefault(it.chain(), 0L)));
       } else if (name.equals(ObjectNames.objects(found.name()) + last)) {
-        unused = ObjectNames.HASH.matcher(last).matches() && (unfinished || !needed.contains(last));
+        boolean wanted = needed.contains(last) || (!marker.isEmpty() && !named.contains(name));
+        unused = ObjectNames.HASH.matcher(last).matches() && (unfinished || !wanted);
+      } else if (name.equals(ObjectNames.started(found.name()) + last)) {
+        unused = ObjectNames.BACKUP_ID.matcher(last).matches() && !object.name().equals(marker);
       } else {
         unused = unfinished && name.startsWith(ObjectNames.backups(found.name()));
       }
@@ -111,13 +97,29 @@ public record RetentionPlan(
     return new RetentionPlan(expired, chains, objects, unreadable);
   }
 
+  /** Leaves all that a backup may need which neither the listing nor an inventory has shown. */
+  RetentionPlan onlyWhatItsBackupsName(Generation found) {
+    Set<String> named = namedObjects(found);
+    List<Target.Listed> certain = objects.stream().filter(it -> named.contains(it.name())).toList();
+    return new RetentionPlan(backups, new TreeSet<>(), certain, unreadable);
+  }
+
+  private static Set<String> namedObjects(Generation found) {
+    Set<String> named = new HashSet<>();
+    for (BackupManifest backup : found.backups()) {
+      ManifestObjects.objects(backup)
+          .forEach(object -> named.add(ObjectNames.objects(found.name()) + object.getName()));
+    }
+    return named;
+  }
+
   private static String finishedName(String name) {
     return name.endsWith(FolderTarget.UNFINISHED)
         ? name.substring(0, name.length() - FolderTarget.UNFINISHED.length())
         : name;
   }
 
-  public long bytes() {
+  long bytes() {
     return objects.stream().mapToLong(Target.Listed::size).sum();
   }
 }

@@ -15,6 +15,7 @@ import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.recovery.v1.LogPosition;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.raft.replica.ReplicaCopies;
 import java.io.IOException;
 import java.time.Duration;
@@ -143,6 +144,19 @@ final class GroupRecoveryTest {
     assertThat(access.value()).isEqualTo(users);
     assertThat(access.revision()).isGreaterThan(before + 1_000_000);
     assertThat(cluster.readMeta(BackupRecords.KEY).entries()).isEmpty();
+  }
+
+  @Test
+  void aRecoveredMetaKnowsTheGenerationThatItDescendsFrom() throws IOException {
+    ByteString record = BackupRecord.newBuilder().setGeneration(7).build().toByteString();
+    cluster.write(new MetaTransaction().put(BackupRecords.KEY, record));
+    nodes.loseMajority(META, 0);
+
+    nodes.recover("meta", false);
+
+    assertThat(cluster.readMeta(BackupRecords.KEY).entries().values())
+        .map(entry -> BackupRecord.parseFrom(entry.value()))
+        .containsExactly(BackupRecord.newBuilder().addAncestors(7).build());
   }
 
   @Test

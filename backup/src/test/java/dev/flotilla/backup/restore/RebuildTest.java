@@ -15,6 +15,7 @@ import dev.flotilla.backup.replay.ReplayException;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.access.v1.AccessTable;
@@ -32,6 +33,8 @@ import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Tick;
+import dev.flotilla.proto.source.v1.BackupRecord;
+import dev.flotilla.proto.source.v1.TargetRecord;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -244,6 +247,23 @@ final class RebuildTest {
         .containsOnly(floor);
     entries.remove(StateKeys.GENERATION);
     assertThat(entries.keySet()).isEqualTo(restored.founded.copy().entries().keySet());
+  }
+
+  @Test
+  void theRecordOfBackupsKeepsOnlyTheAncestors() throws IOException {
+    RecordedCluster old = RecordedCluster.of(1);
+    BackupRecord record =
+        BackupRecord.newBuilder()
+            .setGeneration(7)
+            .addAncestors(6)
+            .putTargets("/backups", TargetRecord.getDefaultInstance())
+            .build();
+    put(old.group(META), BackupRecords.KEY, record.toByteString());
+
+    assertThat(keysOf(old.restore(1, at(LATER)).group(META)))
+        .filteredOn(key -> key.getKey().toStringUtf8().equals(BackupRecords.KEY))
+        .map(key -> BackupRecord.parseFrom(key.getValue()))
+        .containsExactly(BackupRecord.newBuilder().addAncestors(7).addAncestors(6).build());
   }
 
   @Test

@@ -71,6 +71,20 @@ final class ArchiveServiceTest {
   }
 
   @Test
+  void theClusterIsToldOfATaskWhileItKeepsFailing() throws IOException {
+    rig.start();
+    rig.rounds(2);
+    rig.target.down = true;
+    rig.rounds(10);
+    assertThat(rig.cluster.reported().getFailingTasksList())
+        .anyMatch(task -> task.getName().equals("uploading the log"));
+
+    rig.target.down = false;
+    rig.rounds(3);
+    assertThat(rig.cluster.reported().getFailingTasksList()).isEmpty();
+  }
+
+  @Test
   void beyondTheSpoolAndTheNodesLimitThereIsAGapAndANewBackup() throws IOException {
     rig.start(DAY, DAY, 1000);
     rig.rounds(2);

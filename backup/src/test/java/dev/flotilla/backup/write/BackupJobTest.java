@@ -121,7 +121,7 @@ final class BackupJobTest {
     AtomicInteger writes = new AtomicInteger();
     rig.target.beforeWrite =
         () -> {
-          if (writes.incrementAndGet() == 2) {
+          if (writes.incrementAndGet() == 3) {
             rig.cluster.expireLeases();
             try {
               assertThat(other.prune(Duration.ofDays(1)).objects()).isNotEmpty();

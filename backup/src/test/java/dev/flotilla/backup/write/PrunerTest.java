@@ -25,12 +25,6 @@ final class PrunerTest {
     return id;
   }
 
-  private RetentionPlan drop(String name) throws IOException {
-    try (WriterSession session = rig.session()) {
-      return new Pruner(session, ArchiveRig.SILENT, false).drop(name);
-    }
-  }
-
   @Test
   void oldBackupsGoAndTheObjectsThatTheyShareStay() throws IOException {
     List<String> ids = List.of(backUpAndWaitADay(), backUpAndWaitADay(), backUpAndWaitADay());
@@ -60,8 +54,8 @@ final class PrunerTest {
     List<String> before = rig.target.names();
     assertThat(rig.prune(Duration.ofDays(14)).unreadable()).containsExactly(damaged);
     assertThat(rig.target.names()).isEqualTo(before);
-    assertThatThrownBy(() -> drop(last)).hasMessageContaining("is the last backup");
-    assertThat(drop(damaged).objects()).isNotEmpty();
+    assertThatThrownBy(() -> rig.drop(last)).hasMessageContaining("is the last backup");
+    assertThat(rig.drop(damaged).objects()).isNotEmpty();
     rig.assertIntact();
   }
 
@@ -77,7 +71,8 @@ final class PrunerTest {
     restored.prune(Duration.ofSeconds(1));
     assertThat(rig.target.names()).containsAll(before);
     assertThat(rig.restore(new RestoreGoal.NewestCut())).isEqualTo(restored.cluster.hashes());
-    assertThatThrownBy(() -> drop(ObjectNames.generation(1))).hasMessageContaining("is neither");
+    assertThatThrownBy(() -> rig.drop(ObjectNames.generation(1)))
+        .hasMessageContaining("is neither");
   }
 
   @Test

@@ -2,11 +2,11 @@ package dev.flotilla.client.connection;
 
 import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs delayed tasks on one daemon thread. Every request sets a timer and most cancel it early, so
@@ -14,12 +14,12 @@ import org.slf4j.LoggerFactory;
  * Tasks run at most two milliseconds late.
  */
 public final class ThreadTimer implements Timer, AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(ThreadTimer.class);
 
   private static final int WHEEL_BUCKETS = 1_024;
   private static final long TICK_NANOS = 1_000_000L;
   private static final Cancellable NOTHING = () -> {};
 
+  private final PeriodicTask runs = Tasks.PROCESS.named("timer");
   private final Thread thread;
 
   // Guarded by this.
@@ -90,17 +90,14 @@ public final class ThreadTimer implements Timer, AutoCloseable {
       if (due.isEmpty()) {
         LockSupport.parkNanos(this, sleepNanos);
       }
-      due.forEach(ThreadTimer::run);
+      due.forEach(task -> runs.run(task.action::run));
       due.clear();
     }
   }
 
-  private static void run(Task task) {
-    try {
-      task.action.run();
-    } catch (RuntimeException e) {
-      log.error("a timer's task failed", e);
-    }
+  @Override
+  public Tasks tasks() {
+    return Tasks.PROCESS;
   }
 
   @Override

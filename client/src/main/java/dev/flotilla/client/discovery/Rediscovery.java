@@ -41,7 +41,10 @@ public final class Rediscovery {
       timer.after(
           0,
           () -> {
-            var unused = search.get().whenComplete(this::onResult);
+            var unused =
+                CompletableFuture.completedFuture(search)
+                    .thenCompose(Supplier::get)
+                    .whenComplete(this::onResult);
           });
     }
   }

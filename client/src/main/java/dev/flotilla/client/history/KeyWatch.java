@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +80,7 @@ public final class KeyWatch {
 
   private final KeyWatches watches;
   private final TaskLoop loop;
+  private final PeriodicTask progress;
   private final KeyInterval range;
   private final Optional<WatchPosition> from;
   private final Listener listener;
@@ -98,6 +100,7 @@ public final class KeyWatch {
   KeyWatch(KeyWatches watches, KeyInterval range, Optional<WatchPosition> from, Listener listener) {
     this.watches = watches;
     this.loop = watches.loop;
+    this.progress = loop.environment().task("watch-progress");
     this.range = range;
     this.from = from;
     this.listener = listener;
@@ -411,7 +414,7 @@ public final class KeyWatch {
       return;
     }
     if (listener.isReady()) {
-      report();
+      progress.run(this::report);
     }
     loop.after(PROGRESS_NANOS, this::reportProgress);
   }

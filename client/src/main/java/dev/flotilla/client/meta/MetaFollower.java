@@ -17,6 +17,7 @@ import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangePages;
 import java.util.Optional;
@@ -26,15 +27,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a local copy of the keys with a prefix: reads them once, then applies changes from the
  * history. Any replica can serve both, so this works without a quorum.
  */
 public final class MetaFollower implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(MetaFollower.class);
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -52,6 +50,7 @@ public final class MetaFollower implements AutoCloseable {
   private final int group;
   private final HistoryReader history;
   private final RouterEnvironment environment;
+  private final PeriodicTask following;
   private final ByteString start;
   private final ByteString end;
   private final Consumer<MetaCopy> onCopy;
@@ -78,6 +77,7 @@ public final class MetaFollower implements AutoCloseable {
     this.group = group;
     this.history = new HistoryReader(service, group, CallOptions.DEFAULT);
     this.environment = environment;
+    this.following = environment.task("meta-follower");
     this.start = KeyInterval.firstOf(prefix);
     this.end = KeyInterval.afterPrefix(prefix);
     this.onCopy = onCopy;
@@ -180,15 +180,18 @@ public final class MetaFollower implements AutoCloseable {
       return;
     }
     var unused =
-        request
-            .get()
-            .thenAccept(answer -> {
-              if (!closed) {
-                then.accept(answer);
-              }
-            })
+        following
+            .start(() ->
+                request
+                    .get()
+                    .thenAccept(answer -> {
+                      if (!closed) {
+                        then.accept(answer);
+                      }
+                    }))
             .exceptionally(failure -> {
-              log.error("following meta failed; retrying", failure);
+              // The listener may have missed a copy, which no later change would bring again.
+              cursor = cursor.at(0);
               retry();
               return null;
             });
@@ -203,5 +206,6 @@ public final class MetaFollower implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    following.close();
   }
 }

@@ -7,6 +7,7 @@ import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.control.v1.GroupSpec;
@@ -21,6 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,6 +106,19 @@ public record ClusterView(
     SortedMap<Integer, NodeStatus> answers = new TreeMap<>();
     nodes.stream().filter(Node::answers).forEach(node -> answers.put(node.id(), node.status()));
     return new NodeReports(answers);
+  }
+
+  /** From the leader of {@code meta} if it answers, because the backups' labels are its time. */
+  public Optional<BackupStatus> backup() {
+    List<Member> meta =
+        groups.stream().filter(Group::isMeta).flatMap(group -> group.members().stream()).toList();
+    Stream<Node> leader =
+        meta.stream().filter(member -> member.state() == State.LEADER).map(Member::node);
+    return Stream.of(leader, meta.stream().map(Member::node), nodes.stream())
+        .flatMap(candidates -> candidates)
+        .filter(node -> node.answers() && node.status().hasBackup())
+        .map(node -> node.status().getBackup())
+        .findFirst();
   }
 
   /** By the id of the node. Without an {@link #overview}, no node is degraded or dead. */

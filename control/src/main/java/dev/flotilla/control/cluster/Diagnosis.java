@@ -97,6 +97,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (overview != null) {
         overview.progress().moves().forEach(this::examine);
       }
+      findings.addAll(MaintenanceFindings.of(view));
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =
           Comparator.comparing(Finding::severity).reversed().thenComparing(Finding::runbook);
@@ -142,7 +143,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
       List<String> data = unavailable.stream().filter(this::hasData).map(Group::name).toList();
       if (data.isEmpty() && !unavailable.isEmpty()) {
-        return "Every group with data takes writes.";
+        return "Every group with data takes writes" + reservation();
       }
       if (!unavailable.isEmpty()) {
         String names = list(data, "and");
@@ -150,7 +151,17 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             share == 0 ? "" : String.format(Locale.ROOT, ": %.0f %% of all keys", 100 * share);
         return names + (data.size() == 1 ? " takes" : " take") + " no writes" + keys + ".";
       }
-      return "Every group takes writes" + (findings.isEmpty() ? " and all members answer." : ".");
+      return "Every group takes writes"
+          + (findings.isEmpty() ? " and all members answer." : reservation());
+    }
+
+    private String reservation() {
+      List<String> subjects =
+          findings.stream().flatMap(finding -> finding.subjects().stream()).distinct().toList();
+      return ", but "
+          + list(subjects, "and")
+          + (subjects.size() == 1 ? " needs" : " need")
+          + " attention.";
     }
 
     /** Explains why a group accepts no writes. */

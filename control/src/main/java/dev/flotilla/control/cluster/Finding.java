@@ -46,7 +46,11 @@ public record Finding(
     FOLLOWER_SILENT("FlotillaFollowerSilent"),
     DISK_FULL("FlotillaDiskFull"),
     SLOW_FSYNC("FlotillaSlowFsync"),
-    MOVE_STUCK("FlotillaMoveStuck");
+    MOVE_STUCK("FlotillaMoveStuck"),
+    GROUP_FRAGILE("FlotillaGroupFragile"),
+    TIME_AHEAD("FlotillaTimeAhead"),
+    BACKUP_OLD("FlotillaBackupOld"),
+    TASK_FAILING("FlotillaTaskFailing");
 
     private final String heading;
 

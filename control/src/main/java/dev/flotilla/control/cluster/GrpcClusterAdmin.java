@@ -17,6 +17,7 @@ import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.Tasks;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -24,6 +25,7 @@ import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +63,11 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   @Override
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
-    StatusRequest named = request.toBuilder().setCaller(caller).build();
+    StatusRequest named =
+        request.toBuilder()
+            .setCaller(caller)
+            .addAllFailingTasks(caller.getBalancer() ? Tasks.PROCESS.failing() : List.of())
+            .build();
     return call(address, deadline, new Call<NodeStatus>(), (stub, call) -> stub.status(named, call))
         .thenApply(call ->
             call.last != null

@@ -8,9 +8,11 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -30,6 +32,7 @@ public final class LayoutRefresh implements AutoCloseable {
   private final Network network;
   private final Consumer<ClusterLayout> listener;
   private final RouterEnvironment environment;
+  private final PeriodicTask asking;
 
   // Only one question is open at a time, and only its callback uses these.
   private int asked;
@@ -58,14 +61,21 @@ public final class LayoutRefresh implements AutoCloseable {
     this.seeds = List.copyOf(seeds);
     this.network = network;
     this.environment = environment;
+    this.asking = environment.task("layout-refresh");
     // Usually meta answers before the first question.
     environment.timer().after(pauseNanos, this::ask);
   }
 
   private void ask() {
-    if (closed) {
-      return;
+    if (!closed) {
+      var _ =
+          asking
+              .start(this::askNext)
+              .whenComplete((_, _) -> environment.timer().after(nextPauseNanos(), this::ask));
     }
+  }
+
+  private CompletableFuture<?> askNext() {
     List<String> addresses =
         Stream.concat(
                 seeds.stream(),
@@ -76,11 +86,11 @@ public final class LayoutRefresh implements AutoCloseable {
             .distinct()
             .toList();
     String address = addresses.get(Math.floorMod(asked++, addresses.size()));
-    var _ =
-        CompletableFuture.completedFuture(address)
-            .thenCompose(node -> layoutOf(node, network, TIMEOUT))
-            .thenAccept(this::learn)
-            .whenComplete((_, _) -> environment.timer().after(nextPauseNanos(), this::ask));
+    // A node that is down is no failure of this task, and status names it anyway.
+    return CompletableFuture.completedFuture(address)
+        .thenCompose(node -> layoutOf(node, network, TIMEOUT))
+        .handle((answer, _) -> Optional.ofNullable(answer))
+        .thenAccept(answer -> answer.ifPresent(this::learn));
   }
 
   /** After a recovery, {@code meta} may be on none of the nodes that the router knows. */
@@ -121,5 +131,6 @@ public final class LayoutRefresh implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    asking.close();
   }
 }

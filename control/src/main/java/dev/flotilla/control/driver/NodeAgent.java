@@ -16,6 +16,7 @@ import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.LeaderMove;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -75,6 +76,7 @@ public final class NodeAgent implements AutoCloseable {
   private final Set<Integer> joins;
   private final StateStore store;
   private final RouterEnvironment environment;
+  private final PeriodicTask rounds;
   private final Executor serial;
   private final Backoff backoff;
 
@@ -103,6 +105,7 @@ public final class NodeAgent implements AutoCloseable {
     this.joins = joins;
     this.store = store;
     this.environment = environment;
+    this.rounds = environment.task("replicas");
     this.serial = serial;
     this.backoff = new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS, environment.random());
   }
@@ -150,6 +153,21 @@ public final class NodeAgent implements AutoCloseable {
     if (closed) {
       return;
     }
+    CompletableFuture<?> work = rounds.start(() -> follow(status));
+    if (work.isCompletedExceptionally()) {
+      retryLater();
+    }
+    var _ =
+        work.whenComplete((_, _) ->
+            serial.execute(() -> {
+              running = false;
+              if (again) {
+                begin();
+              }
+            }));
+  }
+
+  private CompletableFuture<?> follow(@Nullable NodeStatus status) {
     List<CompletableFuture<?>> work = new ArrayList<>();
     ClusterState known = state;
     boolean leadsMeta = status != null && led(status).anyMatch(led -> led.getGroup() == meta);
@@ -167,15 +185,7 @@ public final class NodeAgent implements AutoCloseable {
     if (status == null || !work.isEmpty() || driver != null) {
       retryLater();
     }
-    whenDone(
-        CompletableFuture.allOf(work.toArray(CompletableFuture[]::new)),
-        "following the layout",
-        () -> {
-          running = false;
-          if (again) {
-            begin();
-          }
-        });
+    return CompletableFuture.allOf(work.toArray(CompletableFuture[]::new));
   }
 
   private void drive(boolean leadsMeta, ClusterState known) {
@@ -299,6 +309,7 @@ public final class NodeAgent implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    rounds.close();
     stopDriver();
   }
 }

@@ -10,6 +10,7 @@ import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.task.Tasks;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -103,21 +104,29 @@ final class SerialPorts {
   RouterEnvironment wrap(RouterEnvironment environment) {
     return new RouterEnvironment(
         environment.ticker(),
-        (delayNanos, task) -> {
-          // A timer that has fired may still wait for the executor when it is cancelled.
-          AtomicBoolean cancelled = new AtomicBoolean();
-          Runnable unlessCancelled =
-              () -> {
-                if (!cancelled.get()) {
-                  task.run();
-                }
-              };
-          RouterEnvironment.Cancellable timer =
-              environment.timer().after(delayNanos, () -> execute(unlessCancelled));
-          return () -> {
-            cancelled.set(true);
-            timer.cancel();
-          };
+        new RouterEnvironment.Timer() {
+          @Override
+          public RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
+            // A timer that has fired may still wait for the executor when it is cancelled.
+            AtomicBoolean cancelled = new AtomicBoolean();
+            Runnable unlessCancelled =
+                () -> {
+                  if (!cancelled.get()) {
+                    task.run();
+                  }
+                };
+            RouterEnvironment.Cancellable timer =
+                environment.timer().after(delayNanos, () -> execute(unlessCancelled));
+            return () -> {
+              cancelled.set(true);
+              timer.cancel();
+            };
+          }
+
+          @Override
+          public Tasks tasks() {
+            return environment.timer().tasks();
+          }
         },
         environment.random());
   }

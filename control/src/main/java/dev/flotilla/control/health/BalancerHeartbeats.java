@@ -6,6 +6,7 @@ import dev.flotilla.proto.health.v1.BalancerReport;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import dev.flotilla.proto.health.v1.LinkReport;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,6 +21,7 @@ public final class BalancerHeartbeats {
 
   private final Supplier<Layout> layout;
   private final RouterEnvironment environment;
+  private final PeriodicTask beats;
   private final HealthSettings settings;
   private final HeartbeatSender sender;
 
@@ -30,6 +32,7 @@ public final class BalancerHeartbeats {
       HealthSettings settings) {
     this.layout = layout;
     this.environment = environment;
+    this.beats = environment.task("balancer-heartbeats");
     this.settings = settings;
     this.sender = new HeartbeatSender(calls, environment.ticker(), settings);
   }
@@ -40,6 +43,10 @@ public final class BalancerHeartbeats {
 
   private void beat() {
     start();
+    beats.run(this::send);
+  }
+
+  private void send() {
     sender.collect(targets(layout.get()), settings.intervalNanos());
     List<Integer> unreachable =
         sender.reports().stream()

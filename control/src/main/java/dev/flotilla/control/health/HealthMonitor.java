@@ -7,9 +7,12 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.health.v1.HealthMark;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +32,8 @@ public final class HealthMonitor {
   private final StateStore store;
   private final NodeCalls nodes;
   private final RouterEnvironment environment;
+  private final PeriodicTask assessments;
+  private final PeriodicTask polls;
   private final LongSupplier wallMillis;
   private final Function<ClusterState, HealthSettings> settings;
   private final Runnable onAssessed;
@@ -51,6 +56,8 @@ public final class HealthMonitor {
     this.store = store;
     this.nodes = nodes;
     this.environment = environment;
+    this.assessments = environment.task("placement");
+    this.polls = environment.task("health-poll");
     this.wallMillis = wallMillis;
     this.settings = settings;
     this.onAssessed = onAssessed;
@@ -80,7 +87,11 @@ public final class HealthMonitor {
     HealthSettings current = settings.apply(state());
     environment.timer().after(current.intervalNanos(), this::ask);
     // Most answers have arrived by then. A later one counts the next time.
-    environment.timer().after(current.intervalNanos() / 5, this::assess);
+    environment.timer().after(current.intervalNanos() / 5, () -> assessments.run(this::assess));
+    polls.run(() -> askAll(current));
+  }
+
+  private void askAll(HealthSettings current) {
     state()
         .addresses()
         .forEach((node, address) -> {
@@ -104,16 +115,15 @@ public final class HealthMonitor {
     tracker.assess(basis, now(), current);
     StateChange marks = tracker.marks(basis, wallMillis.getAsLong(), current);
     if (!marks.isEmpty() && !writing) {
+      CompletableFuture<OptionalLong> commit = store.commit(marks);
       writing = true;
       var _ =
-          store
-              .commit(marks)
-              .whenComplete((revision, _) -> {
-                writing = false;
-                if (revision != null && revision.isPresent()) {
-                  log(basis, marks.result());
-                }
-              });
+          commit.whenComplete((revision, _) -> {
+            writing = false;
+            if (revision != null && revision.isPresent()) {
+              log(basis, marks.result());
+            }
+          });
     }
     onAssessed.run();
   }

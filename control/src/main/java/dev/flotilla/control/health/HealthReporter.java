@@ -7,6 +7,7 @@ import dev.flotilla.proto.health.v1.BalancerReport;
 import dev.flotilla.proto.health.v1.HealthReport;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +49,8 @@ public final class HealthReporter {
   private final Supplier<Optional<ClusterState>> state;
   private final NodeCounters counters;
   private final RouterEnvironment environment;
+  private final PeriodicTask sending;
+  private final PeriodicTask measuring;
   private final HealthSettings settings;
 
   // Guarded by this.
@@ -75,6 +78,8 @@ public final class HealthReporter {
     this.state = state;
     this.counters = counters;
     this.environment = environment;
+    this.sending = environment.task("heartbeats");
+    this.measuring = environment.task("health-counters");
     this.settings = settings;
     this.sender = new HeartbeatSender(calls, environment.ticker(), settings);
     this.recent = new RecentCounts(settings.window().toNanos(), now(), read());
@@ -101,9 +106,13 @@ public final class HealthReporter {
     runNanos += ranNanos;
     balancers.values().removeIf(it -> runNanos - it.atRunNanos() > settings.silenceNanos());
     if (recent.isDue(now)) {
-      recent.add(now, read());
+      measuring.run(() -> recent.add(now, read()));
     }
     start();
+    sending.run(() -> send(ranNanos));
+  }
+
+  private void send(long ranNanos) {
     state.get().ifPresent(this::findNeighbours);
     sender.collect(neighbours, ranNanos);
     if (++beats % IDLE_BEATS == 0 || hasLosses() || !isIdle()) {

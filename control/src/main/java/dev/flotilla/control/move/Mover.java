@@ -10,6 +10,7 @@ import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -37,6 +38,7 @@ public final class Mover {
   private final MoveOptions options;
   private final MoveContext context;
   private final MoveRecords records;
+  private final PeriodicTask planning;
 
   // All by source.
   private final SortedMap<Integer, Attempt> running = new TreeMap<>();
@@ -55,6 +57,7 @@ public final class Mover {
   public Mover(
       StateStore store, GroupCalls groups, RouterEnvironment environment, MoveOptions options) {
     this.options = options;
+    this.planning = environment.task("moves");
     Timers timers = new Timers(environment);
     Throttle throttle = new Throttle(options.settings(), timers);
     records = new MoveRecords(store, timers);
@@ -86,12 +89,19 @@ public final class Mover {
   private void planSoon() {
     if (!scheduled) {
       scheduled = true;
-      context.timers().after(0, this::plan);
+      context.timers().after(0, this::planOrRetry);
+    }
+  }
+
+  private void planOrRetry() {
+    scheduled = false;
+    if (!planning.run(this::plan)) {
+      scheduled = true;
+      context.timers().after(MAX_BACKOFF_NANOS, this::planOrRetry);
     }
   }
 
   private void plan() {
-    scheduled = false;
     ClusterState state = records.state();
     if (state.level() < Levels.V0_2 || !state.movesAllowed()) {
       return;

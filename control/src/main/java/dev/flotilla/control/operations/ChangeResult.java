@@ -7,6 +7,7 @@ import java.util.List;
  *
  * @param summary one sentence
  * @param changed false for a dry run, and when the change was wanted already
+ * @param seconds 0 = not known; {@link Overview.Progress} has an estimate once slots have moved
  * @param nodes the names of the nodes that get new replicas
  */
 public record ChangeResult(

@@ -13,8 +13,7 @@ import java.util.List;
 record Decision(StateChange change, String summary, int slots, long bytes, List<String> nodes) {
 
   ChangeResult result(boolean dryRun) {
-    long seconds = PendingSlots.guessSeconds(slots, bytes);
-    return new ChangeResult(
-        summary, dryRun, !dryRun && !change.isEmpty(), slots, bytes, seconds, nodes);
+    // No move has shown its rate yet, which depends on the data, the disks and the load.
+    return new ChangeResult(summary, dryRun, !dryRun && !change.isEmpty(), slots, bytes, 0, nodes);
   }
 }

@@ -20,9 +20,12 @@ import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
 import dev.flotilla.proto.level.Levels;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -34,6 +37,7 @@ import java.util.stream.IntStream;
 /** Decides on changes of the set of groups and of their weights. Pure. */
 final class GroupChanges {
   private static final int MAX_ID = 65_535;
+  private static final int STURDY_VOTERS = 3;
   private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,5}$");
 
   private final ClusterState state;
@@ -254,28 +258,38 @@ final class GroupChanges {
     change.put(ClusterLevel.newBuilder().setLevel(state.level()).setMovesAllowed(true).build());
   }
 
-  /** As many nodes as the other groups of keys have voters. */
+  /**
+   * As many nodes as the smallest group of keys that survives a loss has voters. Without such a
+   * group three, or if there are too few, as many as the smallest group has.
+   */
   private List<NodeSpec> leastLoaded() {
-    int count =
+    List<Integer> sizes =
         state.specs().values().stream()
             .filter(GroupChanges::isOnRing)
-            .mapToInt(spec -> voters(spec))
-            .min()
-            .orElse(3);
+            .map(this::voters)
+            .sorted()
+            .toList();
+    Optional<Integer> sturdy = sizes.stream().filter(size -> size >= STURDY_VOTERS).findFirst();
+    int wanted = sturdy.orElse(STURDY_VOTERS);
     NodeChoice choice = new NodeChoice(state, reports);
-    SortedMap<Integer, NodeSpec> chosen = new TreeMap<>();
-    while (chosen.size() < count) {
-      NodeSpec next =
-          choice
-              .next(chosen.keySet(), 0)
-              .orElseThrow(() ->
-                  RefusedChange.conflict(
-                      ("A group needs %s nodes, but only %s answer, have disk space and are not"
-                              + " being removed. See: flotilla nodes")
-                          .formatted(count, chosen.size())));
-      chosen.put(next.getId(), next);
+    SequencedMap<Integer, NodeSpec> chosen = new LinkedHashMap<>();
+    for (int i = 0; i < wanted; i++) {
+      choice.next(chosen.keySet(), 0).ifPresent(node -> chosen.put(node.getId(), node));
     }
-    return List.copyOf(chosen.values());
+    int count =
+        chosen.size() == wanted || sturdy.isPresent() || sizes.isEmpty()
+            ? wanted
+            : sizes.getFirst();
+    if (chosen.size() < count) {
+      throw RefusedChange.conflict(
+          ("A group needs %s nodes, but only %s answer, have disk space and are not"
+                  + " being removed. See: flotilla nodes")
+              .formatted(count, chosen.size()));
+    }
+    return chosen.values().stream()
+        .limit(count)
+        .sorted(Comparator.comparingInt(NodeSpec::getId))
+        .toList();
   }
 
   private int voters(GroupSpec spec) {

@@ -68,7 +68,7 @@ public record Overview(
    * @param done whether the cluster is as it is wanted
    * @param slotsTotal that had to move after the last change
    * @param bytesLeft an estimate
-   * @param secondsLeft an estimate
+   * @param secondsLeft at the rate so far; 0 = no rate has been measured
    * @param steps what runs or waits apart from moves of slots, each in a few words
    * @param longestPauseMicros how long moving slots refused requests at most, since the last change
    */
@@ -172,7 +172,7 @@ public record Overview(
     long seconds =
         moved > 0 && left.slots() > 0 && elapsedMillis > 0
             ? Math.ceilDiv(elapsedMillis * left.slots(), moved * 1_000L)
-            : PendingSlots.guessSeconds(left.slots(), bytes);
+            : 0;
     List<RunningMove> moves =
         state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
     List<String> steps = steps(state, reports);

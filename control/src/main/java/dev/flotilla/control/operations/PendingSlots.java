@@ -14,9 +14,6 @@ import java.util.TreeSet;
  * @param bytesIn by group, estimated from the share of its source's slots
  */
 record PendingSlots(int slots, SortedMap<Integer, Long> bytesIn, SortedSet<Integer> groups) {
-  // A first guess, until the moves themselves show the rate.
-  private static final long BYTES_PER_SECOND = 16L << 20;
-  private static final int SLOTS_PER_SECOND = 1_000;
 
   static PendingSlots between(SlotTable from, SlotTable to, NodeReports reports) {
     SortedMap<Integer, Double> bytesPerSlot = new TreeMap<>();
@@ -41,9 +38,5 @@ record PendingSlots(int slots, SortedMap<Integer, Long> bytesIn, SortedSet<Integ
 
   long bytes() {
     return bytesIn.values().stream().mapToLong(Long::longValue).sum();
-  }
-
-  static long guessSeconds(int slots, long bytes) {
-    return Math.max(Math.ceilDiv(bytes, BYTES_PER_SECOND), Math.ceilDiv(slots, SLOTS_PER_SECOND));
   }
 }

@@ -86,6 +86,20 @@ public final class GrpcClusterSource implements ClusterSource {
         patience);
   }
 
+  /**
+   * Makes the cluster forget a target, if it knows it.
+   *
+   * @throws SourceException {@code LEASE_TAKEN} while it has a writer
+   */
+  public void retire(String target) throws SourceException {
+    UpdateRecordRequest request =
+        UpdateRecordRequest.newBuilder()
+            .setStep(UpdateRecordRequest.Step.STEP_RETIRE)
+            .setTarget(target)
+            .build();
+    var _ = atMeta("retire the target", patience, node -> node.updateRecord(request));
+  }
+
   @Override
   public Cut cut() throws SourceException {
     return atMeta(

@@ -72,6 +72,11 @@ final class GrpcWriterLease implements WriterLease {
   }
 
   @Override
+  public BackupRecord leaveGeneration(long generation) throws SourceException {
+    return extend(step(Step.STEP_RENEW).setLeaveGeneration(generation)).getRecord();
+  }
+
+  @Override
   public void check() throws SourceException {
     String why = lost;
     if (why != null) {

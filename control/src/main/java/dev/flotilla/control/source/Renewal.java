@@ -1,5 +1,7 @@
 package dev.flotilla.control.source;
 
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import java.time.Duration;
 
 /** Renews something on a thread of its own, whatever its owner is waiting for. */
@@ -8,30 +10,22 @@ final class Renewal implements AutoCloseable {
     void run() throws SourceException;
   }
 
-  private final Thread thread;
+  private final PeriodicTask task = Tasks.PROCESS.named("backup-renewal");
 
-  /** Ends by itself after a failure that no later attempt can mend. */
+  /** Ends by itself after a failure that no later attempt can mend, which its owner then meets. */
   Renewal(Duration period, Step step) {
-    thread = Thread.ofVirtual().name("backup-renewal").start(() -> repeat(period, step));
+    task.repeat(period, () -> renew(step));
   }
 
-  private static void repeat(Duration period, Step step) {
-    try {
-      do {
-        Thread.sleep(period);
-      } while (mayGoOn(step));
-    } catch (InterruptedException closed) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private static boolean mayGoOn(Step step) {
+  private void renew(Step step) throws SourceException {
     try {
       step.run();
-      return true;
     } catch (SourceException e) {
-      return e.reason() != SourceException.Reason.LEASE_LOST
-          && e.reason() != SourceException.Reason.CHECKPOINT_LOST;
+      if (e.reason() == SourceException.Reason.LEASE_LOST
+          || e.reason() == SourceException.Reason.CHECKPOINT_LOST) {
+        close();
+      }
+      throw e;
     }
   }
 
@@ -39,7 +33,7 @@ final class Renewal implements AutoCloseable {
   void end(Step last) {
     close();
     boolean interrupted = Thread.interrupted();
-    var _ = mayGoOn(last);
+    task.run(last::run);
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -47,6 +41,6 @@ final class Renewal implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    task.close();
   }
 }

@@ -21,6 +21,14 @@ public interface WriterLease extends AutoCloseable {
   RecordReply report(ArchiveProgress progress) throws SourceException;
 
   /**
+   * Begins a generation that descends from this one, unless the cluster has left it already. Nodes
+   * of release 0.3 stay in it.
+   *
+   * @return the record afterwards
+   */
+  BackupRecord leaveGeneration(long generation) throws SourceException;
+
+  /**
    * Checks, without a call, that no other writer can have the lease. Do so before a delete.
    *
    * @throws SourceException {@code LEASE_LOST}, or {@code UNAVAILABLE} while it cannot be renewed

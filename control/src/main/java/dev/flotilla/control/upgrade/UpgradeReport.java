@@ -26,6 +26,13 @@ public record UpgradeReport(ClusterView view) {
     return statuses().stream().mapToInt(NodeStatus::getLevel).reduce(Levels.V0_1, Math::max);
   }
 
+  /** The highest level that this version and all nodes that answer know. */
+  public int commonLevel() {
+    return statuses().stream()
+        .mapToInt(NodeStatus::getNewestLevel)
+        .reduce(Levels.NEWEST, Math::min);
+  }
+
   /** Whether all nodes that answer and could know the newest level do know it. */
   public boolean isSettled() {
     return view.nodes().stream()

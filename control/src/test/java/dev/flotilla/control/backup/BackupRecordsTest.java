@@ -8,12 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.control.backup.BackupRecords.NotTheWriterException;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.proto.source.v1.TargetRecord;
 import dev.flotilla.proto.source.v1.UpdateRecordRequest;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 final class BackupRecordsTest {
@@ -41,6 +43,21 @@ final class BackupRecordsTest {
     assertThatThrownBy(() -> apply(request))
         .isInstanceOf(NotTheWriterException.class)
         .hasMessageContaining(why);
+  }
+
+  @Test
+  void aGenerationIsLeftOnceAndTheNextDescendsFromIt() {
+    record = BackupRecord.newBuilder().addAncestors(6).build();
+    apply(step(STEP_ACQUIRE, 1).setProgress(ArchiveProgress.newBuilder().setRestorableMillis(9)));
+    long parent = record.getGeneration();
+
+    assertThat(apply(step(STEP_RENEW, 1).setLeaveGeneration(parent)).getProgress())
+        .isEqualTo(ArchiveProgress.getDefaultInstance());
+    long child = record.getGeneration();
+    apply(step(STEP_RENEW, 1).setLeaveGeneration(parent));
+
+    assertThat(record.getGeneration()).isEqualTo(child).isNotEqualTo(parent);
+    assertThat(record.getAncestorsList()).containsExactly(parent, 6L);
   }
 
   @Test
@@ -107,5 +124,96 @@ final class BackupRecordsTest {
             step(STEP_ACQUIRE, 1).setTtlMillis(-1))) {
       assertThatIllegalArgumentException().isThrownBy(() -> apply(wrong));
     }
+  }
+
+  private TargetRecord write(String target, ArchiveProgress.Builder progress) {
+    apply(step(STEP_ACQUIRE, 1).setTarget(target));
+    apply(step(STEP_RENEW, 1).setTarget(target).setProgress(progress));
+    return apply(step(STEP_RELEASE, 1).setTarget(target));
+  }
+
+  private TargetRecord backUp(String target) {
+    return write(target, ArchiveProgress.newBuilder().setBackupMillis(nowMillis));
+  }
+
+  @Test
+  void aDeadServiceIsNotPushedOutBySingleBackups() {
+    write("service", ArchiveProgress.newBuilder().setContinuous(true).setRestorableMillis(5));
+    for (int i = 0; i < 40; i++) {
+      nowMillis += TTL;
+      backUp("once " + i);
+    }
+    assertThat(record.getTargetsMap())
+        .hasSize(BackupRecords.MAX_TARGETS)
+        .containsKeys("service", "once 39");
+  }
+
+  @Test
+  void theNewestBackupIsNotPushedOutByAttemptsThatFailed() {
+    backUp("whole");
+    for (int i = 0; i < 40; i++) {
+      nowMillis += TTL;
+      write("failed " + i, ArchiveProgress.newBuilder());
+    }
+    assertThat(record.getTargetsMap()).containsKey("whole");
+  }
+
+  @Test
+  void aTargetThatHasLostObjectsCanReportAnEarlierPoint() {
+    write("t", ArchiveProgress.newBuilder().setRestorableMillis(900).setBackupMillis(800));
+    ArchiveProgress.Builder lower =
+        ArchiveProgress.newBuilder().setRestorableMillis(500).setBackupMillis(400);
+    assertThat(write("t", lower).getProgress()).isEqualTo(lower.build());
+  }
+
+  @Test
+  void aTargetIsRetiredOnlyWithoutAWriter() {
+    UpdateRecordRequest.Builder retire =
+        UpdateRecordRequest.newBuilder()
+            .setStep(UpdateRecordRequest.Step.STEP_RETIRE)
+            .setTarget("/backups");
+    apply(step(STEP_ACQUIRE, 1));
+    assertRefused(retire, "writer 1 writes to /backups");
+
+    nowMillis += TTL;
+    for (int repetition = 0; repetition < 2; repetition++) {
+      record = BackupRecords.update(record, retire.build(), nowMillis, random);
+      assertThat(record.getTargetsMap()).isEmpty();
+    }
+    assertRefused(step(STEP_RENEW, 1), "passed to nobody");
+  }
+
+  @Test
+  void backupsOnTwoOccasionsAreAScheduleThatIsNeverForgotten() {
+    backUp("nightly");
+    nowMillis += 60_000;
+    assertThat(backUp("nightly").getBackupIntervalMillis()).isZero();
+    nowMillis += 86_400_000;
+    assertThat(backUp("nightly").getBackupIntervalMillis()).isEqualTo(86_400_000);
+
+    for (int i = 1; i < BackupRecords.MAX_WATCHED_TARGETS; i++) {
+      nowMillis++;
+      write(
+          "service " + i,
+          ArchiveProgress.newBuilder().setContinuous(true).setBackupMillis(nowMillis));
+    }
+    assertThat(record.getTargetsMap()).containsKey("nightly");
+    assertRefused(step(STEP_ACQUIRE, 1), "flotilla backup retire");
+  }
+
+  @Test
+  void howFarTheTimeWasAheadStaysWithItsLabelFromLevel5On() {
+    ArchiveProgress.Builder progress = ArchiveProgress.newBuilder().setBackupMillis(nowMillis);
+    UpdateRecordRequest report = step(STEP_ACQUIRE, 1).setProgress(progress).build();
+    Function<Integer, BackupRecord> at =
+        level ->
+            BackupRecords.update(
+                record, report, new BackupRecords.Moment(nowMillis, 7_000, level), random);
+
+    assertThat(at.apply(Levels.V0_3).getTargetsOrThrow("/backups").getAllFields().keySet())
+        .as("the fields of release 0.3")
+        .allMatch(field -> field.getNumber() <= TargetRecord.KEEP_LOG_MILLIS_FIELD_NUMBER);
+    record = at.apply(Levels.V0_4);
+    assertThat(apply(step(STEP_RENEW, 1)).getBackupAheadMillis()).isEqualTo(7_000);
   }
 }

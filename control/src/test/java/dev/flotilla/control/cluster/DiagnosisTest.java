@@ -6,11 +6,13 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.health.v1.FailingTask;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -292,5 +294,93 @@ final class DiagnosisTest {
     String runbook = Files.readString(Path.of("..", "docs", "runbook.md"));
     assertThat(Runbook.values())
         .allSatisfy(section -> assertThat(runbook).contains("\n## " + section.heading() + "\n"));
+  }
+
+  @Test
+  void theConclusionNamesWhatAWarningIsAbout() {
+    group(1, 16_384, 1, 2, 3);
+    answer(1, 2, 3);
+    for (int node : List.of(1, 2)) {
+      nodes.get(node).setUptimeMillis(60_000).getHealthBuilder().setPausedShare(0.6f);
+    }
+    assertThat(diagnosis().conclusion())
+        .isEqualTo("Every group takes writes, but n1 and n2 need attention.");
+  }
+
+  @Test
+  void aGroupThatSurvivesNoLossIsNamedIfAnotherSurvivesOne() {
+    group(1, 1, 1);
+    group(2, 1, 2, 3);
+    answer(1, 2, 3);
+    assertThat(texts()).isEmpty();
+
+    group(3, 1, 1, 2, 3);
+    answer(1, 2, 3);
+    assertThat(texts())
+        .containsExactly(
+            "g1: with 1 voter it survives the loss of no node; add voters until it has three",
+            "g2: with 2 voters it survives the loss of no node; add voters until it has three");
+  }
+
+  @Test
+  void aGroupOnOneMachineIsNamedIfAnotherSurvivesTheLossOfOne() {
+    group(1, 1, 1, 2, 3);
+    List<GroupView.Member> spread =
+        List.of(
+            new GroupView.Member(1, "a:1"),
+            new GroupView.Member(4, "b:4"),
+            new GroupView.Member(5, "c:5"));
+    groups.add(new GroupView(2, "g2", GroupKind.KV, spread));
+    answer(1, 2, 3, 4, 5);
+    assertThat(texts())
+        .containsExactly(
+            "g1: all its voters are on the machine a; move two of them to other machines");
+  }
+
+  @Test
+  void aGroupWhoseTimeIsAheadIsNamedWithTheDifference() {
+    group(1, 1, 1, 2, 3);
+    answer(1, 2, 3);
+    nodes.get(1).getReplicasBuilder(0).setTimeAheadMillis(5_000);
+    assertThat(texts()).isEmpty();
+
+    nodes.get(1).getReplicasBuilder(0).setTimeAheadMillis(30 * 86_400_000L - 5_000);
+    assertThat(texts())
+        .containsExactly(
+            "g1: its time is 30 days ahead of its nodes' clocks, so keys expire late;"
+                + " check the clocks; if they are right, that ends by itself in 240 days");
+  }
+
+  @Test
+  void failingTasksOfNodesAndBalancersAreNamed() {
+    group(1, 1, 1, 2, 3);
+    answer(1, 2, 3);
+    FailingTask task = FailingTask.newBuilder().setName("sweep").setProblem("no disk").build();
+    nodes.get(2).addFailingTasks(task);
+    nodes.forEach((id, node) ->
+        node.addBalancersBuilder().setAddress("/10.0.0.9:4000" + id).addFailingTasks(task));
+    assertThat(texts())
+        .containsExactly(
+            "n2 and the balancer on 10.0.0.9: its task sweep keeps failing: no disk;"
+                + " remove the cause, which its log shows; the task is repeated");
+  }
+
+  @Test
+  void aLateBackupTargetIsNamedBesideAFreshOne() {
+    group(1, 1, 1, 2, 3);
+    answer(1, 2, 3);
+    BackupStatus.Builder backup = nodes.get(1).getBackupBuilder();
+    backup.addTargetsBuilder().setName("/fresh").setContinuous(true).setRestorableAgeMillis(900);
+    backup
+        .addTargetsBuilder()
+        .setName("/my backups")
+        .setContinuous(true)
+        .setRestorableAgeMillis(600_000)
+        .setLimitMillis(60_000)
+        .setLate(true);
+    assertThat(texts())
+        .containsExactly(
+            "the target /my backups: its newest restorable point is more than 60 s old;"
+                + " see to flotilla backup run, or if you have given it up, see flotilla backup retire");
   }
 }

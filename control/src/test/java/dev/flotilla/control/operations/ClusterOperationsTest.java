@@ -9,6 +9,8 @@ import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
@@ -298,5 +300,35 @@ class ClusterOperationsTest {
     assertThat(progress.slotsTotal()).isEqualTo(total);
     assertThat(progress.slotsLeft()).isEqualTo(total - 1_000);
     assertThat(progress.secondsLeft()).isEqualTo(Math.ceilDiv(total - 1_000, 10));
+  }
+
+  @Test
+  void aGroupOfOneVoterIsNoModelForTheNext() {
+    add("g4", "n1").join();
+    assertThat(add("g5").join().nodes()).as("while it is founded").hasSize(3);
+    GroupSpec.Builder small = cluster.state.specs().get(4).toBuilder();
+    cluster.apply(
+        new StateChange(cluster.state).put(small.setState(GroupState.GROUP_STATE_ACTIVE).build()));
+    assertThat(add("g6").join().nodes()).hasSize(3);
+  }
+
+  @Test
+  void amongGroupsOfOneVoterANewOneGetsThreeIfThereAreNodes() {
+    for (int id = 1; id <= 3; id++) {
+      GroupLayout.Builder group = cluster.state.groups().get(id).toBuilder();
+      group.getMembersBuilder().removeMembers(2).removeMembers(1);
+      cluster.apply(new StateChange(cluster.state).put(group.build()));
+    }
+    assertThat(operations.addGroup(NewGroup.named("g4"), DRY_RUN).join().nodes()).hasSize(3);
+    cluster.down.addAll(List.of(2, 3, 5, 6, 8, 9));
+    cluster.diskFree.put(7, 1L << 20);
+    assertThat(operations.addGroup(NewGroup.named("g4"), DRY_RUN).join().nodes()).hasSize(1);
+  }
+
+  @Test
+  void noTimeIsEstimatedBeforeAMoveHasShownTheRate() {
+    List.of(1, 2, 3).forEach(group -> cluster.bytes.put(group, 400L << 20));
+    assertThat(add("g4").join().seconds()).isZero();
+    assertThat(operations.overview().join().progress().secondsLeft()).isZero();
   }
 }

@@ -66,7 +66,7 @@ final class FinalizationTest implements StateStore {
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(run(false)).isEqualTo(new Finalization.Done(false));
     assertThat(steps).containsExactly("n1", "n3", "n2", "meta");
-    assertThat(state.level()).isEqualTo(4);
+    assertThat(state.level()).isEqualTo(5);
     assertThat(state.movesAllowed()).isFalse();
   }
 
@@ -81,21 +81,21 @@ final class FinalizationTest implements StateStore {
 
   @Test
   void fromLevel3OnlyTheLevelChangesWhateverTheFileSays() {
-    atLevel3();
+    atLevel(3);
     ClusterState before = state;
     ringInFile = List.of(new RingGroup(1, "g1", 2), RING.getLast());
 
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
 
     assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
-    assertThat(state.level()).isEqualTo(4);
+    assertThat(state.level()).isEqualTo(5);
     assertThat(state.movesAllowed()).isTrue();
     assertThat(state.specs()).isEqualTo(before.specs());
   }
 
   @Test
   void processesOfRelease02AreNamedAsSuch() {
-    atLevel3();
+    atLevel(3);
     nodes.get(2).setNewestLevel(3);
     nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(3);
 
@@ -106,12 +106,38 @@ final class FinalizationTest implements StateStore {
     assertThat(steps).isEmpty();
   }
 
-  private void atLevel3() {
+  @Test
+  void level4RisesOnlyWhenNoProcessRunsRelease03() {
+    atLevel(4);
+    nodes.get(2).setNewestLevel(4);
+    nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(4);
+    assertThat(run(false))
+        .isEqualTo(
+            new Finalization.Refused(
+                List.of("n2 runs release 0.3", "the balancer at b:9 runs release 0.3")));
+    assertThat(steps).isEmpty();
+
+    nodes.get(2).setNewestLevel(5);
+    nodes.get(3).clearBalancers();
+    assertThat(run(false)).isEqualTo(new Finalization.Done(true));
+    assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
+    assertThat(state.level()).isEqualTo(5);
+  }
+
+  @Test
+  void theCommonLevelIsThatOfTheOldestNodeAndAtMostOurs() {
+    nodes.values().forEach(node -> node.setNewestLevel(6));
+    assertThat(report().commonLevel()).isEqualTo(5);
+    nodes.get(2).setNewestLevel(4);
+    assertThat(report().commonLevel()).isEqualTo(4);
+  }
+
+  private void atLevel(int level) {
     state =
         new StateChange(genesis(RING).state())
-            .put(ClusterLevel.newBuilder().setLevel(3).setMovesAllowed(true).build())
+            .put(ClusterLevel.newBuilder().setLevel(level).setMovesAllowed(true).build())
             .result();
-    nodes.values().forEach(node -> node.setFormat(3).setLevel(3));
+    nodes.values().forEach(node -> node.setFormat(level).setLevel(level));
   }
 
   @Test
@@ -144,6 +170,10 @@ final class FinalizationTest implements StateStore {
   }
 
   private Finalization.Result run(boolean force) {
+    return new Finalization(this, this::raise, genesis(ringInFile)).run(report(), force).join();
+  }
+
+  private UpgradeReport report() {
     Map<String, NodeAnswer> answers = new TreeMap<>();
     for (GroupView.Member member : MEMBERS) {
       NodeStatus.Builder status = nodes.get(member.node());
@@ -153,10 +183,7 @@ final class FinalizationTest implements StateStore {
               ? new NodeAnswer.Unreachable("down")
               : new NodeAnswer.Answered(status.build()));
     }
-    ClusterView view = ClusterView.of(ClusterView.EMPTY, 1, LAYOUT.groups(), answers);
-    return new Finalization(this, this::raise, genesis(ringInFile))
-        .run(new UpgradeReport(view), force)
-        .join();
+    return new UpgradeReport(ClusterView.of(ClusterView.EMPTY, 1, LAYOUT.groups(), answers));
   }
 
   private CompletableFuture<Optional<String>> raise(ClusterView.Node node, int format) {
@@ -199,7 +226,7 @@ final class FinalizationTest implements StateStore {
             .setNode(id)
             .setName("n" + id)
             .setCluster("c")
-            .setNewestLevel(4)
+            .setNewestLevel(5)
             .setFormat(2)
             .setLevel(2);
     for (RingGroup group : RING) {

@@ -1,6 +1,7 @@
 package dev.flotilla.kv.engine;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,8 +12,6 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Gives back the disk space of one database's deleted and replaced records. RocksDB compacts only
@@ -24,7 +23,6 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 final class RocksDbReclaimer implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(RocksDbReclaimer.class);
   private static final int GARBAGE_DIVISOR = 3;
   private static final long MIN_GARBAGE_BYTES = 1 << 20;
 
@@ -120,9 +118,8 @@ final class RocksDbReclaimer implements AutoCloseable {
         traffic = new KvEngine.Traffic(receivedBytes.get(), writtenBytes(), stalls.get());
       }
     } catch (RocksDBException | IOException e) {
-      // A broken disk also fails the next write, which stops the node.
       if (!closed.get()) {
-        LOG.warn("event=space-not-reclaimed store={}: {}", folder, e.toString());
+        throw new UncheckedIOException(new IOException("cannot compact " + folder + ": " + e, e));
       }
     } finally {
       lock.unlock();
@@ -158,7 +155,10 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private long writtenBytes() throws RocksDBException {
     String gibibytes = db.getMapProperty("rocksdb.cfstats").get("compaction.Sum.WriteGB");
-    return gibibytes == null ? 0 : (long) (Double.parseDouble(gibibytes) * (1L << 30));
+    // The C library prints the number with the decimal sign of the process's locale.
+    return gibibytes == null
+        ? 0
+        : (long) (Double.parseDouble(gibibytes.replaceFirst("\\D+", ".")) * (1L << 30));
   }
 
   /** A compaction that fills the disk would stop all writes. */

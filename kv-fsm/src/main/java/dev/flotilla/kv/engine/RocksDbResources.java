@@ -1,5 +1,7 @@
 package dev.flotilla.kv.engine;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.rocksdb.Cache;
@@ -78,14 +80,29 @@ public final class RocksDbResources implements AutoCloseable {
    * Call it every few seconds.
    */
   public void reclaimSpace() {
-    reclaimers.forEach(RocksDbReclaimer::run);
+    runEach(List.copyOf(reclaimers));
   }
 
   /**
    * Does the work that {@link KvEngine#reclaimSpace} has asked for. Blocks; cheap if there is none.
    */
   public void reclaimRequestedSpace() {
-    reclaimers.stream().filter(RocksDbReclaimer::isRequested).forEach(RocksDbReclaimer::run);
+    runEach(reclaimers.stream().filter(RocksDbReclaimer::isRequested).toList());
+  }
+
+  /** An engine that fails does not keep the others from their turn. */
+  private static void runEach(List<RocksDbReclaimer> due) {
+    List<RuntimeException> failures = new ArrayList<>();
+    for (RocksDbReclaimer reclaimer : due) {
+      try {
+        reclaimer.run();
+      } catch (RuntimeException e) {
+        failures.add(e);
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw failures.getFirst();
+    }
   }
 
   Set<RocksDbReclaimer> reclaimers() {

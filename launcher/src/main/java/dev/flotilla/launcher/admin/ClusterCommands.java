@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.admin;
 
+import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.HotSlot;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -123,6 +125,18 @@ public interface ClusterCommands {
                   .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                   .readValue(status.path("progress"))));
     }
+    List<BackupTarget> targets =
+        Json.MAPPER
+            .readerForListOf(BackupTarget.class)
+            .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .readValue(
+                status.has("backupTargets")
+                    ? status.path("backupTargets")
+                    : Json.MAPPER.createArrayNode());
+    if (!targets.isEmpty()) {
+      JsonNode age = status.path("restorableAgeMillis");
+      lines.addAll(ClusterTable.backupLines(targets, age.isNumber() ? age.asLong() : null));
+    }
     status
         .path("hotSlots")
         .forEach(hot ->
@@ -135,9 +149,11 @@ public interface ClusterCommands {
                             .<HotSlot>readValue(hot)
                             .text())));
     status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));
+    UnaryOperator<String> colour =
+        status.path("findings").isEmpty() ? terminal()::green : terminal()::yellow;
     lines.add(
         leaderless.isEmpty()
-            ? terminal().green("Every group has a leader.")
+            ? colour.apply("Every group has a leader.")
             : terminal().red("Without a leader: " + String.join(", ", leaderless)));
     options.print(terminal(), status, lines.toArray(String[]::new));
     return exitCode(leaderless.isEmpty());

@@ -77,6 +77,8 @@ public final class InitCommand implements Callable<Integer> {
         ClusterView view = cluster.fetchView();
         requireNoRestore(view);
         requireNoDataElsewhere(config, view);
+        terminal.whenInterrupted(
+            "Groups that are founded go on starting. Repeat the command to finish.");
         bootstrap(config, cluster);
       }
       // Wait even if the cluster seems initialised: one node may have data of an earlier cluster,

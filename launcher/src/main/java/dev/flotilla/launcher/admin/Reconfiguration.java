@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -194,6 +195,10 @@ final class Reconfiguration implements AutoCloseable {
     long deadline = System.nanoTime() + catchUp.plus(GRACE).toNanos();
     long leaderDeadline = System.nanoTime() + leaderTimeout.toNanos();
     boolean asked = false;
+    terminal.whenInterrupted(
+        "The change may go on. Repeat the command to follow it. See also: flotilla members "
+            + group.name()
+            + options.cluster().argument());
     while (true) {
       Group now = fetchGroup();
       Member leader = now.leader();
@@ -223,7 +228,8 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   /** Sends the request to the leader. Returns whether the change is complete; false = try again. */
-  private boolean sendChange(Member leader, Duration catchUp, Duration left) {
+  private boolean sendChange(Member leader, Duration catchUp, Duration left)
+      throws InterruptedException {
     Deadline deadline = Deadline.after(left.toNanos(), TimeUnit.NANOSECONDS);
     ChangeMembersProgress last;
     try {
@@ -231,13 +237,13 @@ final class Reconfiguration implements AutoCloseable {
           cluster
               .admin()
               .changeMembers(leader.node().address(), request(catchUp), deadline, this::print)
-              .join()
+              .get()
               .orElse(ChangeMembersProgress.getDefaultInstance());
-    } catch (CompletionException e) {
+    } catch (ExecutionException e) {
       if (e.getCause() instanceof IllegalArgumentException invalid) {
         throw CommandFailure.usage(String.valueOf(invalid.getMessage()), "");
       }
-      throw e;
+      throw new CompletionException(e.getCause());
     }
     if (last.getStage() == ChangeStage.CHANGE_STAGE_NOT_APPLIED && !leaderChanged(last, leader)) {
       String why = last.getMessage();

@@ -71,6 +71,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   }
 
   private int finish(ClusterConnection cluster) throws IOException, InterruptedException {
+    terminal.whenInterrupted("The upgrade may be finalized. Repeat the command to make sure.");
     boolean changed = ClusterUpgrade.finalizeUpgrade(cluster, force);
     if (options.cluster().file().isEmpty()) {
       new DataDirectory(options.cluster().directory()).recordFormat();

@@ -16,6 +16,8 @@ public final class BackupFailures {
     return switch (failure) {
       case SourceException cluster when cluster.reason() == SourceException.Reason.UNAVAILABLE ->
           new CommandFailure(ExitCode.NO_QUORUM, text, "See flotilla status.", failure);
+      case ArchiveException object when object.reason() == ArchiveException.Reason.ARCHIVED ->
+          CommandFailure.failed(text, "flotilla backup verify names all such objects.", failure);
       case ArchiveException object when object.concernsOneObject() ->
           CommandFailure.failed(text, "flotilla backup verify names all damage.", failure);
       default -> CommandFailure.failed(text, "", failure);
@@ -23,7 +25,7 @@ public final class BackupFailures {
   }
 
   /** Only a lower-case word is capitalized, so that a path or an object's name stays as it is. */
-  static String sentence(String text) {
+  public static String sentence(String text) {
     String ended = text.endsWith(".") ? text : text + ".";
     return ended.matches("(?s)(cannot|wrong|the|several|there|another|no|a) .*")
         ? Character.toUpperCase(ended.charAt(0)) + ended.substring(1)

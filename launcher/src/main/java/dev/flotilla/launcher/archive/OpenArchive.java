@@ -6,12 +6,16 @@ import dev.flotilla.backup.archive.ParallelWork;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.backup.format.Retries;
 import dev.flotilla.backup.storage.Target;
+import dev.flotilla.backup.storage.WatchedTarget;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.raft.env.SystemClock;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** A target with its key, and the threads that move its objects. */
 public final class OpenArchive implements AutoCloseable {
@@ -26,7 +30,13 @@ public final class OpenArchive implements AutoCloseable {
 
   OpenArchive(Target target, @Nullable Encryption encryption) {
     this.target = target;
-    archive = new Archive(new ObjectStore(target, encryption), new ParallelWork(threads, THREADS));
+    Retries retries =
+        new Retries(
+            new SystemClock(), Thread::sleep, LoggerFactory.getLogger(OpenArchive.class)::warn);
+    archive =
+        new Archive(
+            new ObjectStore(new WatchedTarget(target), encryption, retries),
+            new ParallelWork(threads, THREADS));
   }
 
   public Archive archive() {
@@ -38,7 +48,7 @@ public final class OpenArchive implements AutoCloseable {
     List<Generation> generations = archive.generations(only);
     if (generations.isEmpty()) {
       throw CommandFailure.notFound(
-          target.location() + " has no backup.", "Take one with flotilla backup create.");
+          target.place() + " has no backup.", "Take one with flotilla backup create.");
     }
     return generations;
   }

@@ -1,9 +1,11 @@
 package dev.flotilla.launcher.archive;
 
 import dev.flotilla.backup.format.Encryption;
+import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.plugin.BackupPlugins;
 import dev.flotilla.backup.plugin.S3Settings;
 import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.server.node.LogFiles;
@@ -12,6 +14,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -22,6 +25,8 @@ import picocli.CommandLine.Option;
 /** How to reach and decrypt a backup target. The command itself takes the folder or URL. */
 public final class TargetOptions {
   public static final String TARGET_HELP = "A folder, or s3://BUCKET/PREFIX.";
+
+  private static final String TOKEN_FILE = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
   private static final Pattern S3_URL =
       Pattern.compile("s3://([A-Za-z0-9][A-Za-z0-9._-]{1,254})(?:/+(.*?))?/*");
@@ -62,7 +67,7 @@ public final class TargetOptions {
       names = "--s3-credentials",
       paramLabel = "SOURCE",
       description =
-          "environment (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY), or the role of the instance or the container. Default: environment.")
+          "environment (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE), or the role of the instance or the container. Default: environment.")
   private CredentialSource credentials = CredentialSource.environment;
 
   private final Map<String, String> environment;
@@ -84,40 +89,85 @@ public final class TargetOptions {
   }
 
   /**
-   * Loads the key and prepares the target, without calling it yet.
+   * Loads the key and prepares the target. Writes nothing.
    *
-   * @throws CommandFailure when an option or the key file is wrong
+   * @throws CommandFailure when the target, an option or the key file is wrong
    */
   public OpenArchive open(String target) {
     LogFiles.printOnlyWarnings();
-    if (target.isBlank() || (!isS3(target) && target.matches("[A-Za-z][A-Za-z0-9+]*:/.*"))) {
-      throw badTarget(target);
-    }
+    TargetSpelling.check(target);
     S3Settings s3 = isS3(target) ? s3Settings(target) : null;
     Optional<Path> keyFile = keyFile();
     if (s3 == null && keyFile.isEmpty()) {
-      return new OpenArchive(new FolderTarget(Path.of(target)), null);
+      return new OpenArchive(folder(target), null);
     }
+    Target folder = s3 == null ? folder(target) : null;
     BackupPlugins plugins = PluginLoader.load();
     try {
       Encryption encryption = keyFile.isEmpty() ? null : plugins.encryption(keyFile.get());
-      return new OpenArchive(
-          s3 == null ? new FolderTarget(Path.of(target)) : plugins.s3(s3), encryption);
+      return new OpenArchive(folder == null ? bucket(plugins, target) : folder, encryption);
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
   }
 
-  public S3Settings s3Settings(String target) {
+  private Target folder(String target) {
+    for (String argument : arguments()) {
+      if (argument.startsWith("--s3-")) {
+        throw CommandFailure.usage(
+            "%s is for S3, but '%s' names a local folder."
+                .formatted(argument.replaceFirst("=.*", ""), target),
+            "Write s3://%s, or leave out the option.".formatted(target.replaceFirst("^[./]+", "")));
+      }
+    }
+    Target folder = new FolderTarget(Path.of(target));
+    TargetLayout.requireOutsideNodes(Path.of(folder.place()));
+    TargetLayout.requireOutsideGenerations(folder.place(), at -> new FolderTarget(Path.of(at)));
+    return folder;
+  }
+
+  private Target bucket(BackupPlugins plugins, String target) throws IOException {
+    S3Settings s3 = s3Settings(target);
+    TargetLayout.Opener opener = at -> plugins.s3(s3.withPrefix(prefix(at)));
+    TargetLayout.requireOutsideGenerations(s3.location(), opener);
+    // Release 0.3.0 kept doubled slashes, and Amazon takes them for another prefix.
+    if (!prefix(target).equals(s3.prefix())
+        && TargetLayout.folders(target, opener).stream()
+            .anyMatch(ObjectNames.GENERATION.asMatchPredicate())
+        && TargetLayout.folders(s3.location(), opener).isEmpty()) {
+      return opener.open(target);
+    }
+    return plugins.s3(s3);
+  }
+
+  private static Matcher s3Url(String target) {
     Matcher url = S3_URL.matcher(target);
     if (!url.matches()) {
-      throw badTarget(target);
+      throw TargetSpelling.refusal(target, "");
     }
-    String prefix = url.group(2) == null || url.group(2).isEmpty() ? "" : url.group(2) + "/";
+    return url;
+  }
+
+  private static String prefix(String target) {
+    String path = s3Url(target).group(2);
+    return path == null || path.isEmpty() ? "" : path + "/";
+  }
+
+  public S3Settings s3Settings(String target) {
+    if (target.contains("?")) {
+      throw TargetSpelling.refusal(target, "Use --s3-region and --s3-endpoint instead of a query.");
+    }
+    String bucket = s3Url(target).group(1);
+    String prefix = prefix(target).replaceAll("/+", "/");
+    if (prefix.matches("(.*/)?\\.\\.?/.*")) {
+      throw TargetSpelling.refusal(target, "Write the prefix without . and ..");
+    }
     Optional<URI> server =
         Optional.ofNullable(endpoint)
+            .or(() -> variable("AWS_ENDPOINT_URL_S3"))
             .or(() -> variable("AWS_ENDPOINT_URL"))
             .map(TargetOptions::server);
+    server.ifPresent(url -> requireNoBucket(url, bucket));
     String chosenRegion =
         Optional.ofNullable(region)
             .filter(name -> !name.isBlank())
@@ -128,33 +178,70 @@ public final class TargetOptions {
                     "The region of " + target + " is not known.",
                     "Name it with --s3-region, or another server with --s3-endpoint."));
     return new S3Settings(
-        url.group(1),
+        bucket,
         prefix,
         chosenRegion,
         server.orElse(null),
         server.isPresent() && !virtualHost,
-        login());
+        login(server),
+        new S3Settings.Route(
+            variable("AWS_CA_BUNDLE").orElse(""),
+            inEitherCase("http_proxy"),
+            inEitherCase("https_proxy"),
+            inEitherCase("no_proxy")));
   }
 
   /** A default of plain HTTP would be a surprise here. */
-  private static URI server(String url) {
-    if (!url.contains("://")) {
+  private static URI server(String given) {
+    if (given.matches(".*[@?#].*")) {
       throw CommandFailure.usage(
-          "--s3-endpoint: expected https://HOST or http://HOST, found " + url, "");
+          "--s3-endpoint: expected a URL without a user or a query.",
+          "Credentials go into AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
     }
-    return ClusterOption.parse(url);
+    int scheme = given.indexOf("://");
+    if (scheme < 0) {
+      throw CommandFailure.usage(
+          "--s3-endpoint: expected https://HOST or http://HOST, found " + given,
+          "Write https://" + given);
+    }
+    return ClusterOption.parse(
+        given.substring(0, scheme).toLowerCase(Locale.ROOT)
+            + given.substring(scheme).replaceFirst("/+$", ""));
   }
 
-  private S3Settings.Login login() {
+  /** Consoles show a bucket's URL, whereas other paths are those of a gateway. */
+  private static void requireNoBucket(URI server, String bucket) {
+    if ((server.getPath() + "/").startsWith("/" + bucket + "/")) {
+      throw CommandFailure.usage(
+          "--s3-endpoint: " + server + " names the bucket a second time.",
+          "Write %s://%s as the endpoint.".formatted(server.getScheme(), server.getAuthority()));
+    }
+  }
+
+  private S3Settings.Login login(Optional<URI> server) {
     return switch (credentials) {
       case instance -> S3Settings.Role.INSTANCE;
       case container -> S3Settings.Role.CONTAINER;
       case environment ->
-          new S3Settings.AccessKey(
-              required("AWS_ACCESS_KEY_ID"),
-              required("AWS_SECRET_ACCESS_KEY"),
-              variable("AWS_SESSION_TOKEN").orElse(null));
+          variable("AWS_ACCESS_KEY_ID").isEmpty() && variable(TOKEN_FILE).isPresent()
+              ? webIdentity(server)
+              : new S3Settings.AccessKey(
+                  required("AWS_ACCESS_KEY_ID"),
+                  required("AWS_SECRET_ACCESS_KEY"),
+                  variable("AWS_SESSION_TOKEN").orElse(null));
     };
+  }
+
+  /** A token that is meant for another server is never shown to Amazon. */
+  private S3Settings.Login webIdentity(Optional<URI> server) {
+    return new S3Settings.WebIdentity(
+        required("AWS_ROLE_ARN"),
+        variable("AWS_ROLE_SESSION_NAME").orElse("flotilla-backup"),
+        required(TOKEN_FILE),
+        variable("AWS_ENDPOINT_URL_STS")
+            .map(TargetOptions::server)
+            .or(() -> server.filter(url -> !url.getHost().endsWith(".amazonaws.com")))
+            .orElse(null));
   }
 
   private String required(String name) {
@@ -165,13 +252,15 @@ public final class TargetOptions {
                 "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or choose a role with --s3-credentials."));
   }
 
+  /** A Secret or a file of variables often ends a value with a line break. */
   private Optional<String> variable(String name) {
-    return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());
+    return Optional.ofNullable(environment.get(name))
+        .map(String::strip)
+        .filter(value -> !value.isEmpty());
   }
 
-  private static CommandFailure badTarget(String target) {
-    return CommandFailure.usage(
-        "Expected a folder or s3://BUCKET/PREFIX, found '" + target + "'.", "");
+  private String inEitherCase(String name) {
+    return variable(name).or(() -> variable(name.toUpperCase(Locale.ROOT))).orElse("");
   }
 
   /** The options as they were given, for a command that this one starts. */

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.archive;
 
 import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.backup.storage.PrivateFiles;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.raft.env.DirectoryInUseException;
@@ -16,20 +17,25 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
- * A private folder in which a command replays and builds states. Closing deletes it. The next
- * command deletes one that a killed command has left.
+ * A private folder in which a command replays and builds states. They are not encrypted, so closing
+ * deletes it, and so does a signal that ends the process. The next command deletes one that a
+ * killed command has left.
  */
 public final class WorkFolder implements AutoCloseable {
   private static final String PREFIX = "flotilla-work-";
   private static final String STATES = "states";
+  private static final int DELETE_ATTEMPTS = 100;
 
   private final Path path;
   private final DirectoryLock lock;
   private final RocksDbResources resources;
   private final Workspace workspace;
+  private final Thread onSignal = new Thread(this::deleteWhileInUse, "delete-work-folder");
 
   /**
    * @param parent null for the system's temporary folder
@@ -37,10 +43,12 @@ public final class WorkFolder implements AutoCloseable {
   public WorkFolder(@Nullable Path parent) throws IOException {
     LogFiles.printOnlyWarnings();
     Path home = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
-    Files.createDirectories(home);
+    TargetSpelling.checkExpanded(home.toString());
+    PrivateFiles.createFolders(home);
     path = Files.createTempDirectory(home.toAbsolutePath(), PREFIX);
     lock = DirectoryLock.acquire(path);
     try {
+      Runtime.getRuntime().addShutdownHook(onSignal);
       NioDisk disk = new NioDisk(Files.createDirectory(path.resolve(STATES)));
       deleteAbandoned();
       List<Path> libraries = new ArrayList<>(List.of(path.resolve("native")));
@@ -96,7 +104,41 @@ public final class WorkFolder implements AutoCloseable {
 
   private void delete() throws IOException {
     try (lock) {
-      FileTree.delete(path);
+      deleteOnce();
+    } finally {
+      try {
+        Runtime.getRuntime().removeShutdownHook(onSignal);
+      } catch (IllegalStateException _) {
+        awaitHalt();
+      }
+    }
+  }
+
+  private synchronized void deleteOnce() throws IOException {
+    FileTree.delete(path);
+  }
+
+  /** The command has failed only because its files are gone, which is not worth a message. */
+  private static void awaitHalt() {
+    while (true) {
+      LockSupport.park();
+    }
+  }
+
+  /** Other threads may still add files, until they stumble over the missing ones. */
+  private void deleteWhileInUse() {
+    for (int attempt = 1; Files.exists(path); attempt++) {
+      try {
+        deleteOnce();
+      } catch (IOException e) {
+        if (attempt >= DELETE_ATTEMPTS) {
+          LoggerFactory.getLogger(WorkFolder.class)
+              .warn("cannot delete {}: {}", path, e.toString());
+        }
+      }
+      if (attempt >= DELETE_ATTEMPTS) {
+        return;
+      }
     }
   }
 }

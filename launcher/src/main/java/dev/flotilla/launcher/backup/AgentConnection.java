@@ -2,12 +2,12 @@ package dev.flotilla.launcher.backup;
 
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.write.WriterSession;
-import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.net.Network;
+import dev.flotilla.raft.env.SystemClock;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.Credentials;
@@ -24,7 +24,7 @@ final class AgentConnection implements AutoCloseable {
 
   private final @Nullable Credentials credentials;
   private final Network network;
-  private final ClusterSource source;
+  private final GrpcClusterSource source;
 
   /** Uses the certificate {@code backup}, or the operator's where that is missing. */
   AgentConnection(ClusterOption cluster) {
@@ -41,6 +41,10 @@ final class AgentConnection implements AutoCloseable {
     source = new GrpcClusterSource(config.clusterId(), config.grpcAddresses().values(), network);
   }
 
+  GrpcClusterSource source() {
+    return source;
+  }
+
   /** Takes the target's lease. Waits as long as that of a killed writer lasts. */
   WriterSession write(Archive archive, String command, Terminal terminal)
       throws IOException, InterruptedException {
@@ -50,7 +54,21 @@ final class AgentConnection implements AutoCloseable {
     long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
     for (boolean first = true; ; first = false) {
       try {
-        return WriterSession.open(source, archive, writer);
+        WriterSession session =
+            WriterSession.open(
+                source,
+                archive,
+                writer,
+                new SystemClock(),
+                other -> Places.areTwo(archive.store().place(), other));
+        if (session.wentBack()) {
+          terminal.problem(
+              "The target has cuts that this cluster does not know, as after its folders were put"
+                  + " back from a copy. Its backups now go to the generation "
+                  + session.generation()
+                  + ".");
+        }
+        return session;
       } catch (SourceException e) {
         if (e.reason() != SourceException.Reason.LEASE_TAKEN || System.nanoTime() - deadline > 0) {
           throw e;

@@ -34,6 +34,7 @@ public final class BackupCommand {
             new BackupListCommand(terminal),
             new BackupVerifyCommand(terminal),
             new BackupPruneCommand(terminal),
+            new BackupRetireCommand(terminal),
             new BackupKeyCommand(terminal))) {
       backup.addSubcommand(new CommandLine(command, factory));
     }

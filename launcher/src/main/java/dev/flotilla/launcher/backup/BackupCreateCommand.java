@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.backup;
 
+import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.backup.write.BackupJob;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.launcher.archive.BackupFailures;
@@ -52,23 +53,26 @@ final class BackupCreateCommand implements Callable<Integer> {
       BackupJob.Result made =
           new BackupJob(session, ProgressDisplay.meter(text), writeOptions.readBack()).run();
       BackupManifest backup = made.manifest();
-      String time = Instant.ofEpochMilli(backup.getCut().getMillis()).toString();
+      String time = Instant.ofEpochMilli(CutTime.of(backup.getCut())).toString();
+      String place = open.archive().store().place();
       output.print(
           terminal,
           Json.object(
               "id", backup.getId(),
               "time", time,
+              "target", place,
               "generation", session.generation(),
               "groups", backup.getGroupsCount(),
               "bytes", made.bytes(),
               "sentBytes", made.sentBytes()),
-          "Backup %s is complete: %d groups as of %s, %s, of which %s were sent."
+          "Backup %s is complete: %d groups as of %s, %s, of which %s were sent. It is in %s."
               .formatted(
                   backup.getId(),
                   backup.getGroupsCount(),
                   time,
                   Amounts.bytes(made.bytes()),
-                  Amounts.bytes(Math.min(made.sentBytes(), made.bytes()))));
+                  Amounts.bytes(Math.min(made.sentBytes(), made.bytes())),
+                  place));
       return ExitCode.DONE;
     } catch (IOException e) {
       throw BackupFailures.of(e);

@@ -1,11 +1,15 @@
 package dev.flotilla.launcher.backup;
 
 import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.Lineage;
 import dev.flotilla.backup.archive.ManifestObjects;
 import dev.flotilla.backup.archive.RestorableRange;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
 import dev.flotilla.launcher.archive.TargetOptions;
+import dev.flotilla.launcher.backup.Coverage.Gap;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Amounts;
@@ -28,8 +32,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "list",
-    description =
-        "Shows a target's backups, the times that can be restored, and the gaps. Needs no cluster.")
+    description = {
+      "Shows a target's backups, the times that can be restored, and the gaps. Needs no cluster.",
+      "",
+      "It notices objects that are missing or have the wrong size. flotilla backup verify reads them."
+    })
 final class BackupListCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
   private String target = "";
@@ -42,9 +49,6 @@ final class BackupListCommand implements Callable<Integer> {
 
   private final Terminal terminal;
 
-  /** Times between two restorable ranges. */
-  private record Gap(long afterMillis, long beforeMillis, String reason) {}
-
   BackupListCommand(Terminal terminal) {
     this.terminal = terminal;
   }
@@ -52,23 +56,35 @@ final class BackupListCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<Generation> generations;
+    List<Coverage> covered = new ArrayList<>();
+    Forecast forecast;
     try (OpenArchive open = targetOptions.open(target)) {
       generations = open.generations(only);
+      for (Generation generation : generations) {
+        covered.add(Coverage.of(open.archive().store(), generation));
+      }
+      forecast = Forecast.of(open.archive(), generations);
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
     output.print(
         terminal,
-        Json.object("generations", generations.stream().map(BackupListCommand::document).toList()),
-        generations.stream()
+        Json.object(
+            "generations",
+            covered.stream().map(BackupListCommand::document).toList(),
+            "restore",
+            forecast.document()),
+        covered.stream()
             .map(this::text)
-            .collect(Collectors.joining(System.lineSeparator().repeat(2))));
-    return generations.stream().allMatch(it -> it.allProblems().isEmpty())
+            .collect(Collectors.joining(System.lineSeparator().repeat(2))),
+        forecast.text());
+    return !forecast.damaged() && generations.stream().allMatch(it -> it.allProblems().isEmpty())
         ? ExitCode.DONE
         : ExitCode.FAILED;
   }
 
-  private String text(Generation generation) {
+  private String text(Coverage coverage) {
+    Generation generation = coverage.generation();
     List<String> lines = new ArrayList<>();
     lines.add(
         terminal.bold(
@@ -77,18 +93,24 @@ final class BackupListCommand implements Callable<Integer> {
                     generation.name(),
                     generation.cluster(),
                     Amounts.bytes(generation.storedBytes()))));
-    Table backups = new Table("BACKUP", "TIME", ">GROUPS", ">SIZE");
+    Lineage.parent(generation).ifPresent(parent -> lines.add("It descends from " + parent + "."));
+    Table backups = new Table("BACKUP", "TIME", ">GROUPS", ">SIZE", "");
     for (BackupManifest backup : generation.backups()) {
       backups.row(
           backup.getId(),
-          time(backup.getCut().getMillis()),
+          time(CutTime.of(backup.getCut())),
           backup.getGroupsCount(),
-          Amounts.bytes(ManifestObjects.bytes(backup)));
+          Amounts.bytes(ManifestObjects.bytes(backup)),
+          new Table.Cell(
+              generation.damageOf(backup).map(BackupListCommand::mark).orElse(""), terminal::red));
     }
     lines.add(
         generation.backups().isEmpty() ? "It has no complete backup." : backups.text(terminal));
-    List<RestorableRange> ranges = generation.ranges();
-    List<Gap> gaps = gaps(generation);
+    List<RestorableRange> ranges = coverage.ranges();
+    List<Gap> gaps = coverage.gaps();
+    if (ranges.isEmpty() && !generation.backups().isEmpty()) {
+      lines.add(terminal.red("Nothing of it can be restored."));
+    }
     // Between backups that stand alone every time is a gap, and the table has said so.
     if (ranges.stream().anyMatch(range -> range.fromMillis() < range.toMillis())) {
       for (int i = 0; i < ranges.size(); i++) {
@@ -113,46 +135,35 @@ final class BackupListCommand implements Callable<Integer> {
     return String.join(System.lineSeparator(), lines);
   }
 
-  private static List<Gap> gaps(Generation generation) {
-    List<RestorableRange> ranges = generation.ranges();
-    List<Gap> gaps = new ArrayList<>();
-    for (int i = 1; i < ranges.size(); i++) {
-      long before = ranges.get(i).fromMillis();
-      String reason =
-          generation.backups().stream()
-              .filter(backup -> backup.getCut().getMillis() == before)
-              .map(backup ->
-                  backup.getGapReason().isEmpty()
-                      ? "the log was not archived"
-                      : backup.getGapReason())
-              .findFirst()
-              .orElse("no cut was taken");
-      gaps.add(new Gap(ranges.get(i - 1).toMillis(), before, reason));
-    }
-    return gaps;
+  private static String mark(ArchiveException damage) {
+    return damage.reason() == ArchiveException.Reason.ARCHIVED ? "in an archive class" : "damaged";
   }
 
-  private static Map<String, @Nullable Object> document(Generation generation) {
+  private static Map<String, @Nullable Object> document(Coverage coverage) {
+    Generation generation = coverage.generation();
     return Json.object(
         "generation", generation.name(),
         "cluster", generation.cluster(),
+        "parent", Lineage.parent(generation).orElse(null),
         "storedBytes", generation.storedBytes(),
         "backups",
             generation.backups().stream()
                 .map(backup ->
                     Json.object(
                         "id", backup.getId(),
-                        "time", time(backup.getCut().getMillis()),
+                        "time", time(CutTime.of(backup.getCut())),
                         "groups", backup.getGroupsCount(),
-                        "bytes", ManifestObjects.bytes(backup)))
+                        "bytes", ManifestObjects.bytes(backup),
+                        "problem",
+                            generation.damageOf(backup).map(Throwable::getMessage).orElse(null)))
                 .toList(),
         "restorable",
-            generation.ranges().stream()
+            coverage.ranges().stream()
                 .map(range ->
                     Json.object("from", time(range.fromMillis()), "to", time(range.toMillis())))
                 .toList(),
         "gaps",
-            gaps(generation).stream()
+            coverage.gaps().stream()
                 .map(gap ->
                     Json.object(
                         "after",

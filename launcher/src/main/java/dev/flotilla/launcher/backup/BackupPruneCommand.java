@@ -1,7 +1,8 @@
 package dev.flotilla.launcher.backup;
 
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.write.Pruned;
 import dev.flotilla.backup.write.Pruner;
-import dev.flotilla.backup.write.RetentionPlan;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
@@ -18,8 +19,10 @@ import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,8 +34,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Deletes old backups, and the objects that no other backup needs.",
       "",
-      "The newest complete backup always stays. Generations from before a restore stay until you",
-      "name them with --drop. While flotilla backup run writes to the target, it prunes by itself."
+      "The newest whole backup always stays: before one goes, a later one is read back. Generations",
+      "from before a restore stay until you name them with --drop. While flotilla backup run writes",
+      "to the target, it prunes by itself."
     })
 final class BackupPruneCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
@@ -50,6 +54,11 @@ final class BackupPruneCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description = "Instead of --keep: deletes this backup, or this earlier generation.")
   private @Nullable String drop;
+
+  @Option(
+      names = "--allow-last",
+      description = "With --drop: deletes it even if no whole backup remains.")
+  private boolean allowLast;
 
   @Option(names = "--dry-run", description = "Only shows what would be deleted.")
   private boolean dryRun;
@@ -72,53 +81,75 @@ final class BackupPruneCommand implements Callable<Integer> {
           "Name either --keep or --drop.",
           "As in: flotilla backup prune " + target + " --keep 14d");
     }
+    if (allowLast && drop == null) {
+      throw CommandFailure.usage("--allow-last needs --drop with the name of what may go.", "");
+    }
     Terminal text = output.json() ? terminal.withoutText() : terminal;
-    RetentionPlan plan;
-    Instant cutOff = null;
+    Pruned pruned;
+    String place;
+    AtomicReference<Instant> cutOff = new AtomicReference<>();
     try (OpenArchive open = targetOptions.open(target)) {
       var _ = open.generations(null);
+      place = open.archive().store().place();
       try (AgentConnection agent = new AgentConnection(cluster);
           WriterSession session = agent.write(open.archive(), "prune", text)) {
         Pruner pruner = new Pruner(session, ProgressDisplay.meter(text), dryRun);
         if (keep == null) {
-          plan = pruner.drop(Objects.requireNonNull(drop));
+          pruned = pruner.drop(Objects.requireNonNull(drop), allowLast);
         } else {
           // Shown before anything is deleted: whoever wrote 1m may have meant a month.
-          cutOff = pruner.cutOff(keep);
-          text.line("The cut-off is " + cutOff + ". What is restorable since then stays.");
-          plan = pruner.pruneBefore(cutOff);
+          pruned =
+              pruner.prune(
+                  keep,
+                  time -> {
+                    cutOff.set(time);
+                    text.line("The cut-off is " + time + ". What is restorable since then stays.");
+                  });
         }
       }
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
+    List<String> problems = pruned.problems();
     output.print(
         terminal,
         Json.object(
             "dryRun",
             dryRun,
             "cutOff",
-            cutOff == null ? null : cutOff.toString(),
+            Objects.toString(cutOff.get(), null),
             "backups",
-            plan.backups(),
+            pruned.backups(),
             "objects",
-            plan.objects().size(),
+            pruned.objects().size(),
             "bytes",
-            plan.bytes()),
-        "%s %d objects with %s, and %s."
+            pruned.bytes(),
+            "problems",
+            problems),
+        "%s %d objects with %s, and %s. The target is %s."
             .formatted(
                 dryRun ? "Would delete" : "Deleted",
-                plan.objects().size(),
-                Amounts.bytes(plan.bytes()),
-                plan.backups().isEmpty()
+                pruned.objects().size(),
+                Amounts.bytes(pruned.bytes()),
+                pruned.backups().isEmpty()
                     ? "no backup"
-                    : "the backups " + String.join(", ", plan.backups())));
-    if (!plan.unreadable().isEmpty()) {
+                    : "the backups " + String.join(", ", pruned.backups()),
+                place));
+    if (!problems.isEmpty()) {
       throw CommandFailure.failed(
-          "No object was deleted, because the manifest of %s is missing or damaged."
-              .formatted(String.join(" and ", plan.unreadable())),
-          "Put it back, or give that backup up with --drop " + plan.unreadable().getFirst());
+          String.join(" ", problems.stream().map(BackupFailures::sentence).toList()), hint(pruned));
     }
     return ExitCode.DONE;
+  }
+
+  private static String hint(Pruned pruned) {
+    if (!pruned.unreadable().isEmpty()) {
+      return "Put it back, or give that backup up with --drop " + pruned.unreadable().getFirst();
+    }
+    if (pruned.spared().isEmpty()
+        && pruned.failures().stream().noneMatch(ArchiveException::concernsOneObject)) {
+      return "Nothing is lost. Prune again when the target allows it.";
+    }
+    return "Take a new backup. flotilla backup verify names all damage.";
   }
 }

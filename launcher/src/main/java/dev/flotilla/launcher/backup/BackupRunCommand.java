@@ -6,6 +6,7 @@ import dev.flotilla.backup.service.ArchiveService;
 import dev.flotilla.backup.service.ServiceSettings;
 import dev.flotilla.backup.service.ServiceTask;
 import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.PrivateFiles;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
@@ -117,13 +118,15 @@ final class BackupRunCommand implements Callable<Integer> {
         ArchiveService service =
             new ArchiveService(
                 session,
-                new FolderTarget(folder.resolve("segments")),
+                segments(folder, location),
                 settings,
                 new SystemClock(),
                 ProgressDisplay.meter(terminal),
                 this::log);
         StopSignals signals = StopSignals.install();
-        log("archiving the cluster %s to %s".formatted(session.cluster(), location));
+        log(
+            "archiving the cluster %s to %s"
+                .formatted(session.cluster(), open.archive().store().place()));
         serve(service, signals);
       }
       return ExitCode.DONE;
@@ -140,9 +143,19 @@ final class BackupRunCommand implements Callable<Integer> {
         every, keep, cutEvery, pruneEvery, spoolLimit, writeOptions.readBack());
   }
 
+  /** A spool that was deleted is made again, unless that would also make the target again. */
+  private static FolderTarget segments(Path folder, String target) {
+    return new FolderTarget(
+        folder.resolve("segments"), !folder.toAbsolutePath().normalize().startsWith(target));
+  }
+
   private static DirectoryLock lock(Path folder) {
     try {
-      return DirectoryLock.acquire(folder);
+      PrivateFiles.createFolders(folder);
+      PrivateFiles.restrict(folder);
+      DirectoryLock lock = DirectoryLock.acquire(folder);
+      var _ = PrivateFiles.handOver(folder.resolve("LOCK"));
+      return lock;
     } catch (IOException e) {
       throw CommandFailure.failed(
           "The spool " + folder + " cannot be used: " + e + ".",
@@ -191,7 +204,7 @@ final class BackupRunCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Duration pause = Duration.ZERO;
     while (!stop.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-      pause = task.step();
+      pause = task.stepDespiteBugs();
     }
   }
 

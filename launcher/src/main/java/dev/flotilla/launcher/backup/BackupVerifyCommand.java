@@ -15,6 +15,7 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -65,14 +66,18 @@ final class BackupVerifyCommand implements Callable<Integer> {
     ProgressMeter progress =
         ProgressDisplay.meter(output.json() ? terminal.withoutText() : terminal);
     ArchiveVerifier.Findings found;
+    Forecast forecast;
+    String place;
     try (OpenArchive open = targetOptions.open(target)) {
       Archive archive = open.archive();
+      place = archive.store().place();
       found =
           ArchiveVerifier.verify(
               archive,
               open.generations(only),
               deep ? point -> replay(archive, point, progress) : null,
               progress);
+      forecast = Forecast.of(archive, found.generations());
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
@@ -81,15 +86,25 @@ final class BackupVerifyCommand implements Callable<Integer> {
     }
     boolean intact = found.problems().isEmpty();
     List<String> lines = new ArrayList<>(found.problems());
+    List<String> whole =
+        found.generations().stream()
+            .flatMap(generation -> generation.intact().backups().stream())
+            .map(BackupManifest::getId)
+            .toList();
+    if (!intact) {
+      lines.add("Whole backups: " + (whole.isEmpty() ? "none" : String.join(", ", whole)) + ".");
+    }
+    lines.add(forecast.text());
     if (intact) {
       lines.add(
           terminal.green(
-              "Intact: %d %s, %s%s."
+              "Intact: %d %s, %s%s. The target is %s."
                   .formatted(
                       found.backups(),
                       found.backups() == 1 ? "backup" : "backups",
                       Amounts.bytes(found.bytes()),
-                      deep ? ", replayed and audited" : "")));
+                      deep ? ", replayed and audited" : "",
+                      place)));
     } else {
       lines.add(
           terminal.red(
@@ -106,7 +121,9 @@ final class BackupVerifyCommand implements Callable<Integer> {
             "backups", found.backups(),
             "bytes", found.bytes(),
             "problems", found.problems(),
-            "affected", found.affected()),
+            "affected", found.affected(),
+            "whole", whole,
+            "restore", forecast.document()),
         lines.toArray(String[]::new));
     return intact ? ExitCode.DONE : ExitCode.FAILED;
   }

@@ -168,7 +168,7 @@ public final class CertificateFolder {
       for (Path file : files) {
         String name = String.valueOf(file.getFileName());
         name = name.substring(0, name.length() - CERTIFICATE.length());
-        if (!name.equals(CA)) {
+        if (!name.equals(CA) && !name.startsWith("._")) { // macOS adds those to a copy
           found.put(name, Pem.certificates(file).getFirst());
         }
       }

@@ -35,9 +35,7 @@ public final class RootToken {
   public static Optional<String> createMissing(ClusterConfig config)
       throws IOException, InterruptedException {
     ClusterConfig.Tls tls = config.security().tls();
-    if (tls == null
-        || config.balancer().access() != null // users come from an access file
-        || Files.exists(tls.directory().resolve(ProcessFile.ROOT_TOKEN))) {
+    if (tls == null || !isMissing(config)) {
       return Optional.empty();
     }
     try (Credentials operator = Credentials.load(tls.files(ProcessCredentials.ADMIN))) {
@@ -50,14 +48,36 @@ public final class RootToken {
           Poller.SYSTEM.poll(
               () -> enable(balancer), attempt -> !attempt.token.isEmpty(), TIMEOUT, PAUSE_MILLIS);
       if (last.token.isEmpty()) {
-        return Optional.of(
-            "warning: no token was created, so clients need certificates: "
-                + last.problem
-                + ". To make one: flotilla access enable");
+        return Optional.of(warning(last.problem));
       }
       new CertificateFolder(tls.directory()).write(ProcessFile.ROOT_TOKEN, last.token + "\n", true);
       return Optional.empty();
     }
+  }
+
+  /**
+   * Waits for the token that another process creates as soon as the cluster serves.
+   *
+   * @return a warning if it does not come
+   */
+  public static Optional<String> await(ClusterConfig config, Poller poller)
+      throws InterruptedException {
+    return poller.until(() -> !isMissing(config), TIMEOUT.multipliedBy(3), PAUSE_MILLIS)
+        ? Optional.empty()
+        : Optional.of(warning("see flotilla logs up"));
+  }
+
+  private static boolean isMissing(ClusterConfig config) {
+    ClusterConfig.Tls tls = config.security().tls();
+    return tls != null
+        && config.balancer().access() == null // otherwise users come from that file
+        && !Files.exists(tls.directory().resolve(ProcessFile.ROOT_TOKEN));
+  }
+
+  private static String warning(String problem) {
+    return "warning: no token was created, so clients need certificates: "
+        + problem
+        + ". To make one: flotilla access enable";
   }
 
   private record Attempt(String token, String problem) {}

@@ -7,6 +7,7 @@ import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.raft.env.NodeIdentityFile;
+import dev.flotilla.raft.env.SystemFiles;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.config.ClusterYaml;
@@ -18,8 +19,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The data directory of {@code flotilla up}: one folder per node, {@code logs}, the cluster file
@@ -326,19 +329,47 @@ public final class DataDirectory {
     }
   }
 
-  /** Locks, requests and logs do not count. */
+  /** Locks, requests, logs and empty disks for nodes do not count. */
   private Optional<String> entryOtherThan(List<Path> known) throws IOException {
-    try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
-      for (Path entry : entries) {
-        String name = String.valueOf(entry.getFileName());
-        if (!known.contains(entry)
-            && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, Inbox.NAME, RESTORE_NAME, "logs")
-                .contains(name)) {
-          return Optional.of(name);
-        }
+    for (Path entry : contents(path)) {
+      String name = String.valueOf(entry.getFileName());
+      if (!known.contains(entry)
+          && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, Inbox.NAME, RESTORE_NAME, "logs").contains(name)
+          && !(name.matches("n\\d+|" + ClusterConfig.Tls.DIRECTORY) && isEmptyFolder(entry))) {
+        return Optional.of(name);
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean isEmptyFolder(Path entry) throws IOException {
+    return Files.isDirectory(entry) && contents(entry).isEmpty();
+  }
+
+  private static List<Path> contents(Path folder) throws IOException {
+    try (Stream<Path> entries = Files.list(folder)) {
+      return entries
+          .filter(entry -> !SystemFiles.includes(String.valueOf(entry.getFileName())))
+          .toList();
+    }
+  }
+
+  /** A folder may be a disk of its own, which stays, with the files of its file system. */
+  private static void delete(Path data) throws IOException {
+    if (!Files.isDirectory(data, LinkOption.NOFOLLOW_LINKS)) {
+      Files.deleteIfExists(data);
+      return;
+    }
+    for (Path entry : contents(data)) {
+      FileTree.delete(entry);
+    }
+    try {
+      Files.delete(data);
+    } catch (FileSystemException e) {
+      if (!isEmptyFolder(data)) {
+        throw e;
+      }
+    }
   }
 
   private static String newClusterId() {
@@ -367,7 +398,7 @@ public final class DataDirectory {
       return false;
     }
     for (Path data : dataOf(found.get())) {
-      FileTree.delete(data);
+      delete(data);
     }
     return true;
   }

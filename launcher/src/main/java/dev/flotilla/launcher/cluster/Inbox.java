@@ -1,11 +1,14 @@
 package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -20,7 +23,7 @@ public final class Inbox {
   static final String NAME = "inbox";
 
   private static final Pattern FILE_NAME = Pattern.compile("(\\d{1,18})-(.+)");
-  private static final long WATCH_MILLIS = 200;
+  private static final Duration WATCH_EVERY = Duration.ofMillis(200);
 
   private final Path folder;
 
@@ -46,8 +49,7 @@ public final class Inbox {
         RunningLauncher.lockHolder(dataDirectory)
             .filter(holder -> holder.matches("\\d{1,18}"))
             .flatMap(holder -> FlotillaProcess.find(Long.parseLong(holder), "up"));
-    launcher.ifPresent(process ->
-        Thread.ofPlatform().daemon().name("launcher-watch").start(() -> watch(process, signals)));
+    launcher.ifPresent(process -> watch(process, signals));
     return launcher.map(process -> new Inbox(dataDirectory, process.pid()));
   }
 
@@ -56,14 +58,15 @@ public final class Inbox {
    * ProcessHandle#onExit} polls too, but up to five seconds apart, and counts a zombie as alive.
    */
   private static void watch(ProcessHandle launcher, StopSignals signals) {
-    try {
-      while (FlotillaProcess.runs(launcher)) {
-        Thread.sleep(WATCH_MILLIS);
-      }
-      signals.stop("the supervisor ended");
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    PeriodicTask task = Tasks.PROCESS.named("launcher-watch");
+    task.repeat(
+        WATCH_EVERY,
+        () -> {
+          if (!FlotillaProcess.runs(launcher)) {
+            signals.stop("the supervisor ended");
+            task.close();
+          }
+        });
   }
 
   /** Tells the supervisor that this process now serves under the name. */

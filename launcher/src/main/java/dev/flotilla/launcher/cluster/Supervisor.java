@@ -3,6 +3,8 @@ package dev.flotilla.launcher.cluster;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
@@ -18,7 +20,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +37,7 @@ public final class Supervisor implements AutoCloseable {
   public static final String BALANCER = "balancer";
 
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
-  private static final long POLL_MILLIS = 100;
+  private static final Duration POLL_EVERY = Duration.ofMillis(100);
 
   /** After Ctrl-C the process ends in less than five seconds, including the JVM's exit. */
   private static final Duration STOP_BUDGET =
@@ -55,12 +56,18 @@ public final class Supervisor implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("supervisor").factory());
 
+  private final PeriodicTask polls = Tasks.PROCESS.named("supervisor");
+  private final PeriodicTask requests = Tasks.PROCESS.named("supervisor-inbox");
+  private final PeriodicTask fileWrites = Tasks.PROCESS.named("supervisor-file");
+  private final PeriodicTask relay = Tasks.PROCESS.named("supervisor-relay");
+
   /** Includes the nodes that joined since the start. */
   private ClusterConfig config;
 
   private @Nullable JvmCluster inThisJvm;
   private @Nullable Commands commands;
   private boolean childEnded;
+  private boolean fileIsOutdated;
   private boolean stopped;
 
   /**
@@ -112,18 +119,20 @@ public final class Supervisor implements AutoCloseable {
       spawn(children, node.name(), Redirect.to(logFile(node.name() + ".out")));
     }
     spawn(children, BALANCER, Redirect.to(logFile(BALANCER + ".out")));
+    ClusterConfig first = config;
+    relay.repeat(FailureRelay.EVERY, () -> FailureRelay.send(first, Tasks.PROCESS.failing()));
     startWatching();
   }
 
   private void startWatching() throws IOException {
     file().write(directory.path());
-    watch.scheduleWithFixedDelay(this::poll, 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
+    polls.repeat(watch, Duration.ZERO, POLL_EVERY, this::poll);
   }
 
   private void spawn(Commands children, String name, Redirect output) throws IOException {
     SupervisedProcess process = SupervisedProcess.start(children.of(name, directory), output);
     processes.put(name, process);
-    process.handle().onExit().thenRunAsync(this::poll, watch);
+    process.handle().onExit().thenRunAsync(() -> polls.run(this::poll), watch);
   }
 
   private File logFile(String name) {
@@ -136,20 +145,26 @@ public final class Supervisor implements AutoCloseable {
     }
     Map<String, SupervisedProcess> before = Map.copyOf(processes);
     before.forEach(this::removeIfEnded);
-    serveRequests();
+    requests.run(this::serveRequests);
     Optional<String> dismissal = inThisJvm == null ? Optional.empty() : inThisJvm.stopDismissed();
     dismissal.ifPresent(terminal::line);
-    if (processes.equals(before) && dismissal.isEmpty()) {
+    if (processes.equals(before) && dismissal.isEmpty() && !fileIsOutdated) {
       return;
     }
+    fileIsOutdated = !fileWrites.run(this::writeFile);
+    if (inThisJvm == null && processes.isEmpty()) {
+      signals.stop(ALL_ENDED);
+    }
+  }
+
+  private void writeFile() throws IOException {
     try {
       file().write(directory.path());
     } catch (IOException e) {
-      LOG.warn("event=cluster-file-not-written", e);
-      terminal.problem("warning: cluster.json could not be written: " + e.getMessage());
-    }
-    if (inThisJvm == null && processes.isEmpty()) {
-      signals.stop(ALL_ENDED);
+      if (!fileIsOutdated) {
+        terminal.problem("warning: cluster.json could not be written: " + e.getMessage());
+      }
+      throw e;
     }
   }
 
@@ -182,18 +197,13 @@ public final class Supervisor implements AutoCloseable {
                 String.join(" ", commands.of(name, directory))));
   }
 
-  private void serveRequests() {
-    try {
-      for (Inbox.Request request : inbox.requests()) {
-        // A request waits until the end of the previous process of that name is reported.
-        if (!processes.containsKey(request.name())) {
-          inbox.remove(request);
-          serve(request.name(), request.pid());
-        }
+  private void serveRequests() throws IOException {
+    for (Inbox.Request request : inbox.requests()) {
+      // A request waits until the end of the previous process of that name is reported.
+      if (!processes.containsKey(request.name())) {
+        inbox.remove(request);
+        serve(request.name(), request.pid());
       }
-    } catch (IOException | RuntimeException e) {
-      // An exception would cancel all later polls; the next one may succeed.
-      LOG.warn("event=request-not-served", e);
     }
   }
 
@@ -254,7 +264,8 @@ public final class Supervisor implements AutoCloseable {
   public synchronized boolean stop() {
     stopped = true;
     watch.shutdown();
-    serveRequests();
+    requests.run(this::serveRequests);
+    List.of(polls, requests, fileWrites, relay).forEach(PeriodicTask::close);
     long startNanos = System.nanoTime();
     // Joined nodes stop before those in this JVM, which take over their leaderships.
     boolean orderly = stopProcesses(inThisJvm == null ? STOP_BUDGET : STOP_BUDGET.dividedBy(2));

@@ -13,6 +13,7 @@ import dev.flotilla.launcher.admin.UpgradeCommand;
 import dev.flotilla.launcher.backup.BackupCommand;
 import dev.flotilla.launcher.data.BatchCommand;
 import dev.flotilla.launcher.data.ElectCommand;
+import dev.flotilla.launcher.data.ExpiryCommands;
 import dev.flotilla.launcher.data.ExportCommand;
 import dev.flotilla.launcher.data.ImportCommand;
 import dev.flotilla.launcher.data.KeyCommands;
@@ -66,7 +67,7 @@ public final class CommandTree {
       List.of(
           """
           up start stop restart logs node init balancer
-          get set delete scan cas incr batch shell lock elect watch export import backup restore recover
+          get set delete scan cas incr ttl expire batch shell lock elect watch export import backup restore recover
           status watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
           chaos bench simulate\
           """
@@ -83,7 +84,11 @@ public final class CommandTree {
    * @return the exit code
    */
   public static int execute(Terminal terminal, String... arguments) {
-    return only(terminal, arguments.length == 0 ? "" : arguments[0]).execute(arguments);
+    try {
+      return only(terminal, arguments.length == 0 ? "" : arguments[0]).execute(arguments);
+    } finally {
+      terminal.whenInterrupted("");
+    }
   }
 
   /**
@@ -147,6 +152,7 @@ public final class CommandTree {
       case "backup" -> withHelp(BackupCommand.commandLine(terminal, FACTORY));
       case "chaos" -> withHelp(ChaosCommand.commandLine(terminal));
       case "get", "set", "delete", "cas", "incr" -> withHelp(method(KeyCommands.class, name));
+      case "ttl", "expire" -> withHelp(method(ExpiryCommands.class, name));
       case "status", "health", "verify" -> withHelp(method(ClusterCommands.class, name));
       case "watch-cluster" -> withHelp(method(ClusterCommands.class, "watch"));
       case "bench" -> checkoutProgram(name, "Measures a running cluster.");
@@ -221,6 +227,12 @@ public final class CommandTree {
   }
 
   private static int report(Terminal terminal, Exception exception, ParseResult parsed) {
+    // An interrupt that ends a read from a socket looks like a broken connection.
+    if (exception instanceof InterruptedException
+        || (Thread.currentThread().isInterrupted() && !terminal.interruptNotice().isEmpty())) {
+      terminal.problem(("Interrupted. " + terminal.interruptNotice()).strip());
+      return ExitCode.INTERRUPTED;
+    }
     CommandFailure failure =
         switch (exception) {
           case CommandFailure known -> known;

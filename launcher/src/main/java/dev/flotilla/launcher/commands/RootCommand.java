@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.commands;
 
 import dev.flotilla.launcher.admin.ClusterCommands;
+import dev.flotilla.launcher.data.ExpiryCommands;
 import dev.flotilla.launcher.data.KeyCommands;
 import dev.flotilla.launcher.terminal.Terminal;
 import picocli.CommandLine.Command;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Command;
       "Every command has --help. Exit codes: 0 done, 1 failed, 2 usage, 3 not found,",
       "4 compare failed, 5 no quorum, 70 storage failure, 78 bad configuration, 130 second Ctrl-C."
     })
-public final class RootCommand implements KeyCommands, ClusterCommands {
+public final class RootCommand implements KeyCommands, ExpiryCommands, ClusterCommands {
   private final Terminal terminal;
 
   public RootCommand(Terminal terminal) {

@@ -87,8 +87,9 @@ public final class HttpApi {
    * A response with any status.
    *
    * @param revision of the key after the call; empty when the response has none
+   * @param expiresIn the time that the key has left; empty when the response has none
    */
-  public record Response(int status, byte[] body, String revision, String group) {
+  public record Response(int status, byte[] body, String revision, String group, String expiresIn) {
     /** The body as JSON; an empty object when it is something else. */
     public ObjectNode document() {
       return Json.parseObject(body).orElseGet(Json.MAPPER::createObjectNode);
@@ -336,7 +337,8 @@ public final class HttpApi {
           status,
           body,
           Objects.toString(connection.getHeaderField("ETag"), "").replace("\"", ""),
-          Objects.toString(connection.getHeaderField(GROUP), ""));
+          Objects.toString(connection.getHeaderField(GROUP), ""),
+          Objects.toString(connection.getHeaderField("X-Flotilla-Expires-In"), ""));
     }
   }
 

@@ -82,6 +82,7 @@ public final class BatchCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     BatchRun run = new BatchRun(options.client()::batch, this::report);
     try (InputStream in = ValueInput.open(file, standardInput)) {
+      terminal.whenInterrupted("Lines without a result may have taken effect too.");
       send(in, run);
     }
     if (failed > 0) {

@@ -51,6 +51,7 @@ public final class ExportCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (FlotillaClient client = options.connect()) {
+      terminal.whenInterrupted("The export is incomplete.");
       ExportMarks.Writer out =
           new ExportMarks.Writer(new BufferedOutputStream(terminal.out(), 64 << 10));
       Iterable<StoredKey> keys = client.scan(Request.scan(prefix).withValues())::iterator;
@@ -66,6 +67,9 @@ public final class ExportCommand implements Callable<Integer> {
       out.finish();
       checkOutput(out.count());
       terminal.problem("%,d keys exported".formatted(out.count()));
+      if (out.count() == 0) {
+        PatternHint.print(prefix, terminal, options);
+      }
     }
     return ExitCode.DONE;
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -10,8 +11,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * What shows that an export is complete. Every line has the field {@value #MARK}, and the last one
- * has the number of lines in {@value #TOTAL}. An export without keys is a single space, because no
- * output at all is what a failed export leaves.
+ * has the number of lines in {@value #TOTAL}. An export without keys is one line with only that
+ * field, because no output at all is what a failed export leaves.
  *
  * <p>The marks are fields and not lines of their own, so that programs can treat each line as a
  * key. Exports may be sorted or joined. Lines without a mark are not counted.
@@ -19,7 +20,9 @@ import tools.jackson.databind.node.ObjectNode;
 final class ExportMarks {
   static final String MARK = "export";
   static final String TOTAL = "export_keys";
-  static final String NO_KEYS = " ";
+
+  /** What version 0.3 printed for no keys. */
+  static final String OLD_NO_KEYS = " ";
 
   private long marked;
   private long announced;
@@ -47,13 +50,18 @@ final class ExportMarks {
     }
 
     void finish() throws IOException {
-      write(latest == null ? NO_KEYS : latest.put(TOTAL, count) + "\n");
+      write((latest == null ? Json.MAPPER.createObjectNode() : latest).put(TOTAL, count) + "\n");
       out.flush();
     }
 
     private void write(String text) throws IOException {
       out.write(text.getBytes(StandardCharsets.UTF_8));
     }
+  }
+
+  /** Whether the line is a whole export without keys. */
+  static boolean isEmptyExport(JsonNode line) {
+    return line.size() == 1 && line.path(TOTAL).asLong(-1) == 0;
   }
 
   void count(JsonNode line) {

@@ -37,7 +37,7 @@ final class ExportReader {
 
   ExportReader(InputStream in) throws UnreadableException {
     try {
-      String noKeys = ExportMarks.NO_KEYS + "\n";
+      String noKeys = ExportMarks.OLD_NO_KEYS + "\n";
       char[] start = new char[noKeys.length()];
       PushbackReader text =
           new PushbackReader(new TextLines(in, MAX_LINE_BYTES).reader(), start.length);

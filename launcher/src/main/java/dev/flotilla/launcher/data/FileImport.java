@@ -109,7 +109,9 @@ final class FileImport {
     try {
       ExportReader reader = new ExportReader(in);
       for (Optional<JsonNode> next = reader.next(); next.isPresent(); next = reader.next()) {
-        add(reader.line(), next.get());
+        if (!ExportMarks.isEmptyExport(next.get())) {
+          add(reader.line(), next.get());
+        }
       }
       flush();
       Optional<String> problem = reader.whyIncomplete();

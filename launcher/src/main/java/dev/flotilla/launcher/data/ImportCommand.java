@@ -71,6 +71,7 @@ public final class ImportCommand implements Callable<Integer> {
 
   private int readFile() throws IOException {
     try (FlotillaClient client = options.connect()) {
+      terminal.whenInterrupted("Some keys may be written. The same command may run again.");
       FileImport.Counts keys =
           new FileImport(client::executeAll, ifAbsent)
               .read(file, ValueInput::standardInput, partial);

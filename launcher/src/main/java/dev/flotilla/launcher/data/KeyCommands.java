@@ -185,8 +185,13 @@ public interface KeyCommands {
       throw CommandFailure.usage("Which key? KEY is missing.", "As in: flotilla delete greeting");
     }
     Map<String, String> condition = condition(false, revision);
-    Response answer =
-        options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY).orFail(key);
+    Response answer = options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY);
+    Optional<String> hint = PatternHint.of(key);
+    if (answer.isAbsent() && hint.isPresent()) {
+      throw CommandFailure.notFound(
+          "There is no key " + key + ".", hint.get() + " See flotilla delete --prefix.");
+    }
+    var _ = answer.orFail(key);
     options.print(
         terminal(), Json.object("key", key, "deleted", true, "group", answer.group()), "deleted");
     return ExitCode.DONE;
@@ -203,11 +208,15 @@ public interface KeyCommands {
           all ? "--all takes no KEY." : "The prefix is empty.",
           "For some keys: flotilla delete --prefix PREFIX. For every key: flotilla delete --all");
     }
+    terminal().whenInterrupted("Some keys may be deleted. Repeat the command to delete the rest.");
     long deleted = PrefixDelete.run(options.client(), prefix);
     options.print(
         terminal(),
         Json.object("prefix", prefix, "deleted", deleted),
         "deleted " + deleted + (deleted == 1 ? " key" : " keys"));
+    if (deleted == 0) {
+      PatternHint.print(prefix, terminal(), options);
+    }
     return ExitCode.DONE;
   }
 

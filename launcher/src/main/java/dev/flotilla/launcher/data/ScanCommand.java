@@ -72,6 +72,7 @@ public final class ScanCommand implements Callable<Integer> {
   private final Terminal terminal;
   private final List<JsonNode> rows = new ArrayList<>();
   private boolean headerPrinted;
+  private long printed;
 
   public ScanCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -89,13 +90,14 @@ public final class ScanCommand implements Callable<Integer> {
     printRows();
     if (more) {
       printTruncationNote();
+    } else if (printed == 0) {
+      PatternHint.print(prefix, terminal, options);
     }
     return ExitCode.DONE;
   }
 
   /** Prints pages as they arrive. Returns whether more keys follow. */
   private boolean printPages(HttpApi api) {
-    long printed = 0;
     String cursor = "";
     while (true) {
       // One more than is printed, because a cursor does not prove that another key follows.

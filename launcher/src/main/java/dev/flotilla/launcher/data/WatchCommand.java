@@ -79,6 +79,7 @@ public final class WatchCommand implements Callable<Integer> {
     }
     try (FlotillaClient client = options.connect()) {
       Function<Duration, List<Change>> next = open(client);
+      PatternHint.print(prefix, terminal, options);
       terminal.problem(sharded ? WATCHING_SHARDED : WATCHING_ETCD);
       for (long printed = 0; count == 0 || printed < count; ) {
         List<Change> changes = next.apply(POLL_TIMEOUT);

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.guard;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -13,6 +14,14 @@ final class CallerEnvironment {
   private static final String SAVED = "FLOTILLA_CALLER_";
 
   private CallerEnvironment() {}
+
+  /** Keeps the caller's options for Java from the guard's JVM, if the command gets them back. */
+  static void removeJavaOptions(Map<String, String> environment) {
+    if (environment.containsKey(SAVED + "COUNT")) {
+      List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
+          .forEach(environment::remove);
+    }
+  }
 
   /** Keeps the fencing token. Changes nothing if Flotilla was started without the script. */
   static void restore(Map<String, String> environment) {

@@ -59,6 +59,7 @@ public final class GuardProcess {
       server.bind(UnixDomainSocketAddress.of(socket));
       ProcessBuilder builder = new ProcessBuilder(commandLine(socket, command)).inheritIO();
       builder.environment().put(CallerEnvironment.TOKEN, Long.toString(token));
+      CallerEnvironment.removeJavaOptions(builder.environment());
       Process guard = builder.start();
       var _ = guard.onExit().thenRun(() -> close(server)); // ends the wait below
       GuardProcess started = new GuardProcess(guard, new LineChannel(server.accept()));

@@ -7,6 +7,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.FileTree;
+import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.json.Json;
 import java.io.File;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import tools.jackson.databind.JsonNode;
  */
 final class LocalRestore {
   private static final long POLL_MILLIS = 100;
+  private static final long STOP_SECONDS = 10;
   private static final int MAX_ANSWER_BYTES = 1 << 20;
 
   @Option(
@@ -96,10 +98,16 @@ final class LocalRestore {
   /**
    * Restores into the nodes, which are starting.
    *
+   * @param limits those that the nodes run with
    * @param quiet whether only problems are printed
    * @return false when it was cancelled
    */
-  boolean run(DataDirectory directory, Terminal terminal, boolean quiet, BooleanSupplier cancelled)
+  boolean run(
+      DataDirectory directory,
+      Tuning.Limits limits,
+      Terminal terminal,
+      boolean quiet,
+      BooleanSupplier cancelled)
       throws IOException, InterruptedException {
     terminal.progress("");
     Process process =
@@ -107,6 +115,9 @@ final class LocalRestore {
                 "--cluster=" + directory.configFile(),
                 "--work-dir=" + directory.restoreFolder(),
                 "--pending-file=" + directory.restoreMarker(),
+                "--override=limits.key-bytes=" + limits.keyBytes(),
+                "--override=limits.value-bytes=" + limits.valueBytes(),
+                "--override=limits.mailbox-bytes=" + limits.mailboxBytes(),
                 "--timeout=3m",
                 "--open") // as every new cluster of flotilla up is
             .redirectErrorStream(false)
@@ -120,7 +131,11 @@ final class LocalRestore {
         }
       }
     } finally {
-      process.destroyForcibly();
+      // On SIGTERM it deletes the data that it has decrypted.
+      process.destroy();
+      if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+        process.destroyForcibly();
+      }
     }
     if (process.exitValue() == ExitCode.DONE) {
       FileTree.delete(directory.restoreFolder());

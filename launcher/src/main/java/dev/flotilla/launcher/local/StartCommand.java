@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.Poller;
@@ -13,6 +14,7 @@ import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.DirectoryLock;
+import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.server.node.PrivateDirectory;
@@ -176,11 +178,20 @@ public final class StartCommand implements Callable<Integer> {
     command.addAll(up.arguments(directory.path()));
     long startMillis = System.currentTimeMillis();
     Process process = dependencies.starter().start(command, log);
-    return await(process, startMillis, directory.path(), log);
+    ProcessFile file = await(process, startMillis, directory.path(), log);
+    if (file.certificates() != null) {
+      RootToken.await(
+              ClusterYaml.read(directory.configFile(), up.overrides()), dependencies.poller())
+          .ifPresent(terminal::problem);
+    }
+    return file;
   }
 
   private ProcessFile await(Process process, long startMillis, Path directory, Path log)
       throws IOException, InterruptedException {
+    terminal.whenInterrupted(
+        "The cluster goes on starting. See: flotilla logs -f%1$s. To end it: flotilla stop%1$s"
+            .formatted(clusterOption.argument()));
     if (!output.json()) {
       terminal.line("Starting in the background, pid " + process.pid() + ". Output: " + log);
     }

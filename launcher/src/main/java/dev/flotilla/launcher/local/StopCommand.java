@@ -77,6 +77,7 @@ public final class StopCommand implements Callable<Integer> {
           "The system does not let this user end process " + pid + ".",
           "Stop it as the user who started it.");
     }
+    terminal.whenInterrupted("The cluster goes on stopping. Repeat the command to wait for it.");
     boolean ended = poller.until(launcher::hasEnded, END_TIMEOUT, POLL_MILLIS);
     boolean killed = false;
     if (!ended && kill) {

@@ -36,11 +36,9 @@ import dev.flotilla.server.node.ProcessTerminator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -142,7 +140,8 @@ public final class UpCommand implements Callable<Integer> {
         new Supervisor(directory, config, terminal, signals, etcdProblem)) {
       start(supervisor, config, directory);
       if (backup != null
-          && !options.restore.run(directory, terminal, output.json(), signals::isRequested)) {
+          && !options.restore.run(
+              directory, config.tuning().limits(), terminal, output.json(), signals::isRequested)) {
         stop(supervisor);
         throw new CommandFailure(
             ExitCode.INTERRUPTED, "The restore was stopped.", "Repeat the command to finish it.");
@@ -320,8 +319,8 @@ public final class UpCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     boolean isNew =
         config.bootstrap()
-            && Collections.disjoint(
-                DataDirectory.formats(config), Set.of(Levels.V0_1, Levels.V0_2));
+            && DataDirectory.formats(config).stream()
+                .noneMatch(format -> format >= Levels.V0_1 && format < Levels.NEWEST);
     if (isNew || new UpgradeReport(found.view()).level() >= Levels.NEWEST) {
       return;
     }

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.recover;
 
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.archive.RestorePoint;
 import dev.flotilla.backup.grpc.GrpcRecoveryPorts;
 import dev.flotilla.backup.recover.ArchivedLog;
 import dev.flotilla.backup.recover.GroupRecovery;
@@ -189,8 +190,9 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   private ArchivedLog endOf(Archive backups) throws IOException {
-    return new ArchivedLog(
-        backups, backups.choose(new RestoreGoal.End(), generation), generation != null);
+    RestorePoint end = backups.choose(new RestoreGoal.End(), generation);
+    end.notices().forEach(terminal::problem);
+    return new ArchivedLog(backups, end, generation != null);
   }
 
   private void confirm() throws IOException {

@@ -109,6 +109,7 @@ public final class RestartCommand implements Callable<Integer> {
               .map(node -> node.name() + (shell == null ? "" : ": " + shell.commandFor(node)))
               .toList();
       if (dryRun) {
+        restart.requireMajorities(nodes, restarter);
         plan.forEach(terminal::line);
       } else {
         restart.run(nodes, restarter, warmUp);
@@ -187,6 +188,10 @@ public final class RestartCommand implements Callable<Integer> {
       Node node = RestartSteps.find(view, name);
       RestartSteps steps = steps(cluster, options);
       steps.requireSpare(view, node);
+      terminal.whenInterrupted(
+          "The turn may be reserved. To give it up: flotilla restart cancel "
+              + name
+              + options.cluster.argument());
       var _ = steps.begin(node, validity);
     }
     terminal.line(
@@ -207,6 +212,8 @@ public final class RestartCommand implements Callable<Integer> {
       Node node = RestartSteps.find(cluster.view(), name);
       RestartSteps steps = steps(cluster, options);
       Optional<Restart> started = steps.current().filter(it -> it.getNode() == node.id());
+      terminal.whenInterrupted(
+          "A reserved turn stays until it expires. Repeat the command to end it.");
       // Without a permit, as when this is repeated, any process of the node will do.
       steps.awaitReturn(
           node, started.orElse(Restart.newBuilder().setNode(node.id()).build()), () -> {});

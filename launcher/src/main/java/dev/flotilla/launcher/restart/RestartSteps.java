@@ -81,6 +81,32 @@ final class RestartSteps {
   }
 
   /**
+   * Waits until the groups of the nodes that stop with this one can spare them.
+   *
+   * @throws CommandFailure when they cannot
+   */
+  void awaitCompanions(Node node, List<Node> companions) throws InterruptedException {
+    List<String> obstacles =
+        await(
+            node.name() + " waits: ",
+            () ->
+                companions.stream()
+                    .flatMap(other ->
+                        check(other).stream()
+                            .map(why -> other.name() + " stops with it, and " + why))
+                    .toList());
+    if (!obstacles.isEmpty()) {
+      throw mustNotStop(node, obstacles);
+    }
+  }
+
+  private static CommandFailure mustNotStop(Node node, List<String> obstacles) {
+    return CommandFailure.noQuorum(
+        "%s must not stop: %s.".formatted(node.name(), String.join("; ", obstacles)),
+        "It was left alone. See flotilla status.");
+  }
+
+  /**
    * Waits for the node's turn, takes the permit, and moves the node's leaderships away.
    *
    * @throws CommandFailure when its turn did not come
@@ -98,9 +124,7 @@ final class RestartSteps {
             });
     Restart restart = taken.get();
     if (restart == null) {
-      throw CommandFailure.noQuorum(
-          "%s must not stop: %s.".formatted(node.name(), String.join("; ", obstacles)),
-          "It was left alone. See flotilla status.");
+      throw mustNotStop(node, obstacles);
     }
     moveLeaders(node);
     return restart;

@@ -23,6 +23,11 @@ final class RollingRestart {
      * @throws CommandFailure when it failed, and is not under way any more
      */
     void restart(Node node, Runnable meanwhile) throws InterruptedException;
+
+    /** Whether the restart of one node is known to stop another too. */
+    default boolean alsoStops(Node restarted, Node other) {
+      return false;
+    }
   }
 
   /** How long the permit outlives this process, if it is killed. */
@@ -72,13 +77,50 @@ final class RollingRestart {
     return view.groups().stream().anyMatch(group -> group.member(node.id()).isPresent());
   }
 
+  /** Refuses a restarter that would stop more of a group than the one voter whose turn it is. */
+  void requireMajorities(List<Node> nodes, Restarter restarter) {
+    ClusterView view = cluster.view();
+    for (Node node : nodes) {
+      for (ClusterView.Group group : view.groups()) {
+        List<String> stopped =
+            group.voters().stream()
+                .map(ClusterView.Member::node)
+                .filter(voter -> restarter.alsoStops(node, voter))
+                .map(Node::name)
+                .sorted()
+                .toList();
+        if (stopped.size() > 1) {
+          throw CommandFailure.usage(
+              "The command of --exec is the same for %s, so it would stop %d of the %d voters of %s at once."
+                  .formatted(
+                      String.join(", ", stopped),
+                      stopped.size(),
+                      group.voters().size(),
+                      group.name()),
+              "Nothing was restarted. Give a command that restarts only {node}.");
+        }
+      }
+      companions(view, node, restarter).forEach(other -> steps.requireSpare(view, other));
+    }
+  }
+
+  /** The other nodes that stop with this one. */
+  private static List<Node> companions(ClusterView view, Node node, Restarter restarter) {
+    return view.nodes().stream()
+        .filter(other -> other.id() != node.id() && restarter.alsoStops(node, other))
+        .toList();
+  }
+
   void run(List<Node> nodes, Restarter restarter, Duration warmUp) throws InterruptedException {
+    requireMajorities(nodes, restarter);
     for (int done = 0; done < nodes.size(); done++) {
+      String rest = "To go on from here, add: --nodes " + names(nodes.subList(done, nodes.size()));
+      terminal.whenInterrupted(
+          "No further node is restarted, but %s may be down; see flotilla status. %s"
+              .formatted(nodes.get(done).name(), rest));
       try {
         restart(nodes.get(done), restarter, warmUp);
       } catch (CommandFailure e) {
-        String rest =
-            "To go on from here, add: --nodes " + names(nodes.subList(done, nodes.size()));
         throw new CommandFailure(e.exitCode(), e.text(), (e.advice() + " " + rest).strip(), e);
       }
     }
@@ -90,6 +132,7 @@ final class RollingRestart {
 
   private void restart(Node node, Restarter restarter, Duration warmUp)
       throws InterruptedException {
+    steps.awaitCompanions(node, companions(cluster.view(), node, restarter));
     Restart restart = steps.begin(node, VALIDITY);
     long startNanos = poller.nanoTime();
     Renewal renewal = new Renewal(restart);

@@ -41,8 +41,16 @@ final class ShellRestarter implements RollingRestart.Restarter {
 
   /** The command that restarts this node. */
   String commandFor(Node node) {
-    String host = HostPort.parse(node.address()).map(HostPort::host).orElse("");
-    return fill(fill(template, NODE, node.name()), HOST, host);
+    return fill(fill(template, NODE, node.name()), HOST, host(node));
+  }
+
+  @Override
+  public boolean alsoStops(Node restarted, Node other) {
+    return !template.contains(NODE) && host(restarted).equalsIgnoreCase(host(other));
+  }
+
+  private static String host(Node node) {
+    return HostPort.parse(node.address()).map(HostPort::host).orElse("");
   }
 
   private static String fill(String command, String placeholder, String value) {

@@ -11,6 +11,9 @@ import dev.flotilla.backup.seed.FounderException;
 import dev.flotilla.backup.seed.Founders;
 import dev.flotilla.backup.seed.GrpcSeedNode;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.upgrade.UpgradeReport;
+import dev.flotilla.kv.KvCopy;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.RestoreOptions;
@@ -23,11 +26,13 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.server.layout.FileLayout;
 import java.io.IOException;
@@ -37,6 +42,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -111,6 +117,10 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;
 
+  /** The {@code --set} of {@code up --restore}, which its cluster file does not have. */
+  @Option(names = "--override", hidden = true)
+  private List<String> overrides = new ArrayList<>();
+
   private final Terminal terminal;
   private final Map<String, @Nullable Object> document = Json.object();
 
@@ -127,7 +137,7 @@ public final class RestoreCommand implements Callable<Integer> {
               Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
         }
       } else {
-        run(options.cluster().config());
+        run(options.cluster().config(Overrides.of(overrides, System.getenv())));
       }
       return ExitCode.DONE;
     } catch (RestoreRefusedException e) {
@@ -152,11 +162,15 @@ public final class RestoreCommand implements Callable<Integer> {
       Rebuild.requireKeyspaces(source.keyspaces(), founded);
       document.put("cluster", config.clusterId());
       document.put("source", source.description());
-      document.put("time", Instant.ofEpochMilli(source.millis()).toString());
+      document.put("time", Instant.ofEpochMilli(source.trueMillis()).toString());
       document.put("dryRun", dryRun);
+      source.notices().forEach(terminal::problem);
       say((dryRun ? "Dry run of " : "Restoring ") + source.description() + ".");
       if (dryRun) {
-        build(source, founded, work.workspace(), ProgressDisplay.meter(text())).close();
+        try (RestoredCluster built =
+            build(source, founded, work.workspace(), ProgressDisplay.meter(text()))) {
+          built.requireWithin(limits(config));
+        }
         options.print(terminal, document, "Nothing was changed.");
         return;
       }
@@ -195,7 +209,9 @@ public final class RestoreCommand implements Callable<Integer> {
       NewCluster cluster,
       RestoreTarget nodes)
       throws IOException, InterruptedException {
-    cluster.awaitNodes("restore", _ -> false);
+    terminal.whenInterrupted(REPEAT);
+    // Nodes of release 0.3 could not follow a meta of a higher level.
+    int level = new UpgradeReport(cluster.awaitNodes("restore", _ -> false)).commonLevel();
     Optional<List<Seed>> interrupted = nodes.interrupted();
     document.put("resumed", interrupted.isPresent());
     List<Seed> seeds;
@@ -211,7 +227,10 @@ public final class RestoreCommand implements Callable<Integer> {
     } else {
       cluster.requireSameClusterFile();
       ProgressMeter progress = ProgressDisplay.meter(text());
-      try (RestoredCluster built = build(source, founded, workspace, progress)) {
+      ClusterState wanted =
+          new StateChange(founded).put(ClusterLevel.newBuilder().setLevel(level).build()).result();
+      try (RestoredCluster built = build(source, wanted, workspace, progress)) {
+        built.requireWithin(limits(cluster.config()));
         if (!built.access().getEnabled() && cluster.config().balancer().access() == null && !open) {
           throw NewCluster.refused(
               "the backup has no access control, so everybody who reaches a balancer could do"
@@ -222,11 +241,16 @@ public final class RestoreCommand implements Callable<Integer> {
       }
     }
     nodes.found(seeds);
-    awaitService(cluster);
+    awaitService(cluster, level);
     if (pendingFile != null) {
       Files.deleteIfExists(pendingFile);
     }
     nodes.finish(seeds);
+  }
+
+  private static KvCopy.Sizes limits(ClusterConfig config) {
+    Tuning.Limits limits = config.tuning().limits();
+    return new KvCopy.Sizes(limits.keyBytes(), limits.valueBytes());
   }
 
   private RestoredCluster build(
@@ -251,7 +275,7 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   /** Until a node has read {@code meta}, it gives clients the layout of its file. */
-  private void awaitService(NewCluster cluster) throws InterruptedException {
+  private void awaitService(NewCluster cluster, int level) throws InterruptedException {
     List<String> without = cluster.awaitLeaders();
     if (!without.isEmpty()) {
       throw CommandFailure.noQuorum(
@@ -262,7 +286,7 @@ public final class RestoreCommand implements Callable<Integer> {
     Poller.SYSTEM.until(
         () ->
             cluster.cluster().fetchView().nodes().stream()
-                .allMatch(node -> node.status().getLevel() >= Levels.NEWEST),
+                .allMatch(node -> node.status().getLevel() >= level),
         timeout,
         PAUSE_MILLIS);
   }

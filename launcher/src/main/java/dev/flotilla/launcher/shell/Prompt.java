@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jline.reader.EndOfFileException;
@@ -85,9 +86,9 @@ final class Prompt {
   void run() throws InterruptedException {
     while (!session.hasEnded()) {
       try {
-        runUntilCtrlC(reader.readLine("flotilla> "));
+        runUntilCtrlC(reader.readLine(session.isContinued() ? "        > " : "flotilla> "));
       } catch (UserInterruptException _) {
-        // Ctrl-C at the prompt only drops the line.
+        var _ = session.takeBegun(); // Ctrl-C at the prompt only drops the command
       } catch (EndOfFileException _) {
         return;
       }
@@ -112,7 +113,7 @@ final class Prompt {
 
   /** Pasted text may have several lines. They run until one fails. */
   private void runPasted(String text) {
-    for (String line : text.lines().toList()) {
+    for (String line : text.isEmpty() ? List.of("") : text.lines().toList()) {
       if (session.run(line) != ExitCode.DONE || session.hasEnded() || Thread.interrupted()) {
         return;
       }

@@ -33,6 +33,9 @@ import picocli.CommandLine.Spec;
       "commands, options and keys. Ctrl-C ends a command; Ctrl-D or exit ends the shell. The history is",
       "in ~/.local/state/flotilla/history, without the lines that begin with a blank.",
       "",
+      "A backslash continues a line. Put JSON and paths with backslashes in single quotes; without them,",
+      "the line is refused. A command's name may be in any case, and del is short for delete.",
+      "",
       "From a pipe, the first command that fails ends the shell with its exit code.",
       "",
       "The shell's options are the defaults of its commands. Servers, lock, elect, backup, restore and",
@@ -44,9 +47,6 @@ import picocli.CommandLine.Spec;
       "  flotilla shell --keep-going < commands.txt"
     })
 public final class ShellCommand implements Callable<Integer> {
-  /** Room for the largest value, with its quotes. */
-  private static final int MAX_LINE_BYTES = 8 << 20;
-
   private static final Set<String> OTHER_NAMES_OF_CLUSTER = Set.of("--balancer", "--config");
 
   /** Builds command lines. The tree of commands contains this one, so it cannot be named here. */
@@ -112,13 +112,13 @@ public final class ShellCommand implements Callable<Integer> {
   private int runAll(ShellSession session, InputStream in) {
     int first = ExitCode.DONE;
     try {
-      TextLines lines = new TextLines(in, MAX_LINE_BYTES);
+      TextLines lines = new TextLines(in, ShellSession.MAX_LINE_BYTES);
       while (!session.hasEnded()) {
         Optional<String> line = lines.next();
-        if (line.isEmpty()) {
+        if (line.isEmpty() && !session.isContinued()) {
           break;
         }
-        int code = session.run(line.get());
+        int code = line.isPresent() ? session.run(line.get()) : session.runBegun();
         if (code != ExitCode.DONE) {
           terminal.problem("Line %d ended with exit code %d.".formatted(lines.number(), code));
           if (!keepGoing) {

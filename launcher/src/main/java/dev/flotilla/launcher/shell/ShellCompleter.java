@@ -21,7 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
 final class ShellCompleter implements Completer {
   private static final int MAX_KEYS = 100;
   private static final Set<String> TAKE_A_KEY =
-      Set.of("get", "set", "delete", "cas", "incr", "scan", "export");
+      Set.of("get", "set", "delete", "del", "cas", "incr", "ttl", "expire", "scan", "export");
 
   private final ShellSession session;
 

@@ -6,6 +6,7 @@ import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -28,10 +29,20 @@ final class ShellSession {
   private static final Map<String, String> OWN_PROCESS_WITH =
       Map.of("logs", "--follow", "import", "--etcd");
 
+  private static final int MAX_CONTINUED_LINES = 1_000;
+
+  /** Room for the largest value, with its quotes. */
+  static final int MAX_LINE_BYTES = 8 << 20;
+
   private final ShellCommand.Commands commands;
   private final Terminal terminal;
   private final Map<String, String> defaults;
   private volatile boolean ended;
+
+  /** The lines so far of a command that is continued. */
+  private final StringBuilder begun = new StringBuilder();
+
+  private int begunLines;
 
   /**
    * @param defaults values of options, by name, for the commands that do not give them
@@ -52,19 +63,48 @@ final class ShellSession {
     return commands.of(terminal, name).getCommandSpec();
   }
 
+  /** Whether the last line has ended with a backslash, so that its command waits for more. */
+  boolean isContinued() {
+    return begunLines > 0;
+  }
+
+  /** Forgets a command that is continued, and returns its lines. */
+  String takeBegun() {
+    String lines = begun.toString();
+    begun.setLength(0);
+    begunLines = 0;
+    return lines;
+  }
+
   /**
-   * Runs a line and prints its result or its error.
+   * Runs a line and prints its result or its error, unless the line is continued.
    *
    * @return the exit code
    */
   int run(String line) {
+    begun.append(isContinued() ? "\n" : "").append(line);
+    if (++begunLines > MAX_CONTINUED_LINES || begun.length() > MAX_LINE_BYTES) {
+      ended = true; // the rest of the command must not run as commands of its own
+      var _ = takeBegun();
+      return report(
+          terminal, CommandFailure.usage("A command has more than 1,000 lines or 8 MiB.", ""));
+    }
+    return ShellWords.isContinued(begun.toString()) ? ExitCode.DONE : runBegun();
+  }
+
+  /** Runs the lines so far. At the end of the input, this reports a command that lacks its end. */
+  int runBegun() {
     try {
-      List<String> words = new ArrayList<>(ShellWords.split(line));
+      List<String> words = new ArrayList<>(ShellWords.split(takeBegun()));
       if (!words.isEmpty() && words.getFirst().matches("(\\./)?flotilla")) {
         words.removeFirst(); // pasted from the manual or from a message
       }
       if (words.isEmpty()) {
         return ExitCode.DONE;
+      }
+      String name = words.getFirst().toLowerCase(Locale.ROOT);
+      if (!name.startsWith("-")) {
+        words.set(0, name.equals("del") ? "delete" : name);
       }
       if (words.equals(List.of("exit")) || words.equals(List.of("quit"))) {
         ended = true;
@@ -83,6 +123,7 @@ final class ShellSession {
   /** Runs a command that prints to the given terminal. */
   int execute(Terminal to, List<String> words) {
     CommandLine root = commands.of(to, words.getFirst());
+    root.setSubcommandsCaseInsensitive(true);
     root.setDefaultValueProvider(this::defaultOf);
     root.setParameterExceptionHandler((wrong, _) -> report(to, misuse(wrong)));
     root.setExecutionStrategy(parsed -> {
@@ -98,6 +139,7 @@ final class ShellSession {
     try {
       return root.execute(words.toArray(String[]::new));
     } finally {
+      to.whenInterrupted("");
       release(root.getCommandSpec());
     }
   }

@@ -80,6 +80,10 @@ public final class ChangeDisplay {
       Predicate<Overview> holds)
       throws InterruptedException {
     Terminal text = options.json() ? terminal.withoutText() : terminal;
+    if (!flags.dryRun) {
+      terminal.whenInterrupted(
+          GOES_ON + " See also: flotilla status" + options.cluster().argument());
+    }
     text.line(change.summary() + estimate(change));
     ObjectNode document = Json.MAPPER.valueToTree(change);
     if (flags.dryRun || flags.noWait) {
@@ -135,11 +139,11 @@ public final class ChangeDisplay {
     if (change.slots() == 0 && change.bytes() == 0) {
       return "";
     }
-    return " To move: %s%s, in about %s."
+    return " To move: %s%s%s."
         .formatted(
             change.slots() == 0 ? "" : change.slots() + " slots with ",
             Amounts.bytes(change.bytes()),
-            Amounts.seconds(change.seconds()));
+            change.seconds() == 0 ? "" : ", in about " + Amounts.seconds(change.seconds()));
   }
 
   /** For {@code status}: the progress, and a line for each move. Empty when nothing changes. */
@@ -170,9 +174,11 @@ public final class ChangeDisplay {
   static String line(Overview.Progress progress) {
     StringJoiner line = new StringJoiner("; ");
     String left =
-        "%s and about %s left"
-            .formatted(
-                Amounts.bytes(progress.bytesLeft()), Amounts.seconds(progress.secondsLeft()));
+        Amounts.bytes(progress.bytesLeft())
+            + (progress.secondsLeft() == 0
+                ? ""
+                : " and about " + Amounts.seconds(progress.secondsLeft()))
+            + " left";
     if (progress.slotsLeft() > 0) {
       int moved = progress.slotsTotal() - progress.slotsLeft();
       line.add("%s of %s slots moved, %s".formatted(moved, progress.slotsTotal(), left));

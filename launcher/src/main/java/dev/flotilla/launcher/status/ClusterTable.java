@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.status;
 
-import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.ClusterView.Group;
@@ -23,7 +23,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -107,28 +106,45 @@ public final class ClusterTable {
     if (overview != null) {
       lines.addAll(changes(overview.spareNodes(), overview.progress()));
     }
-    backup().map(ClusterTable::backupLine).ifPresent(lines::add);
+    view.backup()
+        .ifPresent(backup ->
+            lines.addAll(
+                backupLines(
+                    BackupTarget.in(backup),
+                    backup.hasRestorableAgeMillis() ? backup.getRestorableAgeMillis() : null)));
     HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
   }
 
-  /** From the leader of {@code meta} if it answers, because the labels are its time. */
-  private Optional<BackupStatus> backup() {
-    return rows().stream()
-        .filter(row -> row.member().state() != State.UNREACHABLE)
-        .filter(row -> row.member().node().status().hasBackup())
-        .max(
-            Comparator.comparing(row ->
-                row.group().name().equals(GroupView.META) && row.member().state() == State.LEADER))
-        .map(row -> row.member().node().status().getBackup());
+  /** The worst target's age, and a line for each target. */
+  public static List<String> backupLines(
+      List<BackupTarget> targets, @Nullable Long worstAgeMillis) {
+    if (targets.stream().anyMatch(target -> !target.ageKnown())) {
+      return List.of("Backups: their age is not known while meta has no leader.");
+    }
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "Backups: "
+            + (targets.size() > 1 ? "in the worst target, " : "")
+            + age(worstAgeMillis)
+            + ".");
+    for (BackupTarget target : targets) {
+      String note = target.limitMillis() == null ? "; no further backup is expected" : "";
+      lines.add(
+          "  "
+              + target.name()
+              + ": "
+              + age(target.restorableAgeMillis())
+              + (target.late() ? "; late" : note));
+    }
+    return lines;
   }
 
-  static String backupLine(BackupStatus backup) {
-    return backup.hasRestorableAgeMillis()
-        ? "Backups: the newest restorable point is %s old."
-            .formatted(Amounts.seconds(backup.getRestorableAgeMillis() / 1_000))
-        : "Backups: none is complete yet.";
+  private static String age(@Nullable Long millis) {
+    return millis == null
+        ? "none is complete yet"
+        : "the newest restorable point is " + Amounts.seconds(millis / 1_000) + " old";
   }
 
   /** Empty when every node has replicas and nothing changes. */
@@ -157,9 +173,11 @@ public final class ClusterTable {
           finding.sinceMillis() == 0 ? "" : "since " + time(finding.sinceMillis()) + ", ";
       lines.add(terminal.dim("  " + since + "docs/runbook.md: " + finding.runbook().heading()));
     }
+    UnaryOperator<String> serving =
+        diagnosis.findings().isEmpty() ? terminal::green : terminal::yellow;
     lines.add(
         diagnosis.isServing()
-            ? terminal.green(diagnosis.conclusion())
+            ? serving.apply(diagnosis.conclusion())
             : terminal.red(diagnosis.conclusion()));
     return String.join(System.lineSeparator(), lines);
   }
@@ -184,7 +202,8 @@ public final class ClusterTable {
       document.put("progress", overview.progress());
       document.put("spareNodes", overview.spareNodes());
     }
-    backup()
+    view.backup().ifPresent(backup -> document.put("backupTargets", BackupTarget.in(backup)));
+    view.backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
     document.put("hotSlots", HotSlot.in(view));

@@ -17,6 +17,7 @@ public final class Terminal {
   private final boolean interactive;
   private final boolean colour;
   private int progressWidth;
+  private volatile String interruptNotice = "";
 
   public Terminal(PrintStream out, PrintStream err, boolean interactive, boolean colour) {
     this.out = out;
@@ -72,6 +73,19 @@ public final class Terminal {
       out.print("\r" + " ".repeat(progressWidth) + "\r");
       progressWidth = 0;
     }
+  }
+
+  /**
+   * Sets what the user must be told if the command is interrupted from now on.
+   *
+   * @param notice what goes on or stays half done, and what to do about it; empty = nothing
+   */
+  public void whenInterrupted(String notice) {
+    interruptNotice = notice;
+  }
+
+  public String interruptNotice() {
+    return interruptNotice;
   }
 
   /** Whether standard output is a terminal whose lines can be overwritten. */

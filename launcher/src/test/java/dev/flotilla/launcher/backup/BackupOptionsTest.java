@@ -60,6 +60,24 @@ final class BackupOptionsTest {
     assertThatThrownBy(() -> settings(KEYS, "s3://")).hasMessageContaining("s3://BUCKET/PREFIX");
   }
 
+  @Test
+  void theVariablesNameAProxyAnAuthorityAndARole() {
+    Map<String, String> pod =
+        Map.of(
+            "AWS_ROLE_ARN", "arn:r\n",
+            "AWS_WEB_IDENTITY_TOKEN_FILE", "/token",
+            "AWS_CA_BUNDLE", "/ca.pem",
+            "HTTPS_PROXY", "u:hidden@proxy",
+            "no_proxy", ".test");
+    S3Settings other = settings(pod, "s3://bucket", "--s3-endpoint=http://127.0.0.1:1");
+    assertThat(other.route())
+        .isEqualTo(new S3Settings.Route("/ca.pem", "", "u:hidden@proxy", ".test"));
+    assertThat(other.login())
+        .isEqualTo(
+            new S3Settings.WebIdentity("arn:r", "flotilla-backup", "/token", other.endpoint()));
+    assertThat(other.toString()).doesNotContain("hidden");
+  }
+
   private void assertRefused(int exitCode, String message, String command) {
     CommandRun run = CommandRun.quick();
     assertThat(run.run(("backup " + command.replace("DIR", temp.toString())).split(" ")))
@@ -79,6 +97,7 @@ final class BackupOptionsTest {
     assertRefused(ExitCode.USAGE, "Expected a folder or s3://", "create gs://bucket");
     assertRefused(ExitCode.USAGE, "either --keep or --drop", "prune DIR/b");
     assertRefused(ExitCode.USAGE, "such as 30s", "prune DIR/b --keep 0d");
+    assertRefused(ExitCode.USAGE, "needs --drop", "prune DIR/b --keep 1d --allow-last");
     assertRefused(ExitCode.USAGE, "--cut-every", "run DIR/b --cut-every 5m");
     assertRefused(ExitCode.USAGE, "--spool-limit", "run DIR/b --spool-limit much");
     assertRefused(ExitCode.NOT_FOUND, "has no backup", "list DIR/b");

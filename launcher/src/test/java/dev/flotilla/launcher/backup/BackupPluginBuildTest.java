@@ -31,6 +31,8 @@ final class BackupPluginBuildTest {
   void checkOut() throws IOException {
     Files.copy(
         Path.of("../flotilla"), root.resolve("flotilla"), StandardCopyOption.COPY_ATTRIBUTES);
+    Files.copy(
+        Path.of("build.sh"), Files.createDirectory(root.resolve("launcher")).resolve("build.sh"));
     Files.writeString(root.resolve("release"), "JAVA_VERSION=\"25\"\n");
     Path bin = Files.createDirectory(root.resolve("bin"));
     Files.writeString(bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n")

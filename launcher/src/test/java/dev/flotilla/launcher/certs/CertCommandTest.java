@@ -63,6 +63,7 @@ class CertCommandTest {
   @Test
   void everyProcessOfTheClusterFileGetsACertificateWithItsAddresses() throws Exception {
     assertThat(run(ExitCode.DONE, "create").out()).contains("tls: tls");
+    Files.writeString(temp.resolve("tls/._n1.crt"), "what macOS adds to a copy");
     assertThat(certificates.issued()).containsOnlyKeys("admin", "balancer", "n1", "n2");
     assertThat(names("n1"))
         .contains("flotilla://shop/node/1", "10.0.0.1", "localhost", "127.0.0.1")

@@ -20,6 +20,8 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DataDirectoryTest {
   @TempDir Path temp;
@@ -138,6 +140,35 @@ class DataDirectoryTest {
     assertThatExceptionOfType(CommandFailure.class)
         .isThrownBy(() -> prepare(8080, 3, 3))
         .withMessageContaining("is not empty (it holds thesis.tex)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"lost+found/#12", ".snapshot/hourly.0", ".DS_Store", "._n1", "n2/lost+found/#12"})
+  void aNewDiskCountsAsEmptyAndKeepsItsOwnFiles(String name) throws Exception {
+    Path own = directory.path().resolve(name);
+    Files.createDirectories(own.getParent());
+    Files.createFile(own);
+
+    directory.prepareRestore(
+        new LocalLayout(8080, 1, 2), new DataDirectory.Restoring("shop", List.of()));
+    ClusterConfig config = prepare(8080, 1, 2);
+    Path log = Files.createDirectories(config.node(2).directory().resolve("wal"));
+    directory.requireOnlyDataOf(config);
+    assertThat(directory.clear()).isTrue();
+
+    assertThat(own).exists();
+    assertThat(log).doesNotExist();
+    directory.requireOnlyDataOf(prepare(8080, 1, 1));
+  }
+
+  @Test
+  void aNodesFolderWithDataIsNotEmpty() throws Exception {
+    Files.createDirectories(directory.path().resolve("n1/lost+found"));
+    Files.createDirectories(directory.path().resolve("n1/wal"));
+    assertThatExceptionOfType(CommandFailure.class)
+        .isThrownBy(() -> prepare(8080, 3, 3))
+        .withMessageContaining("is not empty (it holds n1)");
   }
 
   @Test

@@ -169,4 +169,16 @@ class FileImportTest {
     assertThatThrownBy(() -> importOneKey(new Outcome.Unknown<>("no answer")))
         .hasMessage("The key of line 1 may or may not have been written: no answer.");
   }
+
+  @Test
+  void anExportOfNoKeysIsJsonAndComplete() throws IOException {
+    String none = export(0, 0);
+
+    assertThat(none.lines()).allMatch(line -> Json.MAPPER.readTree(line).isObject());
+    assertThat(written(none)).isZero();
+    assertThat(written(none + export(2, 1) + none)).isEqualTo(2);
+    assertThat(written(" ")).as("as 0.3 wrote it").isZero();
+    assertThatThrownBy(() -> written(none + export(2, 1).lines().findFirst().orElseThrow()))
+        .hasMessageStartingWith("The export is incomplete");
+  }
 }

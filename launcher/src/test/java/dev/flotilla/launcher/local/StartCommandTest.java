@@ -1,9 +1,11 @@
 package dev.flotilla.launcher.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.data.FakeBalancer;
@@ -230,5 +232,52 @@ class StartCommandTest {
                 directory.resolve("new").toString()))
         .isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("./flotilla rather than java");
+  }
+
+  @Test
+  void aSecureClusterIsReadyWhenItsTokenIsThere() throws IOException {
+    Path token = directory.resolve("tls").resolve(ProcessFile.ROOT_TOKEN);
+    Poller makesToken =
+        new Poller(
+            nanos::get,
+            millis -> {
+              nanos.addAndGet(millis * 1_000_000);
+              assertThatCode(() -> Files.writeString(token, "t")).doesNotThrowAnyException();
+            });
+
+    assertThat(startSecure(makesToken)).as(run::err).isZero();
+
+    assertThat(run.out()).contains("its token: cat " + token);
+  }
+
+  @Test
+  void aTokenThatDoesNotComeIsReported() throws IOException {
+    assertThat(startSecure(launcher.withoutWaiting())).isZero();
+
+    assertThat(run.err()).contains("no token was created");
+  }
+
+  private int startSecure(Poller poller) throws IOException {
+    int port = FreePorts.base();
+    StartCommand.Starter starter =
+        (command, output) -> {
+          DataDirectory data = new DataDirectory(directory);
+          assertThatCode(() -> data.prepare(new LocalLayout(port, 1, 1), true, Overrides.none()))
+              .doesNotThrowAnyException();
+          Path tls = Files.createDirectories(directory.resolve("tls"));
+          Process process = comesUp(command, output);
+          Path file = directory.resolve(ProcessFile.NAME);
+          Files.writeString(
+              file, "{\"certificates\":\"" + tls + "\"," + Files.readString(file).substring(1));
+          return process;
+        };
+    return run.run(
+        new StartCommand(
+            run.terminal,
+            new StartCommand.Dependencies(
+                "/x/flotilla", starter, RunningLauncher::lockHolder, poller)),
+        "--data-dir=" + directory,
+        "--base-port=" + port,
+        "--secure");
   }
 }

@@ -38,7 +38,11 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
   private long nowMillis = 1;
   private int voters = 3;
   private int leader = 1;
-  private final long[] backAtMillis = new long[4];
+  private final long[] backAtMillis = new long[7];
+
+  /** Whether n4 to n6 form a second group, on the hosts of n1 to n3. */
+  private boolean secondGroup;
+
   private long metaBackAtMillis;
   private ClusterState state =
       FileLayout.genesis(new LocalLayout(8080, 1, 3).config("c", Path.of("/unused"))).state();
@@ -137,6 +141,27 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
     assertThat(nowMillis).isEqualTo(1);
   }
 
+  @Test
+  void aCommandThatIsTheSameForSeveralVotersIsRefusedAtOnce() {
+    restarter = new ShellRestarter(": {host}", Duration.ofMinutes(1));
+
+    for (CommandFailure failure : List.of(failure(), failure("n2"))) {
+      assertThat(failure.exitCode()).isEqualTo(ExitCode.USAGE);
+      assertThat(failure.text()).contains("n1, n2, n3", "g1");
+    }
+    assertThat(nowMillis).isEqualTo(1);
+  }
+
+  @Test
+  void aCommandThatStopsAWholeHostWaitsForEveryGroupOnIt() {
+    secondGroup = true;
+    backAtMillis[6] = NEVER;
+    restarter = new ShellRestarter(": {host}", Duration.ofMinutes(1));
+
+    assertThat(failure("n2").text()).contains("n5", "g2 would lose its majority: n6");
+    assertThat(state.restart()).isEmpty();
+  }
+
   @Override
   public RestartPermit permit() {
     return permit;
@@ -145,9 +170,9 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
   @Override
   public ClusterView view() {
     Map<String, NodeAnswer> answers = new TreeMap<>();
-    for (int id = 1; id <= voters; id++) {
+    for (int id = 1; id <= (secondGroup ? 6 : voters); id++) {
       answers.put(
-          "h:" + id,
+          address(id),
           nowMillis < backAtMillis[id]
               ? new NodeAnswer.Unreachable("down")
               : new NodeAnswer.Answered(status(id)));
@@ -155,7 +180,14 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
     return ClusterView.of(ClusterView.EMPTY, nowMillis, List.of(), answers);
   }
 
+  private String address(int id) {
+    return (secondGroup ? "h" + id % 3 : "h") + ":" + id;
+  }
+
   private NodeStatus status(int id) {
+    int group = id <= 3 ? 1 : 2;
+    int first = 3 * group - 2;
+    int leads = group == 1 ? leader : first;
     NodeStatus.Builder node =
         NodeStatus.newBuilder()
             .setNode(id)
@@ -163,13 +195,13 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
             .setUptimeMillis(nowMillis - backAtMillis[id]);
     ReplicaStatus.Builder replica =
         node.addReplicasBuilder()
-            .setGroup(1)
-            .setGroupName("g1")
-            .setRole(id == leader ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
-            .setLeader(leader)
+            .setGroup(group)
+            .setGroupName("g" + group)
+            .setRole(id == leads ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
+            .setLeader(leads)
             .setMembershipSettled(true);
-    for (int member = 1; member <= voters; member++) {
-      replica.addMembersBuilder().setNode(member).setAddress("h:" + member).setVoter(true);
+    for (int member = first; member < first + voters; member++) {
+      replica.addMembersBuilder().setNode(member).setAddress(address(member)).setVoter(true);
       replica.addPeersBuilder().setNode(member).setState("replicate");
     }
     return node.build();

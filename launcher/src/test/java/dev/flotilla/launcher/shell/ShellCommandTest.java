@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.SmallCluster;
+import dev.flotilla.text.Durations;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -35,6 +37,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The shell in front of a real cluster: from a pipe, and typed into a terminal. */
 final class ShellCommandTest {
@@ -161,13 +165,16 @@ final class ShellCommandTest {
     Path history = Prompt.historyFile(Map.of("HOME", temp.toString()));
     try (Typist typist = new Typist(history)) {
       typist.enter("set 'typed key' 'wow!!  \\n'");
+      typist.enter("set two \\");
+      typist.enter("lines");
+      typist.enter("get two");
       typist.enter(" set secret hidden");
       typist.enter("watch");
       await(() -> run.err().contains("Watching"));
       typist.console.raise(Signal.INT);
       typist.enter("ge\ttyp\t");
     }
-    assertThat(run.outLines()).endsWith("wow!!  \\n");
+    assertThat(run.outLines()).contains("lines").endsWith("wow!!  \\n");
     assertThat(run.err()).doesNotContain("error");
     assertThat(history).content(UTF_8).contains("typed key").doesNotContain("hidden");
     assertThat(Files.getPosixFilePermissions(history.getParent()))
@@ -177,6 +184,60 @@ final class ShellCommandTest {
       typist.enter("\u0010"); // Ctrl-P: the line before
     }
     assertThat(run.outLines()).endsWith("wow!!  \\n", "wow!!  \\n");
+  }
+
+  @Test
+  void theWordsOfOtherShellsWork() {
+    String lines = "SET t 1\nttl t\nEXPIRE t 600\nttl t\nexpire t 2h\nTtl t -o json\ndel t\n";
+
+    assertThat(pipe(lines + "ttl t\nexpire t 1m\nEXIT\nincr t\n", "--keep-going"))
+        .as(run::err)
+        .isEqualTo(ExitCode.NOT_FOUND);
+
+    assertThat(run.outLines()).hasSize(7).endsWith("deleted");
+    assertThat(run.outLines().get(1)).isEqualTo("none");
+    assertThat(Durations.parse(run.outLines().get(3)))
+        .isBetween(Duration.ofMinutes(1), Duration.ofMinutes(10));
+    assertThat(Json.MAPPER.readTree(run.outLines().get(5)).path("expiresInMillis").asLong())
+        .isBetween(3_600_000L, 7_200_000L);
+    assertThat(run.err())
+        .contains("Line 8 ended with exit code 3", "Line 9 ended with exit code 3");
+  }
+
+  @Test
+  void aBackslashContinuesALineAndNoPartRunsAlone() {
+    String lines =
+        "set long \\\r\n  \"a\\\nb\" # c\\\nget long\nset p C:\\x \\\nincr p\nget p\nset q r\\";
+
+    assertThat(pipe(lines, "--keep-going")).isEqualTo(ExitCode.USAGE);
+
+    assertThat(run.outLines()).hasSize(2).endsWith("ab");
+    assertThat(run.err()).contains("There is no key p.", "ends with a backslash");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"scan", "export", "delete --prefix", "delete"})
+  void aPatternThatMatchesNothingGetsAHint(String command) {
+    pipe("set acct/1 x\n" + command + " \"acct/*\"\n");
+
+    assertThat(run.err()).contains("not a pattern", "prefix acct/.");
+  }
+
+  @Test
+  void aStarThatBelongsToAKeyGetsNoHint() {
+    assertThat(pipe("set star/* x\nscan star/*\nscan nothing/\ndelete --prefix star/*\n")).isZero();
+
+    assertThat(run.err()).isEmpty();
+  }
+
+  @Test
+  void aWatchOfAPatternGetsAHintAtOnce() throws InterruptedException {
+    Thread watch = Thread.startVirtualThread(() -> session().run("watch --sharded acct/*"));
+    await(() -> run.err().contains("Watching"));
+    watch.interrupt();
+    watch.join();
+
+    assertThat(run.err()).contains("not a pattern");
   }
 
   /** Types into a shell of its own, each line when its prompt has appeared. */

@@ -102,4 +102,12 @@ class ChangeDisplayTest {
             "  g1 to g4: copying, 64 slots with 2.0 KiB, for 3 s",
             "  the longest pause of a slot was 23 ms");
   }
+
+  @Test
+  void withoutAMeasuredRateNoTimeIsNamed() {
+    assertThat(
+            ChangeDisplay.line(
+                new Overview.Progress(false, 4_096, 4_096, 48L << 20, 0, List.of(), List.of(), 0)))
+        .isEqualTo("0 of 4096 slots moved, 48 MiB left");
+  }
 }

@@ -1,6 +1,8 @@
 package dev.flotilla.balancer.access;
 
 import com.nimbusds.jose.jwk.JWKSet;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.net.URI;
@@ -32,6 +34,7 @@ public final class JwtKeys implements AutoCloseable {
   private final URI source;
   private final ScheduledExecutorService reader =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("jwt-keys").factory());
+  private final PeriodicTask reading = Tasks.PROCESS.named("jwt-keys");
   private volatile JWKSet keys = new JWKSet();
   private boolean failing;
 
@@ -59,10 +62,8 @@ public final class JwtKeys implements AutoCloseable {
     } else {
       followed.refresh();
     }
-    long millis = (isFile ? FILE_INTERVAL : URL_INTERVAL).toMillis();
-    var _ =
-        followed.reader.scheduleWithFixedDelay(
-            followed::refresh, millis, millis, TimeUnit.MILLISECONDS);
+    Duration interval = isFile ? FILE_INTERVAL : URL_INTERVAL;
+    followed.reading.repeat(followed.reader, interval, interval, followed::refreshOrFail);
     return followed;
   }
 
@@ -94,6 +95,13 @@ public final class JwtKeys implements AutoCloseable {
     done.complete(null);
   }
 
+  private synchronized void refreshOrFail() throws IOException {
+    refresh();
+    if (failing) {
+      throw new IOException("the issuer's keys cannot be read, so the previous ones stay in use");
+    }
+  }
+
   synchronized void refresh() {
     try {
       keys = read();
@@ -123,6 +131,7 @@ public final class JwtKeys implements AutoCloseable {
 
   @Override
   public void close() {
+    reading.close();
     reader.shutdown();
   }
 }

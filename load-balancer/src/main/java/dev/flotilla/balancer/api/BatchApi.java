@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 
@@ -65,7 +66,8 @@ final class BatchApi {
       KvRequest operation,
       CallOptions options,
       Permit permit,
-      CompletableFuture<KvAnswer> answer) {}
+      CompletableFuture<KvAnswer> answer,
+      CompletableFuture<OptionalLong> millisLeft) {}
 
   private void run(Permit batch, List<KvRequest> operations, CallOptions options, OutputStream out)
       throws IOException {
@@ -87,7 +89,8 @@ final class BatchApi {
           result(
               json.raw(written == 0 ? "" : ","),
               next.operation(),
-              withFullValue(batch, next, answer));
+              withFullValue(batch, next, answer),
+              KvCalls.await(next.millisLeft()));
           json.moveTo(out);
         } finally {
           end(next);
@@ -129,7 +132,11 @@ final class BatchApi {
     for (int i = 0; i < permits.size(); i++) {
       running.add(
           new Running(
-              waiting.get(i), options.numbered(started + i), permits.get(i), answers.get(i)));
+              waiting.get(i),
+              options.numbered(started + i),
+              permits.get(i),
+              answers.get(i),
+              TimeLeft.after(waiting.get(i), answers.get(i), permits.get(i), options)));
     }
   }
 
@@ -163,10 +170,11 @@ final class BatchApi {
 
   /** An operation counts as in flight until it is answered, even if its result is discarded. */
   private static void end(Running running) {
-    running.answer().whenComplete((_, _) -> running.permit().close());
+    running.millisLeft().whenComplete((_, _) -> running.permit().close());
   }
 
-  private void result(JsonBytes json, KvRequest operation, KvAnswer answer) {
+  private void result(
+      JsonBytes json, KvRequest operation, KvAnswer answer, OptionalLong millisLeft) {
     HttpProblem problem = answer.outcome() == OutcomeCode.APPLIED ? null : calls.problem(answer);
     json.raw("{\"status\":")
         .number(problem == null ? KvCalls.status(operation, answer) : problem.status());
@@ -186,6 +194,9 @@ final class BatchApi {
           when operation instanceof KvRequest.Write write && write.message().hasAdd() ->
           json.raw(",\"sum\":").number(added.result().getNumber());
       default -> {}
+    }
+    if (millisLeft.isPresent()) {
+      json.raw(",\"expires_in_millis\":").number(millisLeft.getAsLong());
     }
     json.raw("}");
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.PercentCoding;
@@ -16,6 +17,7 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.Conditions;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -106,20 +108,38 @@ final class KvApi {
     if (exact != null) {
       return write(request, command.apply(exact));
     }
-    return new ConditionalWrite(calls, request, conditions, command, System::nanoTime)
-        .execute()
-        .thenApply(answer -> written(command.apply(Conditions.NONE), answer));
+    return respond(
+        request,
+        command.apply(Conditions.NONE),
+        new ConditionalWrite(calls, request, conditions, command, System::nanoTime).execute());
   }
 
   private CompletableFuture<WebResponse> write(WebRequest request, KvRequest.Write operation) {
-    return calls.execute(request, operation).thenApply(answer -> written(operation, answer));
+    return respond(request, operation, calls.execute(request, operation));
+  }
+
+  private CompletableFuture<WebResponse> respond(
+      WebRequest request, KvRequest.Write operation, CompletableFuture<KvAnswer> answered) {
+    CompletableFuture<WebResponse> response =
+        answered.thenApply(answer -> written(operation, answer));
+    return TimeLeft.ttlMillis(operation.message()) == 0
+        ? response
+        : response.thenCombine(
+            TimeLeft.after(operation, answered, request.permit(), CallHeaders.parse(request)),
+            KvApi::expiring);
+  }
+
+  private static WebResponse expiring(WebResponse response, OptionalLong millisLeft) {
+    return millisLeft.isEmpty()
+        ? response
+        : response.header("X-Flotilla-Expires-In", millisLeft.getAsLong() + "ms");
   }
 
   /** The body is a counter's sum, or the value if it was asked for. */
   private WebResponse written(KvRequest.Write operation, KvAnswer answer) {
     int status = KvCalls.status(operation, answer);
     if (answer.outcome() != OutcomeCode.APPLIED || status == 404) {
-      throw calls.problem(answer);
+      return WebResponse.problem(calls.problem(answer));
     }
     WebResponse response = new WebResponse(status).meta(calls.meta(answer));
     if (!operation.message().hasDelete()) {
@@ -182,17 +202,15 @@ final class KvApi {
 
   private WebResponse response(KvAnswer.Found found, boolean head, Preconditions conditions) {
     if (conditions.failsIfMatch(found.revision())) {
-      throw calls.problem(
-          new KvAnswer.ConditionFailed(found.group(), found.term(), found.revision()));
+      KvAnswer failed = new KvAnswer.ConditionFailed(found.group(), found.term(), found.revision());
+      return expiring(WebResponse.problem(calls.problem(failed)), TimeLeft.of(found));
     }
     String etag = Preconditions.etag(found.revision());
     boolean unchanged = conditions.failsIfNoneMatch(found.revision());
     WebResponse response =
-        value(new WebResponse(unchanged ? 304 : 200)).header("ETag", etag).meta(calls.meta(found));
-    if (found.expiresAtMillis() > 0) {
-      long left = Math.max(0, found.expiresAtMillis() - found.clockMillis());
-      response.header("X-Flotilla-Expires-In", left + "ms");
-    }
+        expiring(value(new WebResponse(unchanged ? 304 : 200)), TimeLeft.of(found))
+            .header("ETag", etag)
+            .meta(calls.meta(found));
     if (unchanged) {
       return response;
     }

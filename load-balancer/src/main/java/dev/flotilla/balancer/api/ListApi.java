@@ -84,7 +84,7 @@ final class ListApi {
   private void reserve(Permit permit, int bytes) {
     long timeoutNanos = calls.gate().limits().maxTimeout().toNanos();
     if (bytes > Gate.SMALL_BYTES && !KvCalls.await(permit.reserve(bytes, timeoutNanos))) {
-      throw HttpProblem.overloaded(429, "there is no memory for a page; a lower limit needs less");
+      throw HttpProblem.overloaded("there is no memory for a page; a lower limit needs less");
     }
   }
 

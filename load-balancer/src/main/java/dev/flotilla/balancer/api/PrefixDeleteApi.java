@@ -68,7 +68,7 @@ final class PrefixDeleteApi {
         .reserve(MergingScan.MAX_PAGE_BYTES, calls.gate().limits().maxTimeout().toNanos())
         .thenCompose(reserved -> {
           if (!reserved) {
-            throw HttpProblem.overloaded(429, "there is no memory for a page of keys");
+            throw HttpProblem.overloaded("there is no memory for a page of keys");
           }
           run.continueAfter(Progress.start(range));
           return run.end;

@@ -58,7 +58,7 @@ final class WatchApi {
       throw calls.problem(refused);
     }
     if (!request.permit().countAs(RequestKind.WAITING)) {
-      throw HttpProblem.overloaded(429, "too many watches are open");
+      throw HttpProblem.overloaded("too many watches are open");
     }
     ChunkedBody body = new ChunkedBody();
     KeyWatch watch = feeds.watch(range, from, new Stream(body, range, request.permit()));

@@ -82,7 +82,7 @@ public final class RecordApi {
    */
   private WebResponse append(Permit permit, byte[] record) {
     if (!acquireLock()) {
-      throw HttpProblem.overloaded(429, "too many records wait to be appended");
+      throw HttpProblem.overloaded("too many records wait to be appended");
     }
     try {
       for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
@@ -98,7 +98,7 @@ public final class RecordApi {
       lock.unlock();
     }
     throw HttpProblem.overloaded(
-        429, "the next " + MAX_ATTEMPTS + " records were written by others; try again");
+        "the next " + MAX_ATTEMPTS + " records were written by others; try again");
   }
 
   /**

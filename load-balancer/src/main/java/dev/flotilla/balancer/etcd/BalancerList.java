@@ -15,6 +15,7 @@ import dev.flotilla.proto.mvcc.v1.RenewLeases;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,7 @@ public final class BalancerList implements AutoCloseable {
   private final String prefix;
   private final String clientUrl;
   private final Timer timer;
+  private final PeriodicTask listing;
   private final MetaFollower follower;
   private volatile List<String> clientUrls = List.of();
 
@@ -48,6 +50,7 @@ public final class BalancerList implements AutoCloseable {
     this.prefix = "balancers/" + group + "/";
     this.clientUrl = clientUrl;
     this.timer = timer;
+    this.listing = timer.tasks().named("etcd-member-list");
     this.follower =
         keys.follow(
             prefix,
@@ -84,7 +87,8 @@ public final class BalancerList implements AutoCloseable {
   private void stayListed() {
     if (!closed) {
       var _ =
-          (lease == 0 ? register() : renew())
+          listing
+              .start(() -> lease == 0 ? register() : renew())
               .whenComplete((_, error) ->
                   timer.after(error == null ? RENEW_NANOS : RETRY_NANOS, this::stayListed));
     }
@@ -127,6 +131,7 @@ public final class BalancerList implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    listing.close();
     follower.close();
     if (lease != 0) {
       Command revoke =

@@ -32,6 +32,14 @@ import java.util.function.Predicate;
 /** etcd's KV service: reads, writes, transactions and compaction. */
 record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim space) {
 
+  /** A transaction's answer ends with the value that reaches this size. */
+  private static final int TXN_ANSWER_BYTES = 4 << 20;
+
+  /**
+   * Locks and compare-and-swap loops read no more. Reserving for them would let few run at once.
+   */
+  private static final int FEW_KEYS = 2;
+
   void addTo(MethodTable methods) {
     methods.unary(KVGrpc.getRangeMethod(), this::range);
     methods.unary(KVGrpc.getPutMethod(), this::put);
@@ -90,11 +98,48 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
     return write(TxnRequest.newBuilder().addSuccess(operation).build(), call);
   }
 
+  /**
+   * A write cannot be repeated for its answer, so it waits for memory first. One that returns few
+   * keys reserves none, and waits only while earlier answers exceed the limit.
+   */
   private CompletableFuture<TxnResponse> write(TxnRequest txn, EtcdCall call) {
-    return store
-        .execute(txn, call)
-        .thenApply(
-            answer -> answer.result().getTxn().toBuilder().setHeader(store.header(answer)).build());
+    long keys = returnedKeys(txn);
+    int reserved = keys > FEW_KEYS ? TXN_ANSWER_BYTES : 0;
+    CompletableFuture<MvccAnswer.Executed> executed =
+        keys == 0
+            ? store.execute(txn, call)
+            : call.reserve(reserved).thenCompose(_ -> store.execute(txn, call));
+    return executed.thenApply(answer -> {
+      int bytes = keys == 0 ? 0 : answer.result().getSerializedSize();
+      call.permit().settle(reserved, bytes <= Gate.SMALL_BYTES ? 0 : bytes);
+      return answer.result().getTxn().toBuilder().setHeader(store.header(answer)).build();
+    });
+  }
+
+  /** How many keys the answer has at most. */
+  private static long returnedKeys(TxnRequest txn) {
+    return Math.max(returnedKeys(txn.getSuccessList()), returnedKeys(txn.getFailureList()));
+  }
+
+  private static long returnedKeys(List<RequestOp> branch) {
+    long keys = 0;
+    for (RequestOp operation : branch) {
+      long selected = hasRangeEnd(operation) ? Integer.MAX_VALUE : 1;
+      RangeRequest range = operation.getRequestRange();
+      keys +=
+          switch (operation.getRequestCase()) {
+            case REQUEST_RANGE ->
+                range.getCountOnly()
+                    ? 0
+                    : Math.min(selected, range.getLimit() > 0 ? range.getLimit() : selected);
+            case REQUEST_PUT -> operation.getRequestPut().getPrevKv() ? 1 : 0;
+            case REQUEST_DELETE_RANGE ->
+                operation.getRequestDeleteRange().getPrevKv() ? selected : 0;
+            case REQUEST_TXN -> returnedKeys(operation.getRequestTxn());
+            case REQUEST_NOT_SET -> 0;
+          };
+    }
+    return keys;
   }
 
   private CompletableFuture<TxnResponse> read(TxnRequest txn, EtcdCall call) {

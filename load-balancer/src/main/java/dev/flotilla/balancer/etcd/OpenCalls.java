@@ -3,6 +3,7 @@ package dev.flotilla.balancer.etcd;
 import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.proto.task.PeriodicTask;
 import io.grpc.Status;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,6 +24,7 @@ final class OpenCalls {
   final EventFeed feed;
   final TaskLoop loop;
   private final Set<OpenCall<?>> calls = new LinkedHashSet<>();
+  private final PeriodicTask ticks;
   private boolean ticking;
   private boolean checking;
   private int failedChecks;
@@ -32,6 +34,7 @@ final class OpenCalls {
     this.store = store;
     this.feed = new EventFeed(store.service(), store.group(), loop);
     this.loop = loop;
+    this.ticks = loop.environment().task("etcd-streams");
   }
 
   void add(OpenCall<?> call) {
@@ -55,6 +58,11 @@ final class OpenCalls {
       ticking = false;
       return;
     }
+    ticks.run(this::checkAll);
+    loop.after(TICK_NANOS, this::tick);
+  }
+
+  private void checkAll() {
     long now = loop.nanoTime();
     for (OpenCall<?> open : List.copyOf(calls)) {
       if (open.call.permit().caller().hasExpired()) {
@@ -82,7 +90,6 @@ final class OpenCalls {
             }
           });
     }
-    loop.after(TICK_NANOS, this::tick);
   }
 
   private static Status stopped() {

@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A parsed request with one answer of limited size. It needs no gRPC call or context to run. */
 public final class SmallCall {
+  /** The status of any call whose timeout has passed, in etcd's words. */
+  public static final Status TOO_LATE =
+      Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+
   private final Function<EtcdCall, CompletableFuture<? extends MessageLite>> handler;
 
   private SmallCall(Function<EtcdCall, CompletableFuture<? extends MessageLite>> handler) {
@@ -41,7 +45,16 @@ public final class SmallCall {
     }
     var _ =
         answered.whenComplete((answer, error) ->
-            done.accept(answer, error == null ? Status.OK : EtcdErrors.statusOf(error)));
+            done.accept(answer, error == null ? Status.OK : failure(error, deadline)));
+  }
+
+  /** The router gives up at the deadline with its last obstacle, such as a missing leader. */
+  private static Status failure(Throwable error, @Nullable Deadline deadline) {
+    Status status = EtcdErrors.statusOf(error);
+    boolean gaveUp =
+        status.getCode() == Status.Code.UNAVAILABLE
+            || status.getCode() == Status.Code.RESOURCE_EXHAUSTED;
+    return gaveUp && deadline != null && deadline.isExpired() ? TOO_LATE : status;
   }
 
   /** A method whose requests may be small calls. */

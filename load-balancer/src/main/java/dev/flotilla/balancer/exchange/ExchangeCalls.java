@@ -95,7 +95,7 @@ record ExchangeCalls(
   private CompletableFuture<Answer.Builder> execute(
       KvRequest request, Permit permit, CallOptions options) {
     return switch (request) {
-      case KvRequest.Read get -> answer(permit.read(get, options));
+      case KvRequest.Read get -> answer(permit.lookUp(get, options));
       case KvRequest.Scan scan ->
           withPage(
               permit,

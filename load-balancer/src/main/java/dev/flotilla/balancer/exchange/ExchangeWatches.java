@@ -74,7 +74,7 @@ record ExchangeWatches(KeyFeeds feeds) {
       updates.write(AnswerFormat.ofKeys(refused));
       body.end();
     } else if (!request.permit().countAs(RequestKind.WAITING)) {
-      throw HttpProblem.overloaded(429, "too many watches are open");
+      throw HttpProblem.overloaded("too many watches are open");
     } else {
       KeyWatch watch = feeds.watch(keys, Optional.of(from), updates);
       body.onReady(watch::resume);

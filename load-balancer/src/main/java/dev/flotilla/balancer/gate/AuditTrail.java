@@ -3,6 +3,8 @@ package dev.flotilla.balancer.gate;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.protobuf.ByteString;
 import dev.flotilla.control.cluster.ClusterEvent;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -72,6 +74,7 @@ public final class AuditTrail implements AutoCloseable {
   private final BlockingQueue<String> lines = new ArrayBlockingQueue<>(MAX_WAITING);
   private final Counter dropped;
   private final Thread writer = Thread.ofVirtual().name("audit").unstarted(this::writeAll);
+  private final PeriodicTask writing = Tasks.PROCESS.named("audit-log");
   private volatile boolean failing;
 
   public AuditTrail(Options options, Sink sink, MeterRegistry registry) {
@@ -214,24 +217,20 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   private void write(String line) throws InterruptedException {
-    while (true) {
-      try {
-        sink.write(line);
-        failing = false;
-        return;
-      } catch (IOException e) {
-        if (!failing) {
-          log.error("event=audit-failing the audit log cannot be written", e);
-        }
-        failing = true;
-        Thread.sleep(RETRY_MILLIS); // the disk may be full for a while
+    while (!writing.run(() -> sink.write(line))) {
+      if (!failing) {
+        log.error("event=audit-failing the audit log cannot be written");
       }
+      failing = true;
+      Thread.sleep(RETRY_MILLIS); // the disk may be full for a while
     }
+    failing = false;
   }
 
   /** Flushes the queue, waiting at most one second. */
   @Override
   public void close() {
+    writing.close();
     writer.interrupt();
     try {
       writer.join(CLOSE_MILLIS);

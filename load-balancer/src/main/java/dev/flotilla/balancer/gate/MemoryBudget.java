@@ -57,11 +57,16 @@ final class MemoryBudget {
     return CompletableFuture.completedFuture(true);
   }
 
+  /** Counts memory that is in use already, whatever the limits. */
+  synchronized void overdraw(Usage caller, long bytes) {
+    take(caller, bytes);
+  }
+
   void release(Usage caller, long bytes) {
     List<Waiting> granted = new ArrayList<>();
     synchronized (this) {
       take(caller, -bytes);
-      for (Iterator<Waiting> all = queue.iterator(); all.hasNext() && usedBytes < maxBytes; ) {
+      for (Iterator<Waiting> all = queue.iterator(); all.hasNext() && usedBytes <= maxBytes; ) {
         Waiting next = all.next();
         if (next.granted.isDone()) {
           all.remove();

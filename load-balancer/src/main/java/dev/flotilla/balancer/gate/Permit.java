@@ -115,6 +115,18 @@ public final class Permit implements AutoCloseable {
     return bodies.tryAdd((long) COPIES * bytes);
   }
 
+  /**
+   * Counts an answer that cannot be dropped in place of what was reserved for it, even beyond the
+   * limits. Later reservations then wait until it has been sent.
+   */
+  public void settle(int reservedBytes, int bytes) {
+    if (bytes > reservedBytes) {
+      bodies.overdraw((long) COPIES * (bytes - reservedBytes));
+    } else if (bytes < reservedBytes) {
+      bodies.release((long) COPIES * (reservedBytes - bytes));
+    }
+  }
+
   /** Memory for one more answer, whose size is not known in advance. */
   public AnswerMemory answerMemory() {
     return new AnswerMemory(bodies, largeAnswers, largeTurn, gate.largeMemory.maxCallerBytes());
@@ -164,10 +176,32 @@ public final class Permit implements AutoCloseable {
 
   /** Reads a value of any size. Waits for memory if the value is large. */
   public CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options) {
-    KvAnswer.Failed refused = decide(get);
+    return readUnless(decide(get), get, options);
+  }
+
+  /** Like {@link #read}, but a key that is too long to be written is looked up all the same. */
+  public CompletableFuture<KvAnswer> lookUp(KvRequest.Read get, CallOptions options) {
+    return readUnless(get.key().isEmpty() ? decide(get) : decideRights(get), get, options);
+  }
+
+  private CompletableFuture<KvAnswer> readUnless(
+      KvAnswer.@Nullable Failed refused, KvRequest.Read get, CallOptions options) {
     return refused == null
         ? gate.values.read(get, options, this::reserve)
         : CompletableFuture.completedFuture(refused);
+  }
+
+  /**
+   * Reads the expiry of a key whose write has passed the gate. The read is a part of that write, so
+   * it is neither audited nor counted against a rate.
+   */
+  public CompletableFuture<KvAnswer> readExpiry(KvRequest.Write write, CallOptions options) {
+    return gate.access().rules().isOpen() || permissions().mayRead(KeyInterval.ofKey(write.key()))
+        ? gate.service.execute(
+            KvRequest.Read.ofValue(write.key().toByteArray(), 0, KvRequest.Consistency.LEASE),
+            options)
+        : CompletableFuture.completedFuture(
+            Gate.refused(FailureCode.FORBIDDEN, "permission denied"));
   }
 
   /**
@@ -195,10 +229,12 @@ public final class Permit implements AutoCloseable {
 
   private KvAnswer.@Nullable Failed decide(KvRequest request) {
     KvAnswer.Failed refused = gate.check(request);
+    return refused != null ? refused : decideRights(request);
+  }
+
+  private KvAnswer.@Nullable Failed decideRights(KvRequest request) {
     boolean audited = audit().wants(request.command());
-    return refused != null || needsNoCheck(audited)
-        ? refused
-        : authorise(RequiredAccess.of(request), audited, true);
+    return needsNoCheck(audited) ? null : authorise(RequiredAccess.of(request), audited, true);
   }
 
   /** Authorises a keyspace request. Returns the refusal, or null if allowed. */

@@ -25,6 +25,12 @@ public final class Reservation {
     return budget.tryReserve(caller, bytes) && keep(bytes);
   }
 
+  /** Takes more, whatever the limits. */
+  void overdraw(long bytes) {
+    budget.overdraw(caller, bytes);
+    var _ = keep(bytes);
+  }
+
   /** Waits for more until the timeout. Completes with whether it was reserved. */
   CompletableFuture<Boolean> add(long bytes, long timeoutNanos) {
     return budget

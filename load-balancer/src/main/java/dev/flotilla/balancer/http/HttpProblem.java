@@ -66,9 +66,9 @@ public final class HttpProblem extends RuntimeException {
     return refused(413, "TOO_LARGE", detail);
   }
 
-  public static HttpProblem overloaded(int status, String detail) {
+  public static HttpProblem overloaded(String detail) {
     return new HttpProblem(
-        status, "OVERLOADED", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
+        429, "OVERLOADED", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
   }
 
   /** What the request needs does not answer. It had no effect, and a retry may succeed. */

@@ -52,7 +52,7 @@ final class RequestCallers {
   Caller of(HttpHeaders headers, Level needed, String path) {
     AccessRules rules = gate.access().rules();
     if (!rules.isKnown() && needed != Level.ANYONE) {
-      throw HttpProblem.overloaded(503, "the balancer has not loaded the access rules yet");
+      throw HttpProblem.unavailable("the balancer has not loaded the access rules yet");
     }
     // Some proxies append a second header; only the last one is trusted.
     List<String> addresses =

@@ -141,7 +141,7 @@ public final class WebRequest {
       throw tooLarge();
     }
     if (!permit.receive(count)) {
-      throw HttpProblem.overloaded(429, "the requests in flight use all memory for requests");
+      throw HttpProblem.overloaded("the requests in flight use all memory for requests");
     }
     int needed = received + count;
     if (needed > body.length) {
@@ -166,7 +166,7 @@ public final class WebRequest {
 
   private void countAs(RequestKind kind) {
     if (!permit.countAs(kind)) {
-      throw HttpProblem.overloaded(429, "too many requests are in flight");
+      throw HttpProblem.overloaded("too many requests are in flight");
     }
   }
 }

@@ -11,7 +11,7 @@ final class Changes {
 
   static void requireAudit(Gate gate) {
     if (gate.audit().refuses()) {
-      throw HttpProblem.overloaded(503, "the audit log cannot be written");
+      throw HttpProblem.unavailable("the audit log cannot be written");
     }
   }
 

@@ -61,8 +61,8 @@ public final class EventsController {
     return watch
         .watch(lastItem)
         .orElseThrow(() ->
-            HttpProblem.overloaded(
-                503, "too many event streams are open, or the balancer is shutting down"));
+            HttpProblem.unavailable(
+                "too many event streams are open, or the balancer is shutting down"));
   }
 
   private static byte[] opening(ClusterWatch.Watcher watcher) {

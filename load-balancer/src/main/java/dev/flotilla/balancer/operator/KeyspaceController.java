@@ -177,7 +177,7 @@ public final class KeyspaceController {
       case PERMISSION_DENIED ->
           HttpProblem.refused(403, "FORBIDDEN", "you may not read all keys with this prefix");
       case INVALID_ARGUMENT -> HttpProblem.badRequest(detail);
-      case RESOURCE_EXHAUSTED -> HttpProblem.overloaded(429, detail);
+      case RESOURCE_EXHAUSTED -> HttpProblem.overloaded(detail);
       case UNAVAILABLE, DEADLINE_EXCEEDED -> HttpProblem.unavailable(detail);
       default -> HttpProblem.internal(WebResponse.ResponseMeta.NONE, detail);
     };

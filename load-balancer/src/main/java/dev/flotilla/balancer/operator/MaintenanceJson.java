@@ -2,14 +2,12 @@ package dev.flotilla.balancer.operator;
 
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
+import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
-import dev.flotilla.proto.admin.v1.BackupStatus;
-import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.level.Levels;
-import java.util.Comparator;
 import java.util.List;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -26,7 +24,7 @@ final class MaintenanceJson {
     PlacementReport placement = snapshot.placement();
     if (overview != null) {
       ArrayNode nodes = json.putArray("nodes");
-      overview.nodes().forEach(node -> nodes.add(node(node, node.id() == snapshot.restarting())));
+      overview.nodes().forEach(node -> nodes.add(node(node, snapshot)));
       if (placement != null) {
         json.set("placement", placement(placement));
       } else if (overview.level() < Levels.V0_3) {
@@ -36,7 +34,7 @@ final class MaintenanceJson {
     addBackup(json, snapshot.cluster());
   }
 
-  private static ObjectNode node(Overview.Node node, boolean restarts) {
+  private static ObjectNode node(Overview.Node node, Snapshot snapshot) {
     ObjectNode json =
         JsonBody.object()
             .put("name", node.name())
@@ -52,11 +50,18 @@ final class MaintenanceJson {
           .put("score", health.score())
           .put("reason", health.reason());
     }
+    if (health != null && health.state().equals("healthy")) {
+      // The score only compares nodes, so it misses what most of them suffer, and a full disk.
+      snapshot.diagnosis().findings().stream()
+          .filter(finding -> finding.subjects().contains(node.name()))
+          .findFirst()
+          .ifPresent(finding -> json.put("health", "troubled").put("reason", finding.cause()));
+    }
     ArrayNode orders = json.putArray("orders");
     if (!node.state().equals("active")) {
       orders.add(node.state());
     }
-    if (restarts) {
+    if (node.id() == snapshot.restarting()) {
       orders.add("restarting");
     }
     return json;
@@ -73,19 +78,21 @@ final class MaintenanceJson {
     return json;
   }
 
-  /** Every node follows the records of backups. The one with the newest point knows most. */
   private static void addBackup(ObjectNode json, ClusterView cluster) {
-    cluster.reports().nodes().values().stream()
-        .filter(NodeStatus::hasBackup)
-        .map(NodeStatus::getBackup)
-        .max(Comparator.comparingLong(BackupStatus::getRestorableMillis))
+    if (cluster.reports().nodes().isEmpty()) {
+      json.putObject("backup").put("known", false);
+    }
+    cluster
+        .backup()
         .ifPresent(backup ->
             json.putObject("backup")
+                .put("known", !backup.getAgesUnknown())
                 .put("continuous", backup.getContinuous())
                 .put(
                     "restorableAgeMillis",
                     backup.hasRestorableAgeMillis()
                         ? Long.valueOf(backup.getRestorableAgeMillis())
-                        : null));
+                        : null)
+                .set("targets", JsonBody.of(BackupTarget.in(backup))));
   }
 }

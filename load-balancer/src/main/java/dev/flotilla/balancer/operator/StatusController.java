@@ -5,8 +5,10 @@ import dev.flotilla.balancer.compat.SingleGroupStatus;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.KvService;
+import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.HotSlot;
+import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.slot.Slots;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.charset.StandardCharsets;
@@ -54,6 +56,11 @@ public final class StatusController {
         .forEach(group -> groups.add(DashboardJson.addWanted(group(group), cluster, group)));
     DashboardJson.addProgress(json, cluster);
     json.set("hotSlots", JsonBody.of(HotSlot.in(cluster)));
+    json.set("backupTargets", JsonBody.of(BackupTarget.in(cluster)));
+    cluster
+        .backup()
+        .filter(BackupStatus::hasRestorableAgeMillis)
+        .ifPresent(backup -> json.put("restorableAgeMillis", backup.getRestorableAgeMillis()));
     json.set("findings", DashboardJson.findings(cluster.diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {

@@ -14,6 +14,7 @@ import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,15 +24,12 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Refreshes the view of the cluster: once a second while there are watchers, every five seconds
  * otherwise, so that a new watcher also sees the last minutes.
  */
 public final class ClusterWatch implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(ClusterWatch.class);
 
   static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   static final long IDLE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(StatusHistory.STEP_MILLIS);
@@ -42,6 +40,7 @@ public final class ClusterWatch implements AutoCloseable {
   private final KvService service;
   private final ClusterMonitor monitor;
   private final Timer timer;
+  private final PeriodicTask polls;
   private final LongSupplier wallMillis;
   private final Supplier<Traffic> traffic;
   private final Consumer<ClusterEvent> audit;
@@ -79,6 +78,7 @@ public final class ClusterWatch implements AutoCloseable {
     this.service = service;
     this.monitor = monitor;
     this.timer = timer;
+    this.polls = timer.tasks().named("cluster-view");
     this.wallMillis = wallMillis;
     this.traffic = meters.get();
     this.history = new StatusHistory(meters.get());
@@ -256,14 +256,9 @@ public final class ClusterWatch implements AutoCloseable {
       pollNumber = ++pollCount;
     }
     var _ =
-        fetchView(monitor)
-            .thenAccept(this::publish)
-            .whenComplete((_, failure) -> {
-              if (failure != null) {
-                log.error("the dashboard's view of the cluster failed", failure);
-              }
-              timer.after(pauseNanos(), () -> pollIfLatest(pollNumber));
-            });
+        polls
+            .start(() -> fetchView(monitor).thenAccept(this::publish))
+            .whenComplete((_, _) -> timer.after(pauseNanos(), () -> pollIfLatest(pollNumber)));
   }
 
   private synchronized boolean isWatched() {
@@ -312,6 +307,7 @@ public final class ClusterWatch implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
+    polls.close();
     notifyAll();
   }
 }

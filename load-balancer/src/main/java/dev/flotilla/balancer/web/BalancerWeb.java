@@ -115,8 +115,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
   @Override
   public void close() {
     if (startClaimed.compareAndSet(false, true)) {
-      application.completeExceptionally(
-          HttpProblem.overloaded(503, "the balancer is shutting down"));
+      application.completeExceptionally(HttpProblem.unavailable("the balancer is shutting down"));
     }
     var _ = application.thenAccept(RunningApplication::close);
   }

@@ -1,8 +1,9 @@
 // The page header: cluster id, connection state and a one-line health summary.
 
+import { ageText } from './backups.js';
 import { announce } from './dialogs.js';
 import { byId, setAttr, setIcon, setText, show } from './dom.js';
-import { clock, integer, micros, millis, NONE, rate } from './format.js';
+import { clock, integer, micros, NONE, rate } from './format.js';
 import { totalRate } from './state.js';
 import { connectionWord, oldDataSentence, shownVerdict } from './verdict.js';
 
@@ -20,19 +21,12 @@ export function totalsLine(balancer) {
   ].join(' · ');
 }
 
-/** Beyond this, a log that should be archived all the time is late. */
-const LATE_ARCHIVE_MILLIS = 60_000;
-
-/** The age of the newest point that a backup can restore, and whether that is too old. Pure. */
+/** The age of the newest point that the worst target can restore, and whether any is late. Pure. */
 export function backupLook(backup) {
   if (backup === null) {
     return { text: 'none', late: false };
   }
-  const age = backup.restorableAgeMillis;
-  return {
-    text: age === null ? 'none yet' : `restorable to ${millis(age)} ago`,
-    late: backup.continuous && (age === null || age > LATE_ARCHIVE_MILLIS),
-  };
+  return { text: ageText(backup), late: backup.targets.some((target) => target.late) };
 }
 
 export class HeaderView {

@@ -1,6 +1,6 @@
 // The login dialog. The balancer stores the token in an HttpOnly cookie.
 
-/** EventSource hides the HTTP status, so a separate request polls for 401. */
+/** EventSource hides the HTTP status, so a separate request polls for 401 and 403. */
 const CHECK_MILLIS = 5_000;
 
 const dialog = document.createElement('dialog');
@@ -16,12 +16,12 @@ dialog.innerHTML = `
     <div class="line end"><button>Log in</button></div>
   </form>`;
 
-async function isNeeded() {
+/** The status of a small request that needs the same level as the event stream; 0 = no answer. */
+async function observerStatus() {
   try {
-    const response = await fetch('/api/log-in', { cache: 'no-store' });
-    return response.status === 401;
+    return (await fetch('/api/locate?key=a', { cache: 'no-store' })).status;
   } catch {
-    return false; // the header already shows that the balancer is unreachable
+    return 0; // the header already shows that the balancer is unreachable
   }
 }
 
@@ -53,14 +53,24 @@ function show() {
   }
 }
 
-/** Shows the dialog whenever the balancer refuses the page for lack of a token. */
-export function startLogIn(isLive) {
+/**
+ * Shows the dialog whenever the balancer refuses the page for lack of a token.
+ *
+ * @param onForbidden called once if the user lacks the level observe
+ */
+export function startLogIn(isLive, onForbidden) {
   document.body.append(dialog);
   dialog.querySelector('form').addEventListener('submit', logIn);
   window.addEventListener('log-in-needed', show);
+  document.getElementById('log-in-other').addEventListener('click', show);
+  let forbidden = false;
   const check = async () => {
-    if (!isLive() && !document.hidden && (await isNeeded())) {
+    const status = isLive() || document.hidden || forbidden ? 0 : await observerStatus();
+    if (status === 401) {
       show();
+    } else if (status === 403) {
+      forbidden = true;
+      onForbidden();
     }
   };
   setInterval(check, CHECK_MILLIS);

@@ -3,6 +3,7 @@
 import { Actions } from './actions.js';
 import { AdviceView } from './advice.js';
 import { utf8 } from './bytes.js';
+import { BackupsView } from './backups.js';
 import { ChartsView } from './charts.js';
 import { toast } from './dialogs.js';
 import { byId } from './dom.js';
@@ -29,6 +30,7 @@ const advice = new AdviceView();
 const shares = new SharesView();
 const nodes = new NodesView();
 const placement = new PlacementView();
+const backups = new BackupsView();
 
 let charts = null;
 const nextTheme = startTheme(byId('theme-toggle'), () => charts?.repaint());
@@ -87,6 +89,7 @@ function drawAll() {
     draw('groups', () => groups.update(state));
     draw('nodes', () => nodes.update(snapshot));
     draw('placement', () => placement.update(snapshot));
+    draw('backups', () => backups.update(snapshot));
     draw('locate', () => locate.update(state));
     draw('charts', () => charts.update(state));
   }
@@ -134,5 +137,5 @@ startShortcuts(
 byId('help-open').addEventListener('click', () => help.showModal());
 setInterval(() => editor.tick(Date.now()), 1_000);
 
-startLogIn(isLive);
+startLogIn(isLive, () => stream.forbid());
 stream.start();

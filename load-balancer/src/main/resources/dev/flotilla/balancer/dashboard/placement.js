@@ -3,8 +3,16 @@
 import { byId, h, icon, reconcile, setAttr, setIcon, setText } from './dom.js';
 import { count, seconds } from './format.js';
 
+/** The planner has no steps of its own while slots move, and takes none without meta. */
+function withoutSteps(progress, groups) {
+  if (groups.some((group) => group.name === 'meta' && group.leader === null)) {
+    return 'Nothing can move until the group meta has a leader.';
+  }
+  return progress === null ? 'Nothing needs to move.' : 'A change is under way; its progress is shown with the groups.';
+}
+
 /** What is to be said about the plan as a whole. Pure. */
-export function placementNote(placement) {
+export function placementNote({ placement, progress, groups }) {
   if (placement === null) {
     return 'Not known until the group meta answers.';
   }
@@ -14,7 +22,7 @@ export function placementNote(placement) {
   const { paused, steps, moreSteps } = placement;
   return [
     paused ? 'Paused until flotilla placement resume.' : null,
-    steps.length === 0 ? 'Nothing needs to move.' : null,
+    steps.length === 0 ? withoutSteps(progress, groups) : null,
     moreSteps > 0 ? `flotilla placement lists ${count(moreSteps, 'more step')}.` : null,
   ].filter((part) => part !== null).join(' ');
 }
@@ -39,8 +47,9 @@ function item() {
 }
 
 export class PlacementView {
-  update({ placement }) {
-    setText(byId('placement-note'), placementNote(placement));
+  update(snapshot) {
+    const { placement } = snapshot;
+    setText(byId('placement-note'), placementNote(snapshot));
     setAttr(byId('placement-note'), 'data-mark', placement?.paused ? 'warn' : null);
     reconcile(byId('steps'), placement?.steps ?? [], (step) => step.action, item);
   }

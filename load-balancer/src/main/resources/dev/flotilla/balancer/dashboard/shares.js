@@ -12,7 +12,7 @@ export function progressText({ slotsTotal, slotsLeft, bytesLeft, secondsLeft, lo
     parts.push(`${integer(slotsTotal - slotsLeft)} of ${count(slotsTotal, 'slot')} moved`);
   }
   if (slotsLeft > 0 || bytesLeft > 0) {
-    parts.push(`${size(bytesLeft)} and about ${seconds(secondsLeft)} left`);
+    parts.push(`${size(bytesLeft)}${secondsLeft > 0 ? ` and about ${seconds(secondsLeft)}` : ''} left`);
   }
   if (moves.length > 0) {
     parts.push(list(moves.map(({ source, target }) => `${source} → ${target}`), 3));

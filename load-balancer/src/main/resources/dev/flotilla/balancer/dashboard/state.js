@@ -17,6 +17,7 @@ const MAX_MEMBERS = 64;
 const MAX_FINDINGS = 100;
 const MAX_NODES = 4096;
 const MAX_STEPS = 100;
+const MAX_TARGETS = 64;
 
 const ROLES = new Set([
   'LEADER',
@@ -185,7 +186,18 @@ function backup(raw) {
   if (raw === null || typeof raw !== 'object') {
     return null;
   }
-  return { restorableAgeMillis: number(raw.restorableAgeMillis), continuous: raw.continuous === true };
+  return {
+    known: raw.known !== false,
+    restorableAgeMillis: number(raw.restorableAgeMillis),
+    targets: array(raw.targets, MAX_TARGETS).map(object).map((target) => ({
+      name: text(target.name) ?? '?',
+      known: target.ageKnown !== false,
+      continuous: target.continuous === true,
+      restorableAgeMillis: number(target.restorableAgeMillis),
+      limitMillis: number(target.limitMillis),
+      late: target.late === true,
+    })),
+  };
 }
 
 function finding(raw, at) {

@@ -1,4 +1,4 @@
-// The event stream and its connection state: live, stale, reconnecting or paused.
+// The event stream and its connection state: live, stale, reconnecting, paused or forbidden.
 
 /** Snapshots come once a second; after this long without one, the data is stale. */
 export const STALE_MILLIS = 3_000;
@@ -40,6 +40,7 @@ export class Stream {
   #attempt = 0;
   #hiddenSince = 0;
   #paused = false;
+  #forbidden = false;
 
   /**
    * @param onPast, onCluster, onFeed called with an event's parsed data
@@ -78,7 +79,7 @@ export class Stream {
 
   /**
    * {state, lastDataAt, brokenSince, nextTryAt}: the state is connecting, live, stale,
-   * reconnecting or paused; the times are in ms since 1970, 0 = none.
+   * reconnecting, paused or forbidden; the times are in ms since 1970, 0 = none.
    */
   status() {
     return {
@@ -89,7 +90,17 @@ export class Stream {
     };
   }
 
+  /** Ends for good: the user may not see the stream, and each attempt would be audited. */
+  forbid() {
+    this.#forbidden = true;
+    this.#close();
+    this.#onChange();
+  }
+
   #state() {
+    if (this.#forbidden) {
+      return 'forbidden';
+    }
     if (this.#paused) {
       return 'paused';
     }
@@ -131,6 +142,9 @@ export class Stream {
   }
 
   #connect() {
+    if (this.#forbidden) {
+      return;
+    }
     this.#close();
     const source = this.#open(this.#url);
     this.#source = source;

@@ -32,6 +32,9 @@ export function verdict(snapshot) {
 
 /** The verdict for display, marked as outdated unless the stream is live. */
 export function shownVerdict(snapshot, connection) {
+  if (connection.state === 'forbidden') {
+    return { level: 'unknown', text: 'You may not see the state of the cluster' };
+  }
   if (snapshot === null) {
     const text =
       connection.state === 'reconnecting'
@@ -56,6 +59,8 @@ export function connectionWord(connection, now) {
       return 'Live';
     case 'connecting':
       return 'Connecting';
+    case 'forbidden':
+      return 'Limited access';
     case 'paused':
       return 'Paused while the page is hidden';
     case 'stale':
@@ -67,7 +72,7 @@ export function connectionWord(connection, now) {
 
 /** A sentence for the banner over old data; null while the data is fresh or there is none yet. */
 export function oldDataSentence(connection, now) {
-  if (connection.state === 'live' || connection.state === 'connecting') {
+  if (['live', 'connecting', 'forbidden'].includes(connection.state)) {
     return null;
   }
   if (connection.state === 'paused') {

@@ -141,11 +141,16 @@ paths:
       responses:
         "200":
           description: The key existed; the body is the sum, or the value.
-          headers: *originAndTag
+          headers: &counted
+            X-Flotilla-Group: {schema: {type: string}}
+            X-Flotilla-Term: {schema: {type: integer, format: int64}}
+            X-Flotilla-Revision: {schema: {type: integer, format: int64}}
+            ETag: {schema: {type: string}, description: The key's revision in quotes.}
+            X-Flotilla-Expires-In: &timeLeft {schema: {type: string}, description: "The time that the key has left, if the request has a TTL."}
           content: &sumOrValue
             text/plain: {schema: {type: string, example: "42"}}
             application/octet-stream: {schema: {type: string, format: binary}}
-        "201": {description: The key is new; the body is the sum., headers: *originAndTag, content: *sumOrValue}
+        "201": {description: The key is new; the body is the sum., headers: *counted, content: *sumOrValue}
         "204": {description: Touched., headers: *originAndTag}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -404,6 +409,7 @@ paths:
                         group: {type: string}
                         revision: {type: integer, format: int64}
                         sum: {type: integer, format: int64, description: After an add.}
+                        expires_in_millis: {type: integer, format: int64, description: "The time that the key has left, where the single operation has `X-Flotilla-Expires-In`."}
                         value: {type: string, description: If it is UTF-8 text.}
                         value_base64: {type: string, description: Otherwise.}
                         code: {type: string}
@@ -504,6 +510,19 @@ paths:
                   clusterSize: {type: integer}
                   progress: {$ref: "#/components/schemas/Progress"}
                   spareNodes: {type: array, items: {type: string}, description: "Nodes without a replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
+                  restorableAgeMillis: {type: integer, format: int64, description: Of the newest point that the worst backup target can restore; absent without one.}
+                  backupTargets:
+                    type: array
+                    items:
+                      title: BackupTarget
+                      type: object
+                      properties:
+                        name: {type: string}
+                        continuous: {type: boolean, description: Whether `flotilla backup run` should be writing to it.}
+                        ageKnown: {type: boolean, description: False if no node that answers has the time of `meta`.}
+                        restorableAgeMillis: {type: integer, format: int64, nullable: true, description: Null without a restorable point.}
+                        limitMillis: {type: integer, format: int64, nullable: true, description: The age at which it is late; null if no further backup is expected.}
+                        late: {type: boolean}
                   hotSlots:
                     type: array
                     description: Slots that take a fifth or more of a busy group's requests, the busiest first.
@@ -1220,9 +1239,9 @@ components:
     Forbidden: {description: The request came from a page of another site., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     NotFound: {description: The key is absent., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     SessionExpired: {description: The retry came too late to tell whether the command took effect., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    PreconditionFailed: {description: If-Match or If-None-Match did not hold; no effect., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    PreconditionFailed: {description: If-Match or If-None-Match did not hold; no effect., headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     NotANumber: {description: "The value is not a whole number of 64 bits; or SESSION_EXPIRED, as for PUT.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    OutOfBounds: {description: The sum would be outside its bounds; no effect., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    OutOfBounds: {description: The sum would be outside its bounds; no effect., headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     TooLarge: {description: Key or body is larger than allowed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     UnsupportedMediaType: {description: The body is not application/json., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     Overloaded: {description: Too many requests in flight; Retry-After says when to try again., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
@@ -1285,7 +1304,7 @@ components:
         changed: {type: boolean, description: "False for a dry run, and when the change was wanted already."}
         slots: {type: integer, description: Slots that have to move.}
         bytes: {type: integer, format: int64, description: An estimate.}
-        seconds: {type: integer, format: int64, description: An estimate.}
+        seconds: {type: integer, format: int64, description: "0, because no rate is known yet. See `secondsLeft` of the progress."}
         nodes: {type: array, items: {type: string}, description: Nodes that get new replicas.}
     PlacementReport:
       type: object
@@ -1358,7 +1377,7 @@ components:
         slotsTotal: {type: integer, description: Slots that had to move after the last change.}
         slotsLeft: {type: integer}
         bytesLeft: {type: integer, format: int64, description: An estimate.}
-        secondsLeft: {type: integer, format: int64, description: An estimate.}
+        secondsLeft: {type: integer, format: int64, description: "At the rate so far; 0 until one is measured."}
         moves:
           type: array
           items:

@@ -92,7 +92,8 @@ final class BatchApiTest {
                 .replaceAll("\"(outcome|group|code|detail)\":\"[^\"]*\",?", "")
                 .replaceAll("\"revision\":\\d+,?", ""))
         .isEqualTo(
-            "{\"results\":[{\"status\":201,\"sum\":5},{\"status\":412,\"retryable\":false,},"
+            "{\"results\":[{\"status\":201,\"sum\":5,\"expires_in_millis\":60000},"
+                + "{\"status\":412,\"retryable\":false,},"
                 + "{\"status\":204,},{\"status\":200,\"value\":\"todo\"},"
                 + "{\"status\":200,\"value\":\"todo\"},{\"status\":404,}]}");
   }
@@ -266,6 +267,14 @@ final class BatchApiTest {
     assertThat(large).hasSize(200);
     assertThat(large.indexOf(true)).as("reads before the first value").isLessThanOrEqualTo(16);
     assertThat(large.subList(100, 200)).as("one by one").doesNotContainSequence(false, false);
+  }
+
+  @Test
+  void aCounterWithATimeToLiveSaysWhatIsLeftOfIt() {
+    String add = "{\"ops\":[{\"op\":\"add\",\"key\":\"n\",\"delta\":1,\"max\":1,\"ttl\":\"1m\"}]}";
+
+    assertThat(batch(add).body()).contains("\"status\":201", "\"expires_in_millis\":60000");
+    assertThat(batch(add).body()).contains("\"status\":412", "\"expires_in_millis\":60000");
   }
 
   private static String operations(int count) {

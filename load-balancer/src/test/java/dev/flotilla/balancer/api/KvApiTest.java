@@ -2,6 +2,7 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.PercentCoding;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
@@ -488,6 +489,57 @@ final class KvApiTest {
     assertBad(API.call("GET", "/v1/kv?cursor=made-up", ""));
     assertBad(API.call("GET", "/v1/kv?cursor=AQAAAAkAAAA", ""));
     assertBad(API.call("GET", "/v1/kv?sort=asc", ""));
+  }
+
+  @Test
+  void anAddWithATimeToLiveSaysWhatIsLeftOfIt() {
+    HttpResponse<String> first = API.call("POST", "/v1/kv/n?add=1&max=2&ttl=1m", "");
+    assertThat(KV.seen).as("a new counter needs no read").hasSize(1);
+    HttpResponse<String> second = API.call("POST", "/v1/kv/n?add=1&max=2&ttl=5m", "");
+    HttpResponse<String> third = API.call("POST", "/v1/kv/n?add=1&max=2&ttl=5m", "");
+
+    assertThat(third.statusCode()).isEqualTo(412);
+    assertThat(third.body()).contains("OUT_OF_BOUNDS");
+    assertThat(List.of(first, second, third))
+        .extracting(response -> header(response, "X-Flotilla-Expires-In"))
+        .containsOnly("60000ms");
+  }
+
+  @Test
+  void aFailedConditionSaysHowLongTheKeyStays() {
+    API.call("PUT", "/v1/kv/lock?ttl=30s", "me");
+
+    assertThat(
+            List.of(
+                API.call("PUT", "/v1/kv/lock?ttl=1m", "you", "If-None-Match", "*"),
+                API.call("PUT", "/v1/kv/lock?ttl=1m", "you", "If-Match", "\"9998\", \"9999\""),
+                API.call("POST", "/v1/kv/lock?touch=1m", "", "If-Match", "\"9999\""),
+                API.call("GET", "/v1/kv/lock", "", "If-Match", "\"9999\"")))
+        .extracting(answer -> answer.statusCode() + " " + header(answer, "X-Flotilla-Expires-In"))
+        .containsOnly("412 30000ms");
+  }
+
+  @Test
+  void aWriteWithoutATimeToLiveReadsNothingAndAFailedReadHidesNoAnswer() {
+    API.call("POST", "/v1/kv/n?add=1&ttl=1m", "");
+    API.call("POST", "/v1/kv/n?add=1&max=1", "");
+    API.call("PUT", "/v1/kv/n", "v", "If-None-Match", "*");
+    assertThat(KV.seen).hasSize(3);
+
+    List.of(1, 2, 3).forEach(KV::loseLeader);
+    HttpResponse<String> added = API.call("POST", "/v1/kv/n?add=1&ttl=1m", "");
+    assertThat(added.body()).isEqualTo("2");
+    assertThat(header(added, "X-Flotilla-Expires-In")).isEmpty();
+  }
+
+  @Test
+  void aBalancerWithoutItsAccessRulesIsUnavailable() {
+    try (TestApi early = TestApi.guarded(KV, () -> AccessRules.UNKNOWN)) {
+      HttpResponse<String> refused = early.call("GET", "/v1/kv/k", "");
+
+      assertThat(refused.statusCode()).isEqualTo(503);
+      assertThat(refused.body()).contains("\"code\":\"UNAVAILABLE\"");
+    }
   }
 
   private static void assertConsistency(Consistency wanted) {

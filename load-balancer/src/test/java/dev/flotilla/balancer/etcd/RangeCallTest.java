@@ -204,4 +204,43 @@ final class RangeCallTest {
     assertThat(keyspace.requests()).hasSize(before + 1);
     assertThat(gate.memoryBytes()).isZero();
   }
+
+  private CompletableFuture<TxnResponse> writeAndRead(RangeRequest.Builder range, Permit own) {
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder()
+            .addSuccess(LockKeys.put(ByteString.copyFromUtf8("written"), PREFIX, 0))
+            .addSuccess(RequestOp.newBuilder().setRequestRange(range));
+    return new EtcdKv(store, null, null, null).txn(txn.build(), new EtcdCall(own, null, false));
+  }
+
+  @Test
+  void aTransactionThatWritesAndReadsMuchWaitsForMemoryBeforeItWrites() {
+    putMegabytes(2);
+    Permit other = gate.uncounted(permit.caller());
+    assertThat(other.tryReserve(16 * MEGABYTE)).isTrue();
+
+    CompletableFuture<TxnResponse> large = writeAndRead(RangeCall.prefix(PREFIX), permit);
+    assertThat(keyspace.requests()).hasSize(2);
+
+    other.close();
+    assertThat(large.join().getResponses(1).getResponseRange().getKvsCount()).isEqualTo(2);
+    assertThat(gate.memoryBytes()).isBetween(4L * MEGABYTE, 5L * MEGABYTE);
+    permit.close();
+    assertThat(gate.memoryBytes()).isZero();
+  }
+
+  @Test
+  void aTransactionThatReadsOneKeyWaitsOnlyBehindAnswersThatDidNotFit() {
+    putMegabytes(1);
+    RangeRequest.Builder one = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k00"));
+    Permit other = gate.uncounted(permit.caller());
+    assertThat(other.tryReserve(16 * MEGABYTE)).isTrue();
+
+    assertThat(writeAndRead(one, permit)).isCompleted();
+    CompletableFuture<TxnResponse> next = writeAndRead(one, gate.uncounted(permit.caller()));
+    assertThat(next).isNotDone();
+
+    permit.close();
+    assertThat(next).isCompleted();
+  }
 }

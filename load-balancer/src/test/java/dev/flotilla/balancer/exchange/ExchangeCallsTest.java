@@ -70,4 +70,11 @@ final class ExchangeCallsTest {
         .isEqualTo("the value has 1048577 bytes, more than 1048576");
     assertThat(sent).isEmpty();
   }
+
+  /** The group may have such a key from the time of a higher limit. */
+  @Test
+  void theGroupAnswersAGetOfALongKey() throws Exception {
+    assertThat(answer("get: '" + "k".repeat(5_000) + "'").hasFailure()).isFalse();
+    assertThat(sent).hasSize(1);
+  }
 }

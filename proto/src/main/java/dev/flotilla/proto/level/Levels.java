@@ -15,7 +15,10 @@ public final class Levels {
   /** Release 0.3: the cluster repairs and balances itself, and has backups. */
   public static final int V0_3 = 4;
 
-  public static final int NEWEST = V0_3;
+  /** Release 0.4: backups know their descent, and need no object to be replaced. */
+  public static final int V0_4 = 5;
+
+  public static final int NEWEST = V0_4;
 
   private Levels() {}
 

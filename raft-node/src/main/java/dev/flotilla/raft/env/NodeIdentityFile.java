@@ -139,10 +139,10 @@ public final class NodeIdentityFile {
     return generation;
   }
 
-  /** Records a generation durably. No earlier release opens the folder afterwards. */
+  /** Records a generation durably. No release before 0.3 opens the folder afterwards. */
   public void join(long newGeneration) throws IOException {
     generation = newGeneration;
-    raise(Levels.NEWEST, level);
+    raise(Levels.V0_3, level);
   }
 
   public NodeIdentity identity() {

@@ -69,7 +69,7 @@ public final class NodeLevel {
   public synchronized boolean joinGeneration(long wanted) throws IOException {
     if (wanted != generation && wanted != 0 && isEmpty.getAsBoolean()) {
       store.save(file -> file.join(wanted));
-      format = Levels.NEWEST;
+      format = Math.max(format, Levels.V0_3);
       generation = wanted;
     }
     return wanted == generation;

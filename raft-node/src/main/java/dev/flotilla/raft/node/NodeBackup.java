@@ -1,6 +1,5 @@
 package dev.flotilla.raft.node;
 
-import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Confirmation;
 import dev.flotilla.proto.source.v1.HoldReply;
 import dev.flotilla.proto.source.v1.HoldRequest;
@@ -11,6 +10,7 @@ import dev.flotilla.proto.source.v1.OpenedCheckpoint;
 import dev.flotilla.proto.source.v1.ReadLogRequest;
 import dev.flotilla.proto.source.v1.ReleaseReply;
 import dev.flotilla.proto.source.v1.ReleaseRequest;
+import dev.flotilla.proto.source.v1.TargetRecord;
 import dev.flotilla.proto.source.v1.Verdict;
 import dev.flotilla.raft.BackupHandler;
 import dev.flotilla.raft.BackupRefusedException;
@@ -152,15 +152,17 @@ final class NodeBackup implements BackupHandler {
   }
 
   @Override
-  public void showProgress(ArchiveProgress progress, int clockGroup) {
-    context.retention.show(progress, clockGroup);
+  public void showTargets(Map<String, TargetRecord> targets, int clockGroup) {
+    context.retention.show(targets, clockGroup);
   }
 
   @Override
   public CompletableFuture<Optional<GroupTime>> timeOf(int group) {
     return onLoop(() ->
         Optional.ofNullable(replicas.get(group))
-            .map(replica -> new GroupTime(replica.cuts.groupMillis(), replica.leads())));
+            .map(replica ->
+                new GroupTime(
+                    replica.cuts.groupMillis(), replica.leads(), replica.cuts.timeAheadMillis())));
   }
 
   /** Goes through the loop, which knows whether the applier has the group. */

@@ -91,6 +91,7 @@ final class StatusReport {
             .setMembershipTerm(core.membershipTerm())
             .setMembershipSettled(core.membershipSettled())
             .setOutOfService(replica.outOfService().orElse(""))
+            .setTimeAheadMillis(replica.cuts.timeAheadMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());
     if (core.sinceLeaderContactNanos() != Long.MAX_VALUE) {

@@ -79,4 +79,18 @@ final class LeaderClock {
     behindNanos -= step;
     return groupNanos / NANOS_PER_MILLI;
   }
+
+  /**
+   * How far the time is ahead of a quorum's wall clocks; 0 if by less than a second, or unknown.
+   */
+  long aheadMillis() {
+    long reached = quorumMillis.getAsLong();
+    if (reached == WallClocks.UNKNOWN) {
+      return 0;
+    }
+    // What the next reading will give, without taking one.
+    long elapsed = Math.max(0, clock.nanoTime() - atNanos);
+    long aheadNanos = groupNanos + elapsed - elapsed / SLEW_DIVISOR - reached * NANOS_PER_MILLI;
+    return aheadNanos > JUMP_NANOS ? aheadNanos / NANOS_PER_MILLI : 0;
+  }
 }

@@ -1,11 +1,12 @@
 package dev.flotilla.raft.replica;
 
 import dev.flotilla.proto.admin.v1.BackupStatus;
-import dev.flotilla.proto.source.v1.ArchiveProgress;
+import dev.flotilla.proto.source.v1.TargetRecord;
 import dev.flotilla.raft.env.Clock;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -21,42 +22,26 @@ public final class LogRetention {
 
   private final SortedMap<String, Order> orders = new TreeMap<>();
 
-  private ArchiveProgress progress = ArchiveProgress.getDefaultInstance();
+  private SortedMap<String, TargetRecord> targets = new TreeMap<>();
   private int clockGroup;
 
-  public synchronized void show(ArchiveProgress ofAllAgents, int groupOfLabels) {
-    progress = ofAllAgents;
+  public synchronized void show(Map<String, TargetRecord> recorded, int groupOfLabels) {
+    targets = new TreeMap<>(recorded);
     clockGroup = groupOfLabels;
   }
 
-  /**
-   * Empty when no agent has reported. Ages are by the time of the labels' group if this node knows
-   * it, so that its own wrong clock does not matter.
-   */
+  /** Empty when no agent has reported. */
   public synchronized Optional<BackupStatus> status(Collection<Replica> replicas, Clock clock) {
-    if (progress.equals(ArchiveProgress.getDefaultInstance())) {
+    if (targets.values().stream()
+        .allMatch(target -> target.getProgress().getSerializedSize() == 0)) {
       return Optional.empty();
     }
-    long nowMillis =
+    OptionalLong groupMillis =
         replicas.stream()
             .filter(replica -> replica.group == clockGroup && replica.leader() != 0)
             .mapToLong(replica -> replica.cuts.groupMillis())
-            .findFirst()
-            .orElseGet(clock::wallMillis);
-    BackupStatus.Builder status =
-        BackupStatus.newBuilder()
-            .setContinuous(progress.getContinuous())
-            .setGaps(progress.getGaps())
-            .setSpooledBytes(progress.getSpooledBytes());
-    if (progress.getRestorableMillis() > 0) {
-      status
-          .setRestorableMillis(progress.getRestorableMillis())
-          .setRestorableAgeMillis(Math.max(0, nowMillis - progress.getRestorableMillis()));
-    }
-    if (progress.getBackupMillis() > 0) {
-      status.setBackupAgeMillis(Math.max(0, nowMillis - progress.getBackupMillis()));
-    }
-    return Optional.of(status.build());
+            .findFirst();
+    return Optional.of(new BackupAges(targets, groupMillis, clock.wallMillis()).status());
   }
 
   public synchronized void keep(String agent, Map<Integer, Long> archived, long untilNanos) {

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +62,7 @@ public final class ReplicaCopies {
         disk.deleteRecursively(TEMPORARY + "/" + name);
       }
     }
-    String folder = "%s/g%d-%x".formatted(TEMPORARY, group, number);
+    String folder = "%s/g%s-%x".formatted(TEMPORARY, group, number);
     disk.createDirectories(stateOf(folder));
     disk.createDirectories(folder + "/log");
     return folder;
@@ -88,7 +89,7 @@ public final class ReplicaCopies {
     byte[] body = page.build().toByteArray();
     ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.length);
     content.putInt(DiskFiles.crc32c(ByteBuffer.wrap(body))).put(body);
-    String name = "%s/%s%019d".formatted(folder, LOG, entries.getFirst().index());
+    String name = String.format(Locale.ROOT, "%s/%s%019d", folder, LOG, entries.getFirst().index());
     DiskFiles.write(disk, name, content.flip());
   }
 
@@ -126,7 +127,7 @@ public final class ReplicaCopies {
   /** Keeps a finished copy for good; durable on return. */
   public ReplicaCopy keep(ReplicaCopy copy, long lastTerm, long lastIndex) throws IOException {
     String folder =
-        "%s/g%d-%d-%d-%x"
+        "%s/g%s-%s-%s-%x"
             .formatted(KEPT, copy.getGroup(), lastTerm, lastIndex, copy.getIncarnation());
     ReplicaCopy kept = copy.toBuilder().setFolder(folder).build();
     DiskFiles.write(disk, copy.getFolder() + DESCRIPTION, ByteBuffer.wrap(kept.toByteArray()));

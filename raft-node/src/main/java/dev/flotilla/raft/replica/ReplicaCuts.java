@@ -63,6 +63,11 @@ public final class ReplicaCuts {
     return leaderClock.millis();
   }
 
+  /** How far that is ahead of the voters' clocks. 0 on a follower, which hears too few of them. */
+  public long timeAheadMillis() {
+    return replica.leads() ? leaderClock.aheadMillis() : 0;
+  }
+
   /**
    * Keeps proposals back. A second hold does not prolong the first, so no write waits longer than
    * one limit.

@@ -12,6 +12,7 @@ import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.AdminAudit;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.env.NodeLevel;
@@ -67,6 +68,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setHeapBytes(Runtime.getRuntime().maxMemory())
         .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
+        .addAllFailingTasks(Tasks.PROCESS.failing())
+        .addAllFailingTasks(balancers.failingTasksOfSupervisor())
         .build();
   }
 

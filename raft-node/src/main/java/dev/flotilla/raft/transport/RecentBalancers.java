@@ -3,6 +3,8 @@ package dev.flotilla.raft.transport;
 import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.Program;
 import dev.flotilla.proto.admin.v1.StatusRequest;
+import dev.flotilla.proto.health.v1.FailingTask;
+import dev.flotilla.proto.task.Tasks;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
@@ -11,7 +13,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The balancers of a cluster are recorded nowhere, but each asks every node for its status at least
- * every five seconds. This remembers who did. Thread-safe.
+ * every five seconds. This remembers who did, and what a supervisor has reported in the same way.
+ * Thread-safe.
  */
 final class RecentBalancers {
   static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(12);
@@ -21,6 +24,8 @@ final class RecentBalancers {
   private record Seen(BalancerStatus balancer, long nanos) {}
 
   private final LongSupplier nanoTime;
+  private List<FailingTask> ofSupervisor = List.of();
+  private long supervisorNanos;
 
   /** By address, the least recently seen first. */
   private final SequencedMap<String, Seen> seen = new LinkedHashMap<>();
@@ -30,6 +35,10 @@ final class RecentBalancers {
   }
 
   synchronized void asked(String address, StatusRequest request) {
+    if (!request.getCaller().getBalancer() && request.getFailingTasksCount() > 0) {
+      ofSupervisor = Tasks.limited(request.getFailingTasksList());
+      supervisorNanos = nanoTime.getAsLong();
+    }
     // Release 0.1 does not say who asks. Its balancers follow the events, as do its commands that
     // keep watching.
     Program caller = request.getCaller();
@@ -37,7 +46,10 @@ final class RecentBalancers {
       return;
     }
     String version = caller.getVersion();
-    BalancerStatus.Builder balancer = BalancerStatus.newBuilder().setAddress(address);
+    BalancerStatus.Builder balancer =
+        BalancerStatus.newBuilder()
+            .setAddress(address)
+            .addAllFailingTasks(Tasks.limited(request.getFailingTasksList()));
     balancer
         .getProgramBuilder()
         .setVersion(version.substring(0, Math.min(version.length(), MAX_VERSION_CHARS)))
@@ -53,5 +65,9 @@ final class RecentBalancers {
     long now = nanoTime.getAsLong();
     seen.values().removeIf(each -> now - each.nanos() > MEMORY_NANOS);
     return seen.values().stream().map(Seen::balancer).toList();
+  }
+
+  synchronized List<FailingTask> failingTasksOfSupervisor() {
+    return nanoTime.getAsLong() - supervisorNanos > MEMORY_NANOS ? List.of() : ofSupervisor;
   }
 }

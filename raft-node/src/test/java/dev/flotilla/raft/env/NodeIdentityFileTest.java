@@ -36,6 +36,18 @@ final class NodeIdentityFileTest {
     assertThat(open("c1", 3, 1).generation()).isEqualTo(-7);
   }
 
+  /** Release 0.3 may have restored the cluster, and its upgrade may not be finalized. */
+  @Test
+  void joiningAGenerationKeepsTheWayBackToRelease03() throws IOException {
+    NodeIdentityFile joined =
+        NodeIdentityFile.openOrCreate(disk, "c1", 3, new SplittableRandom(1), List.of(), 2);
+    NodeLevel level = NodeLevel.of(disk, joined);
+    level.joinGenerationsWhile(() -> true);
+    assertThat(level.joinGeneration(7)).isTrue();
+    assertThat(level.format()).isEqualTo(4);
+    assertThat(open("c1", 3, 1).format()).isEqualTo(4);
+  }
+
   @Test
   void aNewFolderGetsAnotherIncarnation() throws IOException {
     NodeIdentity first = open("c1", 3, 1).identity();

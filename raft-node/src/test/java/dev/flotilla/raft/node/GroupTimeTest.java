@@ -81,4 +81,26 @@ final class GroupTimeTest {
     cluster.clock.advanceMillis(millis);
     cluster.startAll();
   }
+
+  @Test
+  void theLeaderReportsHowFarItsTimeIsAheadOfCorrectedClocks() throws IOException {
+    try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
+      cluster.write("set a 1");
+      int leader = cluster.awaitLeader(RuntimeCluster.GROUP);
+      cluster.nodes.get(leader).wallAheadMillis = -DAY_MILLIS;
+      cluster.run(2_000);
+      assertThat(cluster.status(leader).getReplicas(0).getTimeAheadMillis())
+          .as("one wrong clock")
+          .isZero();
+
+      cluster.nodes.values().forEach(node -> node.wallAheadMillis = 30 * DAY_MILLIS);
+      cluster.run(2_000);
+      cluster.write("set a 2");
+      cluster.nodes.values().forEach(node -> node.wallAheadMillis = 0);
+      cluster.run(16_000);
+      assertThat(30 * DAY_MILLIS - cluster.status(leader).getReplicas(0).getTimeAheadMillis())
+          .as("it loses an eighth of the time")
+          .isBetween(1_800L, 2_200L);
+    }
+  }
 }

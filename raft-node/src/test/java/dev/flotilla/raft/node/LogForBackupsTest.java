@@ -171,4 +171,16 @@ final class LogForBackupsTest {
     assertThat(status.getRestorableAgeMillis()).isBetween(1_700L, 2_300L);
     assertThat(status.hasBackupAgeMillis()).isFalse();
   }
+
+  @Test
+  void aNodeWithoutTheTimeOfTheLabelsDoesNotCallALaterOneNew() {
+    long label = cluster.clock.wallMillis() + HOUR;
+    int unhosted = 99;
+    cluster
+        .backup(leader)
+        .showProgress(ArchiveProgress.newBuilder().setRestorableMillis(label).build(), unhosted);
+    BackupStatus status = cluster.status(leader).getBackup();
+    assertThat(status.hasRestorableAgeMillis()).isFalse();
+    assertThat(status.getAgesUnknown()).isTrue();
+  }
 }

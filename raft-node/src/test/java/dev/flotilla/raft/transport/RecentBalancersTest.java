@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.Program;
 import dev.flotilla.proto.admin.v1.StatusRequest;
+import dev.flotilla.proto.health.v1.FailingTask;
 import org.junit.jupiter.api.Test;
 
 final class RecentBalancersTest {
@@ -28,5 +29,17 @@ final class RecentBalancersTest {
       balancers.asked("port " + i, following);
     }
     assertThat(balancers.list()).hasSize(RecentBalancers.MAX_BALANCERS);
+  }
+
+  @Test
+  void theTasksOfASupervisorAreKeptWhileItReportsThem() {
+    FailingTask task = FailingTask.newBuilder().setName("supervisor").build();
+    balancers.asked("up", StatusRequest.newBuilder().addFailingTasks(task).build());
+    balancers.asked("a command", StatusRequest.getDefaultInstance());
+    assertThat(balancers.failingTasksOfSupervisor()).containsExactly(task);
+    assertThat(balancers.list()).isEmpty();
+
+    nanos += RecentBalancers.MEMORY_NANOS + 1;
+    assertThat(balancers.failingTasksOfSupervisor()).isEmpty();
   }
 }

@@ -147,7 +147,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
         reply,
         () ->
             meta()
-                .update(request)
+                .update(request, state().level())
                 .whenComplete((_, failure) -> {
                   Status status = failure == null ? Status.OK : GrpcAnswers.statusOf(failure);
                   boolean renewed =
@@ -167,6 +167,9 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   }
 
   private static String leaseCommand(UpdateRecordRequest request) {
+    if (request.getStep() == UpdateRecordRequest.Step.STEP_RETIRE) {
+      return "retire the backup target " + request.getTarget();
+    }
     String verb =
         switch (request.getStep()) {
           case STEP_ACQUIRE -> "take";

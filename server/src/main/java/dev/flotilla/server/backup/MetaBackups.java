@@ -48,11 +48,11 @@ final class MetaBackups implements AutoCloseable {
 
   CompletableFuture<Cut> cut(ClusterState state) {
     calls.retainOnly(state.addresses().values());
-    return leaderMillis().thenCompose(_ -> coordinator.take(state));
+    return leaderTime().thenCompose(_ -> coordinator.take(state));
   }
 
   /** Continues outside the agent's call, whose end would cancel the streams that it has opened. */
-  private CompletableFuture<Long> leaderMillis() {
+  private CompletableFuture<BackupHandler.GroupTime> leaderTime() {
     return node.timeOf(metaGroup)
         .thenApplyAsync(
             time ->
@@ -60,45 +60,56 @@ final class MetaBackups implements AutoCloseable {
                     .orElseThrow(() ->
                         Status.UNAVAILABLE
                             .withDescription("the node does not lead meta")
-                            .asRuntimeException())
-                    .millis(),
+                            .asRuntimeException()),
             Context.ROOT.fixedContextExecutor(Thread::startVirtualThread));
   }
 
   CompletableFuture<RecordReply> read() {
-    return leaderMillis()
-        .thenCompose(millis ->
+    return leaderTime()
+        .thenCompose(time ->
             meta.get(BackupRecords.KEY)
-                .thenApply(stored -> reply(BackupRecords.parse(stored), millis)));
+                .thenApply(stored -> reply(BackupRecords.parse(stored), time.millis())));
   }
 
-  CompletableFuture<RecordReply> update(UpdateRecordRequest request) {
-    return update(request, 1);
+  CompletableFuture<RecordReply> update(UpdateRecordRequest request, int level) {
+    return update(request, level, 1);
   }
 
-  private CompletableFuture<RecordReply> update(UpdateRecordRequest request, int attempt) {
-    return leaderMillis()
-        .thenCompose(millis ->
-            meta.get(BackupRecords.KEY).thenCompose(stored -> write(request, stored, millis)))
+  private CompletableFuture<RecordReply> update(
+      UpdateRecordRequest request, int level, int attempt) {
+    return leaderTime()
+        .thenApply(time -> moment(time, level))
+        .thenCompose(moment ->
+            meta.get(BackupRecords.KEY).thenCompose(stored -> write(request, stored, moment)))
         .thenCompose(written -> {
           if (written.isEmpty() && attempt == MAX_ATTEMPTS) {
             throw Status.UNAVAILABLE.withDescription("the record is busy").asRuntimeException();
           }
           return written
               .map(CompletableFuture::completedFuture)
-              .orElseGet(() -> update(request, attempt + 1));
+              .orElseGet(() -> update(request, level, attempt + 1));
         });
   }
 
+  /**
+   * While a voter is down, a single slow clock would make the time seem ahead; so this one must
+   * agree.
+   */
+  private static BackupRecords.Moment moment(BackupHandler.GroupTime time, int level) {
+    long aheadMillis =
+        Math.clamp(time.millis() - System.currentTimeMillis(), 0, time.aheadMillis());
+    return new BackupRecords.Moment(time.millis(), aheadMillis, level);
+  }
+
   private CompletableFuture<Optional<RecordReply>> write(
-      UpdateRecordRequest request, Optional<MetaCopy.Entry> stored, long millis) {
+      UpdateRecordRequest request, Optional<MetaCopy.Entry> stored, BackupRecords.Moment moment) {
     BackupRecord next;
     try {
       next =
-          BackupRecords.update(BackupRecords.parse(stored), request, millis, environment.random());
+          BackupRecords.update(BackupRecords.parse(stored), request, moment, environment.random());
     } catch (NotTheWriterException e) {
-      boolean acquires = request.getStep() == UpdateRecordRequest.Step.STEP_ACQUIRE;
-      throw (acquires ? Status.ALREADY_EXISTS : Status.ABORTED)
+      boolean renews = request.getStep() == UpdateRecordRequest.Step.STEP_RENEW;
+      throw (renews ? Status.ABORTED : Status.ALREADY_EXISTS)
           .withDescription(e.getMessage())
           .asRuntimeException();
     }
@@ -106,8 +117,8 @@ final class MetaBackups implements AutoCloseable {
             new MetaTransaction()
                 .ifRevision(BackupRecords.KEY, stored.map(MetaCopy.Entry::revision).orElse(0L))
                 .put(BackupRecords.KEY, next.toByteString()))
-        .thenApply(
-            revision -> revision.isPresent() ? Optional.of(reply(next, millis)) : Optional.empty());
+        .thenApply(revision ->
+            revision.isPresent() ? Optional.of(reply(next, moment.millis())) : Optional.empty());
   }
 
   private static RecordReply reply(BackupRecord record, long millis) {

@@ -6,27 +6,25 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.backup.PinnedCheckpoints;
 import io.grpc.BindableService;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Puts a node's side of backups together. */
 public final class NodeBackups implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(NodeBackups.class);
 
   /** Checkpoints are released well before the node refuses writes. */
   private static final int RESERVE_FACTOR = 2;
 
   private static final int FILE_THREADS = 2;
-  private static final long EXPIRE_SECONDS = 2;
+  private static final Duration EXPIRE_EVERY = Duration.ofSeconds(2);
 
   private final NodeHandler node;
   private final PinnedCheckpoints checkpoints;
@@ -52,17 +50,9 @@ public final class NodeBackups implements AutoCloseable {
     checkpoints =
         new PinnedCheckpoints(node.backup(), env, RESERVE_FACTOR * diskReserveBytes, files);
     source = new BackupSourceService(node, checkpoints, files, state, () -> meta);
-    var _ =
-        files.scheduleWithFixedDelay(
-            this::expire, EXPIRE_SECONDS, EXPIRE_SECONDS, TimeUnit.SECONDS);
-  }
-
-  private void expire() {
-    try {
-      checkpoints.expire();
-    } catch (IOException e) {
-      LOG.warn("event=checkpoints-not-expired", e);
-    }
+    Tasks.PROCESS
+        .named("expire-checkpoints")
+        .repeat(files, EXPIRE_EVERY, EXPIRE_EVERY, checkpoints::expire);
   }
 
   public BindableService source() {

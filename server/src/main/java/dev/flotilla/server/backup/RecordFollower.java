@@ -2,10 +2,10 @@ package dev.flotilla.server.backup;
 
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.control.backup.BackupRecords;
-import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.proto.source.v1.TargetRecord;
 import dev.flotilla.raft.BackupHandler;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -36,26 +36,20 @@ final class RecordFollower implements Consumer<MetaCopy> {
       LOG.error("event=backup-record-not-readable", e);
       return;
     }
-    ArchiveProgress.Builder all = ArchiveProgress.newBuilder();
     record
         .getTargetsMap()
         .forEach((name, target) -> {
-          ArchiveProgress progress = target.getProgress();
           // The renewals of one agent must not keep the log for another that is gone.
           if (!target.equals(known.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()))) {
-            node.keepLog(name, progress.getArchivedMap(), target.getKeepLogMillis());
+            node.keepLog(name, target.getProgress().getArchivedMap(), target.getKeepLogMillis());
           }
-          all.setRestorableMillis(Math.max(all.getRestorableMillis(), restorableMillis(progress)))
-              .setBackupMillis(Math.max(all.getBackupMillis(), progress.getBackupMillis()))
-              .setContinuous(all.getContinuous() || progress.getContinuous())
-              .setGaps(all.getGaps() + progress.getGaps())
-              .setSpooledBytes(all.getSpooledBytes() + progress.getSpooledBytes());
         });
+    for (String name : known.getTargetsMap().keySet()) {
+      if (!record.containsTargets(name)) {
+        node.keepLog(name, Map.of(), 0);
+      }
+    }
     known = record;
-    node.showProgress(all.build(), metaGroup);
-  }
-
-  private static long restorableMillis(ArchiveProgress progress) {
-    return Math.max(progress.getRestorableMillis(), progress.getBackupMillis());
+    node.showTargets(record.getTargetsMap(), metaGroup);
   }
 }

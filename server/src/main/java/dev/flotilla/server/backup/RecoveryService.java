@@ -22,6 +22,8 @@ import dev.flotilla.proto.recovery.v1.ReadCopyRequest;
 import dev.flotilla.proto.recovery.v1.ReadSlotsRequest;
 import dev.flotilla.proto.recovery.v1.RecoveryGrpc;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.env.Disk;
@@ -49,6 +51,8 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   /** A copy holds files that the replica has replaced, so that of a killed command must go. */
   private static final long IDLE_MINUTES = 30;
 
+  private static final long RETRY_SECONDS = 30;
+
   private final RaftNode node;
   private final ReplicaCopies copies;
   private final Supplier<Optional<ClusterState>> state;
@@ -57,6 +61,8 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   /** Starts with the first call. Never interrupted (H38). */
   private final ScheduledThreadPoolExecutor files =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("recovery").factory());
+
+  private final PeriodicTask expiry = Tasks.PROCESS.named("expire-copies");
 
   private volatile long usedNanos;
 
@@ -151,16 +157,14 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   }
 
   private void expire() {
-    try {
-      if (calls.availablePermits() == MAX_CALLS
-          && System.nanoTime() - usedNanos >= TimeUnit.MINUTES.toNanos(IDLE_MINUTES)) {
-        copies.dropAll();
-        return;
-      }
-    } catch (IOException e) {
-      LOG.warn("event=copies-not-deleted", e);
+    boolean idle =
+        calls.availablePermits() == MAX_CALLS
+            && System.nanoTime() - usedNanos >= TimeUnit.MINUTES.toNanos(IDLE_MINUTES);
+    if (!idle) {
+      expireLater();
+    } else if (!expiry.run(copies::dropAll)) {
+      var _ = files.schedule(this::expire, RETRY_SECONDS, TimeUnit.SECONDS);
     }
-    expireLater();
   }
 
   @Override

@@ -2,6 +2,8 @@ package dev.flotilla.server.config;
 
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,8 +26,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   private String problem = "";
 
   private volatile AccessRules rules;
-  private final Thread reloader =
-      Thread.ofVirtual().name("access-file").unstarted(this::reloadLoop);
+  private final PeriodicTask reloading = Tasks.PROCESS.named("access-file");
 
   private AccessFile(Path file) {
     this.file = file;
@@ -40,7 +41,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
    */
   public static AccessFile open(Path file) {
     AccessFile opened = new AccessFile(file);
-    opened.reloader.start();
+    opened.reloading.repeat(INTERVAL, opened::reload);
     return opened;
   }
 
@@ -63,14 +64,11 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     return rules;
   }
 
-  private void reloadLoop() {
-    try {
-      while (true) {
-        Thread.sleep(INTERVAL); // polls for changes
-        refresh();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closed
+  private synchronized void reload() throws IOException {
+    refresh();
+    if (!problem.isEmpty()) {
+      // The problem may quote the file, which those who see the status must not read.
+      throw new IOException(file + " cannot be used, so the earlier rules still hold");
     }
   }
 
@@ -79,7 +77,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     String next;
     try {
       next = read(file);
-      if (next.equals(text)) {
+      if (next.equals(text) && problem.isEmpty()) {
         return;
       }
       text = next;
@@ -97,6 +95,6 @@ public final class AccessFile implements AccessSource, AutoCloseable {
 
   @Override
   public void close() {
-    reloader.interrupt();
+    reloading.close();
   }
 }

@@ -136,7 +136,7 @@ public final class ClusterYaml {
   /** The text for a cluster whose data releases before that format must not open. */
   public static String writeWithFormat(ClusterConfig config, int format) {
     return write(config)
-        + "# Keep this line: the data beside this file needs Flotilla %s or newer.\nformat: %d\n"
+        + "# Keep this line: the data beside this file needs Flotilla %s or newer.\nformat: %s\n"
             .formatted(Levels.release(format), format);
   }
 

@@ -4,9 +4,10 @@ import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.server.config.ClusterConfig;
-import java.io.IOException;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -38,6 +39,8 @@ public final class LayoutFollower implements AutoCloseable {
   private final Disk disk;
   private final ScheduledThreadPoolExecutor thread;
   private final AtomicReference<@Nullable MetaCopy> waiting = new AtomicReference<>();
+  private final PeriodicTask storing = Tasks.PROCESS.named("layout-file");
+  private final PeriodicTask telling = Tasks.PROCESS.named("layout");
   private volatile Known known;
 
   // Used by the thread only.
@@ -143,10 +146,7 @@ public final class LayoutFollower implements AutoCloseable {
   }
 
   private void tell(Consumer<ClusterState> listener) {
-    try {
-      listener.accept(state().orElseThrow());
-    } catch (RuntimeException e) {
-      LOG.warn("event=layout-not-followed", e);
+    if (!telling.run(() -> listener.accept(state().orElseThrow()))) {
       later(() -> tell(listener));
     }
   }
@@ -168,11 +168,9 @@ public final class LayoutFollower implements AutoCloseable {
   /** The node goes on without the file: deleting a group may be what makes room on its disk. */
   private void write() {
     ClusterState state = state().orElseThrow();
-    try {
-      LayoutFile.write(disk, state);
+    if (storing.run(() -> LayoutFile.write(disk, state))) {
       written = LayoutFile.entriesOf(state);
-    } catch (IOException e) {
-      LOG.warn("event=layout-not-stored why=\"{}\"", e.getMessage());
+    } else {
       writeLater();
     }
   }
@@ -205,5 +203,7 @@ public final class LayoutFollower implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    storing.close();
+    telling.close();
   }
 }

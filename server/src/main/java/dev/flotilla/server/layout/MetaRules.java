@@ -8,6 +8,7 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.ReplicaMove;
+import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.raft.transport.CallRules;
@@ -29,9 +30,21 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implem
   /** Clients read this absent key to wait for the next revision. */
   private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
 
+  /**
+   * How the client of 0.1 looks for a leader. It drops refusals of this read, and would only report
+   * that there is no leader. Its real reads also name a size.
+   */
+  private static final ByteString OLD_LEADER_PROBE =
+      dev.flotilla.proto.kv.v1.Query.newBuilder()
+          .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8("?")))
+          .build()
+          .toByteString();
+
   @Override
   public @Nullable String refusal(Request request, int level, boolean privileged) {
-    if (level < Levels.V0_2 && state.get().filter(ClusterState::movesAllowed).isPresent()) {
+    if (level < Levels.V0_2
+        && !request.getQuery().equals(OLD_LEADER_PROBE)
+        && state.get().filter(ClusterState::movesAllowed).isPresent()) {
       return "this cluster moves slots between its groups, which the client of Flotilla 0.1 cannot"
           + " follow: update the jar to 0.2.0 or later";
     }

@@ -3,6 +3,7 @@ package dev.flotilla.server.node;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.kv.SlotSampler;
 import dev.flotilla.proto.health.v1.HotSlotReport;
+import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ final class HotSlotDetector {
 
   private final Supplier<Map<Integer, SlotSampler.Busiest>> samples;
   private final RouterEnvironment environment;
+  private final PeriodicTask judging;
   private volatile List<HotSlotReport> hot = List.of();
 
   /**
@@ -29,6 +31,7 @@ final class HotSlotDetector {
       Supplier<Map<Integer, SlotSampler.Busiest>> samples, RouterEnvironment environment) {
     this.samples = samples;
     this.environment = environment;
+    this.judging = environment.task("hot-slots");
   }
 
   /** Runs until the timer is closed. */
@@ -40,7 +43,7 @@ final class HotSlotDetector {
             .after(
                 WINDOW_NANOS,
                 () -> {
-                  judge((environment.ticker().nanoTime() - startNanos) / 1e9);
+                  judging.run(() -> judge((environment.ticker().nanoTime() - startNanos) / 1e9));
                   start();
                 });
   }

@@ -1,15 +1,18 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.balancer.TaskMetrics;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.transport.NodeServer;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
+import io.prometheus.metrics.model.snapshots.Labels;
 import java.io.File;
 import java.util.Locale;
 import java.util.function.Supplier;
@@ -35,6 +38,8 @@ record NodeMeters(
     health.addTo(page);
     steps.addTo(page);
     security.bindTo(page.registry());
+    TaskMetrics.register(
+        Tasks.PROCESS, page.registry().getPrometheusRegistry(), Labels.of("node", page.node()));
     ClusterConfig config = layout.get().config();
     metrics.groups().forEach((id, of) -> group(page.with("group", config.groupName(id)), id, of));
     return page.text() + ProcessMeters.scrape();

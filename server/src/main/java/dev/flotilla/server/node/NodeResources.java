@@ -3,10 +3,12 @@ package dev.flotilla.server.node;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -93,11 +95,16 @@ public record NodeResources(
     ScheduledExecutorService thread =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("state-reclaimer").factory());
-    var _ =
-        thread.scheduleWithFixedDelay(engines::reclaimSpace, 1, 11 + node % 5, TimeUnit.SECONDS);
-    var _ =
-        thread.scheduleWithFixedDelay(
-            engines::reclaimRequestedSpace, 0, 250, TimeUnit.MILLISECONDS);
+    Tasks.PROCESS
+        .named("reclaim-space")
+        .repeat(
+            thread,
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(11 + node % 5),
+            engines::reclaimSpace);
+    Tasks.PROCESS
+        .named("defragment")
+        .repeat(thread, Duration.ZERO, Duration.ofMillis(250), engines::reclaimRequestedSpace);
     return thread;
   }
 

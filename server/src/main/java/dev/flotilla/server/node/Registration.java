@@ -9,6 +9,7 @@ import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.server.ServerException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -30,6 +31,7 @@ final class Registration {
   private final ClusterOperations operations;
   private final NodeCalls nodes;
   private final RouterEnvironment.Timer timer;
+  private final PeriodicTask attempts;
   private final Executor serial;
   private final CompletableFuture<Dismissal> dismissed;
   private @Nullable NodeSpec stored;
@@ -47,6 +49,7 @@ final class Registration {
     this.operations = new ClusterOperations(store, nodes, System::currentTimeMillis);
     this.nodes = nodes;
     this.timer = timer;
+    this.attempts = timer.tasks().named("registration");
     this.serial = serial;
     this.dismissed = dismissed;
   }
@@ -78,10 +81,12 @@ final class Registration {
   private void attempt() {
     done |= isRecorded();
     running = !done;
-    if (running) {
+    if (done) {
+      attempts.close();
+    } else {
       var _ =
-          refuseTwin()
-              .thenCompose(_ -> operations.register(self))
+          attempts
+              .start(() -> refuseTwin().thenCompose(_ -> operations.register(self)))
               .whenCompleteAsync((_, failure) -> ended(failure), serial);
     }
   }
@@ -128,10 +133,7 @@ final class Registration {
     } else if (cause instanceof RefusedChange || cause instanceof ServerException) {
       dismissed.complete(new Dismissal(false, String.valueOf(cause.getMessage())));
     } else {
-      LOG.info(
-          "event=node-not-registered node={} why=\"{}\"; retrying",
-          self.getName(),
-          cause.getMessage());
+
       timer.after(RETRY_NANOS, () -> serial.execute(this::attempt));
     }
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
@@ -94,6 +95,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             status.getBackup().hasRestorableAgeMillis()
                 ? status.getBackup().getRestorableAgeMillis()
                 : null,
+        "backupTargets", BackupTarget.in(status.getBackup()),
         "fsyncs", status.getFsyncs());
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.proto.admin.v1.BackupStatus;
+import dev.flotilla.proto.admin.v1.BackupTargetStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -32,12 +33,27 @@ final class StatusMeters {
   private static void backup(MetricsPage page, BackupStatus of) {
     page.gauge(
         "backup_restorable_age_seconds",
-        "Age of the newest point that a backup target can restore; +Inf without one.",
-        of.hasRestorableAgeMillis() ? of.getRestorableAgeMillis() / 1e3 : Double.POSITIVE_INFINITY);
+        "Age of the newest point that the worst backup target can restore; +Inf without one.",
+        seconds(of, of.hasRestorableAgeMillis(), of.getRestorableAgeMillis()));
     page.gauge(
         "backup_age_seconds",
-        "Age of the newest complete backup; +Inf without one.",
-        of.hasBackupAgeMillis() ? of.getBackupAgeMillis() / 1e3 : Double.POSITIVE_INFINITY);
+        "Age of the newest complete backup in that target; +Inf without one.",
+        seconds(of, of.hasBackupAgeMillis(), of.getBackupAgeMillis()));
+    for (BackupTargetStatus each : of.getTargetsList()) {
+      MetricsPage target = page.with("target", each.getName());
+      target.gauge(
+          "backup_target_restorable_age_seconds",
+          "Age of the newest point that the target can restore; +Inf without one.",
+          seconds(of, each.hasRestorableAgeMillis(), each.getRestorableAgeMillis()));
+      target.gauge(
+          "backup_target_age_limit_seconds",
+          "The age at which the target is late; +Inf if no further backup is expected.",
+          each.getLimitMillis() == 0 ? Double.POSITIVE_INFINITY : each.getLimitMillis() / 1e3);
+      target.gauge(
+          "backup_target_failing_tasks",
+          "Tasks of the target's service that keep failing.",
+          each.getFailingTasksCount());
+    }
     page.gauge(
         "backup_continuous", "Whether backup run should be archiving the log.", of.getContinuous());
     page.gauge("backup_gaps", "Gaps in the archived log since its agent started.", of.getGaps());
@@ -47,12 +63,23 @@ final class StatusMeters {
         of.getSpooledBytes());
   }
 
+  private static double seconds(BackupStatus status, boolean exists, long ageMillis) {
+    if (status.getAgesUnknown()) {
+      return Double.NaN;
+    }
+    return exists ? ageMillis / 1e3 : Double.POSITIVE_INFINITY;
+  }
+
   private static void replica(MetricsPage page, ReplicaStatus of) {
     page.gauge("raft_has_leader", "Whether the replica knows a leader.", of.getLeader() != 0);
     page.gauge("raft_is_leader", "Whether the replica leads.", of.getRole() == Role.ROLE_LEADER);
     page.gauge(
         "raft_failed", "Whether the replica stopped itself.", of.getRole() == Role.ROLE_FAILED);
     page.gauge("raft_term", "The replica's term.", of.getTerm());
+    page.gauge(
+        "raft_time_ahead_seconds",
+        "On the leader: how far the group's time is ahead of its voters' clocks.",
+        of.getTimeAheadMillis() / 1e3);
     page.gauge("raft_commit_index", "Last index known committed.", of.getCommitIndex());
     page.gauge("raft_applied_index", "Last index applied.", of.getAppliedIndex());
     page.gauge("raft_first_index", "First index still in the log.", of.getFirstIndex());

@@ -55,6 +55,7 @@ final class EarlierFilesTest {
     ClusterConfig config = parse(CLUSTER);
     assertThat(parse(ClusterYaml.writeWithFormat(config, 3))).isEqualTo(config);
     assertThat(parse(ClusterYaml.writeWithFormat(config, 4))).isEqualTo(config);
+    assertThat(parse(ClusterYaml.writeWithFormat(config, 5))).isEqualTo(config);
     assertThatThrownBy(() -> parse(CLUSTER + "format: 99"))
         .hasMessageContaining("start the version that wrote this file");
   }

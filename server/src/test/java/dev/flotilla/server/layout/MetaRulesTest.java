@@ -78,6 +78,24 @@ final class MetaRulesTest {
     assertThat(rules.refusal(write, 3, false)).isNull();
   }
 
+  /** The client of 0.1 drops the refusals of its search, and sends nothing without a leader. */
+  @Test
+  void anOldClientStillFindsTheLeaderThatTellsItToUpdate() {
+    state =
+        new StateChange(state)
+            .put(ClusterLevel.newBuilder().setLevel(3).setMovesAllowed(true).build())
+            .result();
+    assertThat(rules.refusal(get("?", 0), 0, false)).isNull();
+    assertThat(rules.refusal(get("?", 1_024), 0, false)).contains("update the jar");
+    assertThat(rules.refusal(get("a", 0), 0, false)).contains("update the jar");
+  }
+
+  private static Request get(String key, int maxValueBytes) {
+    var query = dev.flotilla.proto.kv.v1.Query.newBuilder();
+    query.getGetBuilder().setKey(ByteString.copyFromUtf8(key)).setMaxValueBytes(maxValueBytes);
+    return Request.newBuilder().setGroup(1).setQuery(query.build().toByteString()).build();
+  }
+
   @Test
   void onlyTheNodesOfAReplicaMoveMayBeChangedWithoutTrust() {
     assertThat(rules.hasOrders()).isFalse();

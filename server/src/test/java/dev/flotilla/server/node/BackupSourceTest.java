@@ -71,7 +71,7 @@ final class BackupSourceTest {
   private static NodeResources resources;
   private static MetaConnection meta;
   private static GrpcClusterAdmin admin;
-  private static ClusterSource source;
+  private static GrpcClusterSource source;
   private static int metaId;
 
   @BeforeAll
@@ -107,7 +107,7 @@ final class BackupSourceTest {
     source.cut();
   }
 
-  private static ClusterSource source(String cluster) {
+  private static GrpcClusterSource source(String cluster) {
     return new GrpcClusterSource(
         cluster, List.of(file.node(1).grpcAddress()), resources.network(), PATIENCE);
   }
@@ -333,5 +333,28 @@ final class BackupSourceTest {
     try (ClusterSource other = source("another")) {
       assertFails(Reason.REFUSED, "belongs to the cluster backed-up", other::cut);
     }
+  }
+
+  @Test
+  void theAgeIsThatOfTheServiceThatHasStoppedUntilItsTargetIsRetired() throws Exception {
+    long now = source.cut().getLabelMillis();
+    Map<String, Long> labels = Map.of("/dead", now - 7_200_000, "/alive", now);
+    for (Map.Entry<String, Long> target : labels.entrySet()) {
+      try (WriterLease lease = source.acquire(target.getKey(), "a service", PATIENCE)) {
+        lease.report(
+            ArchiveProgress.newBuilder()
+                .setContinuous(true)
+                .setRestorableMillis(target.getValue())
+                .build());
+      }
+    }
+    soon().until(() -> status(1).getBackup().getRestorableMillis() == now - 7_200_000);
+    assertThat(StatusMeters.scrape(status(1)))
+        .containsPattern("backup_target_restorable_age_seconds\\S*\"/dead\"\\S* 7[23]\\d\\d")
+        .containsPattern("backup_target_age_limit_seconds\\S*\"/alive\"\\S* 60");
+
+    source.retire("/dead");
+    soon().until(() -> status(1).getBackup().getRestorableMillis() == now);
+    source.retire("/alive");
   }
 }

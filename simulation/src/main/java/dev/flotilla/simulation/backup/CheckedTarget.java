@@ -14,16 +14,20 @@ import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * A target that goes down, and at whose writes the agent is killed. The agent may end after any
- * write, so each one must leave every backup with all its objects.
+ * write, so each one must leave every backup with all its objects, and a whole backup if there was
+ * one.
  */
 public final class CheckedTarget implements Target {
   /** The agent's process ends. An Error, so that the agent does not catch it. */
@@ -41,10 +45,20 @@ public final class CheckedTarget implements Target {
   /** Reads without faults. */
   private final Archive archive = new Archive(new ObjectStore(objects, null), ParallelWork.SERIAL);
 
+  /** The right content of the objects that are damaged now. */
+  private final SortedMap<String, byte[]> originals = new TreeMap<>();
+
+  private final Consumer<String> pruned;
+
+  private boolean damaging;
   private boolean down;
   private int writesToKill;
 
-  CheckedTarget(World world) {
+  /**
+   * @param pruned hears the id of each backup that is deleted
+   */
+  CheckedTarget(World world, Consumer<String> pruned) {
+    this.pruned = pruned;
     this.world = world;
   }
 
@@ -59,6 +73,42 @@ public final class CheckedTarget implements Target {
   /** Kills the agent after its Nth put or delete from now; 0 = never. */
   public void killAgentAfter(int writes) {
     writesToKill = writes;
+  }
+
+  /** From now on a bit flips in each new backup, in an object that no other one has. */
+  public void damageNewBackups() {
+    damaging = true;
+  }
+
+  public void repair() {
+    damaging = false;
+    originals.forEach(objects::put);
+    originals.clear();
+  }
+
+  private void damageNewest(Generation generation) {
+    List<ObjectReference> own =
+        new ArrayList<>(ManifestObjects.objects(generation.backups().getLast()));
+    generation.backups().reversed().stream()
+        .skip(1)
+        .forEach(earlier -> own.removeAll(ManifestObjects.objects(earlier)));
+    if (!own.isEmpty()) {
+      String name = ObjectNames.objects(generation.name()) + own.getFirst().getName();
+      byte[] content = objects.get(name).orElseThrow();
+      if (originals.putIfAbsent(name, content.clone()) == null) {
+        content[content.length / 2] ^= 1;
+        objects.put(name, content);
+        world.marks().hit(Mark.BACKUP_DAMAGED);
+      }
+    }
+  }
+
+  private boolean hasWholeBackup(String generation) throws IOException {
+    return archive.generation(generation).backups().stream()
+        .anyMatch(backup ->
+            ManifestObjects.objects(backup).stream()
+                .noneMatch(
+                    it -> originals.containsKey(ObjectNames.objects(generation) + it.getName())));
   }
 
   private void reach() throws IOException {
@@ -85,9 +135,19 @@ public final class CheckedTarget implements Target {
   private void written(String name, boolean deleted) throws IOException {
     String generation = name.substring(0, name.indexOf('/'));
     boolean isManifest = name.startsWith(ObjectNames.backups(generation));
-    world.marks().hitIf(deleted && isManifest, Mark.BACKUP_PRUNED);
+    originals.remove(name);
+    if (deleted && isManifest) {
+      world.marks().hit(Mark.BACKUP_PRUNED);
+      pruned.accept(name.substring(name.lastIndexOf('/') + 1));
+      if (!hasWholeBackup(generation)) {
+        throw new Violation("a whole backup remains", "none is left after deleting " + name);
+      }
+    }
     if (deleted || isManifest) {
       checkBackups(archive.generation(generation), (deleted ? "deleting " : "storing ") + name);
+    }
+    if (damaging && isManifest && !deleted) {
+      damageNewest(archive.generation(generation));
     }
     if (writesToKill > 0 && --writesToKill == 0) {
       throw new AgentKilled();

@@ -86,13 +86,14 @@ final class RestoreCheck {
   void check(List<TakenCut> cuts) throws IOException {
     List<Generation> generations = archive.generations();
     List<ArchivedCut> archived = new ArrayList<>(archive.cuts(generations.getFirst()));
+    archived.replaceAll(cut -> cut.toBuilder().clearClockMillis().build());
     for (TakenCut taken : cuts) {
       Workspace workspace = Workspace.inMemory(new SimulatedDisk());
       long label = taken.cut().getLabelMillis();
       BitSet found;
       if (archived.remove(CutFormat.archived(taken.cut()))) {
         world.marks().hit(Mark.CUT_RESTORED_FROM_ARCHIVE);
-        found = restore(archive.choose(new RestoreGoal.Time(label), generations), workspace);
+        found = restore(archive.choose(new RestoreGoal.Label(label), generations), workspace);
       } else {
         world.marks().hit(Mark.CUT_RESTORED_FROM_LOGS);
         found = rebuild(replay(taken.cut(), workspace), label, workspace);

@@ -3,6 +3,7 @@ package dev.flotilla.simulation.backup;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.service.ArchiveService;
@@ -36,6 +37,7 @@ public final class SimulatedBackups {
   private final WriteChain chain;
   private final CommittedLogs logs = new CommittedLogs();
   private final SimulatedSource source;
+  private final AgentClock clock;
   private final CheckedTarget target;
   private final RecoveryCheck recovery;
   private final ServiceSettings settings;
@@ -52,7 +54,8 @@ public final class SimulatedBackups {
     this.world = world;
     this.chain = new WriteChain(world);
     this.source = new SimulatedSource(world, plane, meta, new BackupNodes(world, plane, chain));
-    this.target = new CheckedTarget(world);
+    this.clock = new AgentClock(world);
+    this.target = new CheckedTarget(world, this::checkAge);
     this.recovery = new RecoveryCheck(world, chain);
     this.random = world.randomStream(22_004, 0);
     this.settings =
@@ -67,6 +70,28 @@ public final class SimulatedBackups {
 
   public WriteChain chain() {
     return chain;
+  }
+
+  public AgentClock clock() {
+    return clock;
+  }
+
+  /** While the agent's clock or those of all nodes are right, no young backup is deleted. */
+  private void checkAge(String backup) {
+    if (clock.hasJumped() && world.hosts().stream().anyMatch(host -> host.clock().hasJumped())) {
+      return;
+    }
+    long label = ObjectNames.millisOf(backup);
+    // A group's time may lag a little behind clocks that are right.
+    long slackNanos = clock.hasJumped() ? settings.keep().toNanos() / 2 : 0;
+    long youngNanos = world.timeline().nowNanos() - settings.keep().toNanos() + slackNanos;
+    source.cuts().stream()
+        .filter(cut -> cut.cut().getLabelMillis() == label)
+        .findFirst()
+        .filter(cut -> cut.beganNanos() > youngNanos)
+        .ifPresent(_ -> {
+          throw new Violation("one wrong clock deletes no young backup", backup);
+        });
   }
 
   public CheckedTarget target() {
@@ -129,10 +154,10 @@ public final class SimulatedBackups {
     Archive archive = new Archive(new ObjectStore(target, null), ParallelWork.SERIAL);
     tasks =
         new ArchiveService(
-                WriterSession.open(source, archive, "agent"),
+                WriterSession.open(source, archive, "agent", clock),
                 spool,
                 settings,
-                world.host(1).clock(),
+                clock,
                 ProgressMeter.silent(),
                 line -> {
                   world.trace().note(0, line);

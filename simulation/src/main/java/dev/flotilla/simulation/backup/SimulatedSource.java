@@ -77,6 +77,9 @@ final class SimulatedSource implements ClusterSource {
   private final List<TakenCut> cuts = new ArrayList<>();
   private BackupRecord record = BackupRecord.getDefaultInstance();
 
+  /** The latest time of {@code meta} that the agent has heard, by which its lease counts. */
+  private long metaMillis;
+
   SimulatedSource(World world, SimulatedControlPlane plane, MetaChecker meta, BackupNodes nodes) {
     this.world = world;
     this.plane = plane;
@@ -109,6 +112,7 @@ final class SimulatedSource implements ClusterSource {
         repeat(() -> call(metaLeader(), host -> host.runtime().backup().timeOf(Topology.META)))
             .orElseThrow(() -> unavailable("the replica of meta has moved"))
             .millis();
+    metaMillis = Math.max(metaMillis, millis);
     return RecordReply.newBuilder().setRecord(record).setMetaMillis(millis).build();
   }
 
@@ -137,6 +141,11 @@ final class SimulatedSource implements ClusterSource {
       }
 
       @Override
+      public BackupRecord leaveGeneration(long generation) {
+        return update(request.clone().clearProgress().setLeaveGeneration(generation).build());
+      }
+
+      @Override
       public void check() {}
 
       @Override
@@ -145,7 +154,7 @@ final class SimulatedSource implements ClusterSource {
   }
 
   private BackupRecord update(UpdateRecordRequest request) {
-    record = BackupRecords.update(record, request, world.timeline().nowNanos() / 1_000_000, random);
+    record = BackupRecords.update(record, request, metaMillis, random);
     TargetRecord target = record.getTargetsOrThrow(request.getTarget());
     for (Host host : world.hosts()) {
       if (host.isUp()) {
@@ -165,6 +174,7 @@ final class SimulatedSource implements ClusterSource {
     return repeat(() -> {
       long beganNanos = world.timeline().nowNanos();
       Cut cut = call(metaLeader(), nodes::cut);
+      metaMillis = Math.max(metaMillis, cut.getLabelMillis());
       cuts.add(new TakenCut(cut, beganNanos, world.timeline().nowNanos()));
       world.trace().event(0, "cut", cuts.size(), cut.getLabelMillis(), 0);
       LongSummaryStatistics clocks =

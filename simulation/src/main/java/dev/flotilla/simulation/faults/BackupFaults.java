@@ -6,6 +6,7 @@ import dev.flotilla.simulation.control.StepInterceptor;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.World;
+import java.time.Duration;
 import java.util.SortedSet;
 
 /** Injects the faults of a cluster that is backed up. */
@@ -28,6 +29,14 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
       case TARGET_DOWN -> {
         backups.target().setDown(true);
         nemesis.later(fault, () -> backups.target().setDown(false));
+      }
+      case AGENT_CLOCK_WRONG -> {
+        backups.clock().setOffset(Duration.ofDays(fault.amount()));
+        nemesis.later(fault, () -> backups.clock().setOffset(Duration.ZERO));
+      }
+      case BACKUPS_DAMAGED -> {
+        backups.target().damageNewBackups();
+        nemesis.later(fault, backups.target()::repair);
       }
       case AGENT_KILLED -> backups.target().killAgentAfter(fault.amount());
       case MAJORITY_LOST ->
@@ -65,13 +74,20 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
   }
 
   /**
-   * A group's time never goes back, and slots move only between equal times. So all clocks follow.
+   * A group's time never goes back, and slots move only between equal times. So all clocks follow,
+   * but not by days, which would end the clients' sessions.
    */
   void heal() {
     backups.target().setDown(false);
     backups.target().killAgentAfter(0);
+    backups.target().repair();
+    backups.clock().setOffset(Duration.ZERO);
     long latest =
-        world.hosts().stream().mapToLong(host -> host.clock().wallOffsetMillis()).max().orElse(0);
+        world.hosts().stream()
+            .mapToLong(host -> host.clock().wallOffsetMillis())
+            .filter(offset -> offset < 24 * HOUR_MILLIS)
+            .max()
+            .orElse(0);
     world.hosts().forEach(host -> advance(host.clock(), latest));
   }
 }

@@ -149,7 +149,11 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
      * The group's leader loses its followers, who notice that at once. Everyone else reaches it, so
      * for a while two leaders answer.
      */
-    LEADER_DESERTED;
+    LEADER_DESERTED,
+    /** The wall clock of the backup's agent is amount days ahead, or behind, for the duration. */
+    AGENT_CLOCK_WRONG,
+    /** Each backup that is completed meanwhile has a flipped bit, until the fault ends. */
+    BACKUPS_DAMAGED;
 
     public boolean needsBackups() {
       return compareTo(CLOCKS_AHEAD) >= 0;

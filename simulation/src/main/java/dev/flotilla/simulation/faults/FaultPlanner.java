@@ -116,6 +116,7 @@ public record FaultPlanner(
           case STRAND -> MIN_STRAND_MILLIS + random.nextInt(3_500);
           case LEADER_DESERTED -> 500 + random.nextInt(1_000);
           case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW, TARGET_DOWN -> 500 + random.nextInt(5_000);
+          case AGENT_CLOCK_WRONG, BACKUPS_DAMAGED -> 2_000 + random.nextInt(5_000);
           default -> duration();
         };
     int amount =
@@ -144,6 +145,8 @@ public record FaultPlanner(
           case PLACEMENT_PAUSED, BALANCE_BYTES, TARGET_DOWN, MAJORITY_LOST, LEADER_DESERTED -> 0;
           case CUT_AT_STEP -> random.nextInt(Step.values().length);
           case CLOCKS_AHEAD -> 1 + random.nextInt(2);
+          case AGENT_CLOCK_WRONG -> random.nextBoolean() ? 30 : -30;
+          case BACKUPS_DAMAGED -> 0;
           case AGENT_KILLED -> 1 + random.nextInt(12);
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->

@@ -17,6 +17,7 @@ public final class HostClock implements Clock {
   private final long driftPerMillion;
   private long wallOffsetMillis;
   private long maxWallOffsetMillis;
+  private boolean jumped;
   private long diskDelayNanos;
 
   HostClock(Timeline timeline, long originNanos, long driftPerMillion) {
@@ -53,7 +54,12 @@ public final class HostClock implements Clock {
     return wallOffsetMillis;
   }
 
+  public boolean hasJumped() {
+    return jumped;
+  }
+
   public void jumpWall(long millis) {
+    jumped |= millis != 0;
     wallOffsetMillis += millis;
     maxWallOffsetMillis = Math.max(maxWallOffsetMillis, wallOffsetMillis);
   }

@@ -83,6 +83,7 @@ final class DeterminismTest {
       OUTSIDE.put("dev/flotilla/control/source/" + client, "waits for a real cluster");
     }
     OUTSIDE.put("dev/flotilla/backup/storage/FolderTarget", "keeps real files");
+    OUTSIDE.put("dev/flotilla/backup/storage/PrivateFiles", "keeps real files");
     OUTSIDE.put("dev/flotilla/backup/restore/SnapshotSource", "reads a real file");
     OUTSIDE.put("dev/flotilla/backup/grpc/GrpcRecoveryPorts", "waits for a real cluster");
     OUTSIDE.put("dev/flotilla/control/cluster/Diagnosis", "explains a real cluster to people");

@@ -36,13 +36,29 @@ final class BackupMutants {
                 "final java.util.Map<String, byte[]> later = new java.util.TreeMap<>(); long sentBytes() {")
             .edit(
                 "BackupJob",
-                "session.enterBackup(manifest.getId());",
-                "for (var object : upload.later.entrySet()) { session.put(object.getKey(), object.getValue()); } session.enterBackup(manifest.getId());"),
+                "session.enterBackup(manifest);",
+                "for (var object : upload.later.entrySet()) { session.put(object.getKey(), object.getValue()); } session.enterBackup(manifest);"),
         of("prune-a-shared-file", "all objects of a pruned backup go, whoever else names them")
             .edit(
                 "RetentionPlan",
                 "firstNeeded.putIfAbsent(liveChain, 1L);",
                 "firstNeeded.putIfAbsent(liveChain, 1L); found.backups().stream().filter(gone -> expired.contains(gone.getId())).forEach(gone -> ManifestObjects.objects(gone).forEach(object -> needed.remove(object.getName())));"),
+        of("prune-without-reading-back", "a backup counts as whole if the listing has its objects")
+            .in(Focus.DAMAGED_BACKUPS)
+            .edit("Expiry", "readBack.isWhole(backup)", "found.damageOf(backup).isEmpty()"),
+        of("prune-by-the-groups-time", "the time of meta alone says how old a backup is")
+            .in(Focus.WRONG_CLOCKS)
+            .edit(
+                "BackupAges",
+                "Math.min(groupMillis - label, clockMillis - clock)",
+                "groupMillis - label")
+            .edit("ServicePeriod", "return keepMillis + skipped;", "return keepMillis;"),
+        of("prune-by-the-commands-clock", "the command's clock alone says how old a backup is")
+            .in(Focus.WRONG_CLOCKS)
+            .edit(
+                "BackupAges",
+                "Math.min(groupMillis - label, clockMillis - clock)",
+                "clockMillis - clock"),
         of(
                 "recover-only-committed-entries",
                 "a recovery drops what the survivor does not know as committed")

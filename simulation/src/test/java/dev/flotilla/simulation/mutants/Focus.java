@@ -246,6 +246,12 @@ enum Focus {
   /** Backups of a cluster whose clients write as fast as they can. */
   CUTS(new Script(ScriptedRuns::cuts)),
 
+  /** New backups are damaged. */
+  DAMAGED_BACKUPS(new Script(ScriptedRuns::damagedBackups)),
+
+  /** One of the clocks that pruning asks is a month ahead. */
+  WRONG_CLOCKS(new Script(ScriptedRuns::wrongClocks)),
+
   /** Cuts meet leaders that have no majority. */
   DESERTED_LEADERS(new Script(ScriptedRuns::desertedLeaders));
 

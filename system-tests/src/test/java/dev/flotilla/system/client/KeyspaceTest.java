@@ -328,7 +328,8 @@ class KeyspaceTest {
             () -> client.withIdentity("n".repeat(257), 1));
     assertThat(calls)
         .allSatisfy(call -> assertThatThrownBy(call).isInstanceOf(IllegalArgumentException.class));
-    assertThatThrownBy(() -> client.get("k".repeat(5_000))).hasMessageContaining("too long");
+    assertThat(client.get("k".repeat(5_000))).isEmpty();
+    assertThatThrownBy(() -> client.delete("k".repeat(5_000))).hasMessageContaining("too long");
     assertThatThrownBy(() -> client.touch("k", Duration.ofSeconds(Long.MAX_VALUE)))
         .hasMessageContaining("out of range");
     assertThat(client.get("\ud83d\ude00")).isEmpty();

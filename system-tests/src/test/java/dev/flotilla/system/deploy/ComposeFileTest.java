@@ -73,7 +73,7 @@ class ComposeFileTest {
           List<String> volumes = list(service.path("volumes"));
           assertThat(volumes.contains(mount))
               .as(name)
-              .isEqualTo(name.matches("n[0-9]+|balancer|backup"));
+              .isEqualTo(name.matches("n[0-9]+|balancer|backup|restore"));
           assertThat(volumes.stream().anyMatch(volume -> volume.startsWith("admin:")))
               .as(name)
               .isEqualTo(name.equals("admin"));
@@ -141,7 +141,13 @@ class ComposeFileTest {
             .isEqualTo(
                 Set.of("prometheus", "grafana").contains(name)
                     ? List.of("observability")
-                    : Map.of("n10", List.of("grow"), "backup", List.of("backup"))
+                    : Map.of(
+                            "n10",
+                            List.of("grow"),
+                            "backup",
+                            List.of("backup"),
+                            "restore",
+                            List.of("restore"))
                         .getOrDefault(name, List.of())));
     for (String name : List.of("prometheus", "grafana")) {
       List<String> mounted =
@@ -151,6 +157,22 @@ class ComposeFileTest {
       assertThat(mounted).hasSize(2);
       assertThat(mounted).allMatch(volume -> Files.exists(COMPOSE.resolve(volume.split(":")[0])));
     }
+  }
+
+  @Test
+  void aRestoreHasTheBackupsTargetAndAVolumeOfItsOwn() throws IOException {
+    JsonNode backup = services().get("backup");
+    JsonNode restore = services().get("restore");
+
+    assertThat(restore.path("entrypoint").asString(""))
+        .contains(" restore ${BACKUP_TARGET:-/var/backups/flotilla} ")
+        .contains("--work-dir /var/lib/flotilla");
+    assertThat(list(restore.path("volumes")))
+        .contains("restore:/var/lib/flotilla", "backups:/var/backups/flotilla:ro");
+    assertThat(Manifests.texts(restore.path("environment")))
+        .containsAllEntriesOf(Manifests.texts(backup.path("environment")))
+        .containsEntry("FLOTILLA_TLS_KEY", "/etc/flotilla-tls/balancer.key");
+    assertThat(restore.path("restart").asString("")).isEqualTo("no");
   }
 
   @Test

@@ -7,7 +7,6 @@ import static dev.flotilla.system.deploy.Manifests.variable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.marcnuri.helm.Helm;
 import dev.flotilla.launcher.cluster.JoiningNode;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
@@ -23,11 +22,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine.ParseResult;
 import tools.jackson.databind.JsonNode;
 
 /** What an operator does with the chart after its installation, without a Kubernetes. */
@@ -38,29 +37,13 @@ class HelmOperationsTest {
 
   @TempDir private Path directory;
 
-  private String render(Path chart, String values) throws IOException {
-    return new Helm(chart)
-        .template()
-        .withName("flotilla")
-        .withNamespace("db")
-        .withValuesFile(Files.writeString(directory.resolve("values.yaml"), values))
-        .call();
-  }
-
   private Manifests render(String values) throws IOException {
-    return Manifests.parse(render(HELM.resolve("flotilla"), values));
+    return Manifests.parse(Chart.copy(directory).render(values));
   }
 
-  /** Renders a copy of the chart with one more template, for what Helm does not print. */
+  /** Renders the chart with one more template, for what Helm does not print. */
   private String renderWith(String template, String values) throws IOException {
-    Path copy = Files.createTempDirectory(directory, "chart").resolve("flotilla");
-    try (Stream<Path> files = Files.walk(HELM.resolve("flotilla"))) {
-      for (Path file : files.toList()) {
-        Files.copy(file, copy.resolveSibling(HELM.relativize(file)));
-      }
-    }
-    Files.writeString(copy.resolve("templates/extra.yaml"), template);
-    return render(copy, values);
+    return Chart.copy(directory).with("templates/extra.yaml", template).render(values);
   }
 
   private static ClusterConfig cluster(Manifests manifests) {
@@ -115,6 +98,98 @@ class HelmOperationsTest {
         .hasMessageContaining("target or targetClaim");
     assertThatThrownBy(() -> render("backup: {enabled: true, target: 's3://b'}"))
         .hasMessageContaining("keySecret or noEncryption");
+  }
+
+  @Test
+  void aRestoreIsAJobWithAVolumeOfItsOwnAndTheBalancersCertificate() throws IOException {
+    assertThat(render("backup: {enabled: true, targetClaim: disk}").ofKind("Job")).isEmpty();
+    assertThatThrownBy(() -> render("restore: {enabled: true}"))
+        .hasMessageContaining("target or targetClaim");
+
+    JsonNode job =
+        render(
+                """
+                persistence: {storageClass: fast}
+                backup: {targetClaim: disk}
+                restore: {enabled: true, to: "2026-03-01T14:04:00Z", options: [--open], size: 90Gi}
+                """)
+            .the("Job", "flotilla-restore-1");
+    JsonNode container = containerOf(job);
+    ParseResult restore =
+        CommandTree.of(new CommandRun().terminal)
+            .parseArgs(Manifests.list(container.path("args")).toArray(String[]::new))
+            .subcommand();
+    assertThat(restore.commandSpec().name()).isEqualTo("restore");
+    assertThat(restore.matchedOptionValue("--to", "")).isEqualTo("2026-03-01T14:04:00Z");
+    assertThat(restore.hasMatchedOption("--open")).isTrue();
+    assertThat(variable(container, "FLOTILLA_TLS_KEY")).endsWith("/balancer.key");
+    assertThat(job.findValuesAsString("claimName")).containsExactly("disk");
+
+    assertThat(texts(container.path("volumeMounts").path(0)))
+        .containsEntry("name", "work")
+        .containsEntry(
+            "mountPath", restore.matchedOptionValue("--work-dir", Path.of("")).toString());
+    JsonNode work = podOf(job).path("spec").path("volumes").path(0);
+    assertThat(work.path("name").asString("")).isEqualTo("work");
+    JsonNode claim = work.at("/ephemeral/volumeClaimTemplate/spec");
+    assertThat(claim.path("storageClassName").asString("")).isEqualTo("fast");
+    assertThat(claim.at("/resources/requests/storage").asString("")).isEqualTo("90Gi");
+  }
+
+  @Test
+  void aRestoreReachesTheTargetAsTheBackupServiceDoes() throws IOException {
+    Manifests manifests =
+        render(
+            """
+            tls: {certManager: true}
+            backup: {enabled: true, target: "s3://b/p", keySecret: k, s3: {region: west, secret: s}}
+            restore: {enabled: true}
+            """);
+    JsonNode job = manifests.the("Job", "flotilla-restore-1");
+    JsonNode service = manifests.the("Deployment", "flotilla-backup");
+
+    assertThat(Manifests.list(containerOf(job).path("args"))).startsWith("restore", "s3://b/p");
+    assertThat(job.findValuesAsString("secretName")).containsExactly("flotilla-balancer-tls", "k");
+    for (String field : List.of("env", "envFrom", "serviceAccountName", "securityContext")) {
+      assertThat(job.findValues(field)).isNotEmpty().isEqualTo(service.findValues(field));
+    }
+  }
+
+  @Test
+  void theBackupServiceCanHaveAProxyAnAuthorityAndARoleOfItsOwn() throws IOException {
+    Manifests manifests =
+        render(
+            """
+            backup:
+              enabled: true
+              target: s3://b/p
+              noEncryption: true
+              env: [{name: HTTPS_PROXY, value: "http://proxy:3128"}]
+              s3: {region: west, caConfigMap: company, credentials: web-identity, roleArn: "arn:r"}
+            """);
+    JsonNode service = manifests.the("Deployment", "flotilla-backup");
+    JsonNode pod = podOf(service).path("spec");
+    JsonNode container = containerOf(service);
+    assertThat(manifests.the("ServiceAccount", "flotilla-backup")).isNotNull();
+    assertThat(pod.path("serviceAccountName").asString("")).isEqualTo("flotilla-backup");
+    assertThat(variable(container, "HTTPS_PROXY")).isEqualTo("http://proxy:3128");
+    assertThat(variable(container, "AWS_ROLE_ARN")).isEqualTo("arn:r");
+    assertThat(variable(container, "AWS_CA_BUNDLE")).isEqualTo("/etc/flotilla-s3-ca/ca.crt");
+    assertThat(variable(container, "AWS_WEB_IDENTITY_TOKEN_FILE"))
+        .isEqualTo("/var/run/flotilla-role/token");
+    assertThat(container.findValuesAsString("mountPath"))
+        .contains("/etc/flotilla-s3-ca", "/var/run/flotilla-role");
+    assertThat(pod.path("volumes").toString()).contains("company", "sts.amazonaws.com");
+    assertThat(Manifests.list(container.path("args"))).contains("--s3-credentials=environment");
+  }
+
+  @Test
+  void aClaimAsTheTargetGetsNoOptionOfS3() throws IOException {
+    JsonNode service =
+        render("backup: {enabled: true, targetClaim: disk, s3: {credentials: instance}}")
+            .the("Deployment", "flotilla-backup");
+    assertThat(Manifests.list(containerOf(service).path("args")))
+        .noneMatch(argument -> argument.startsWith("--s3"));
   }
 
   @Test

@@ -45,6 +45,7 @@ final class MetricsPageTest {
   private String page() throws Exception {
     try (InJvmCluster cluster = ClusterBuilder.in(temp.resolve("data")).upInThisJvm(1, 3)) {
       ClusterConfig config = cluster.config();
+      LiveScrape.addBackupTarget(config);
       // A leader shows more than a follower, and there may be none when its turn comes.
       LiveScrape scrape =
           Awaitility.await("metrics of a leader")
@@ -52,7 +53,12 @@ final class MetricsPageTest {
               .ignoreExceptionsInstanceOf(IOException.class) // a busy node does not answer in time
               .until(
                   () -> LiveScrape.of(config),
-                  seen -> seen.names().contains("flotilla_raft_peer_lag_entries"));
+                  seen ->
+                      seen.names()
+                          .containsAll(
+                              Set.of(
+                                  "flotilla_raft_peer_lag_entries",
+                                  "flotilla_backup_target_failing_tasks")));
       List<String> texts = scrape.targets().stream().map(LiveScrape.Target::text).toList();
       return document(String.join("", texts.subList(0, texts.size() - 1)), texts.getLast());
     }

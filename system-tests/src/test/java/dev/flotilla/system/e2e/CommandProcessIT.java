@@ -149,6 +149,8 @@ class CommandProcessIT {
     Map<String, String> caller = builder.environment();
     caller.keySet().retainAll(List.of("PATH", "JAVA_HOME", "FLOTILLA_PREPARED"));
     caller.putAll(Map.of("LC_ALL", "C", "root", "mine", "odd.name", "two\nlines="));
+    // Options that do not suit the small JVM which guards the command.
+    caller.put("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC -Xms64m");
 
     List<String> seen = new ArrayList<>(List.of(output(begin(builder)).split("\0")));
 

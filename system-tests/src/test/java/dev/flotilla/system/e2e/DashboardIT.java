@@ -1,7 +1,6 @@
 package dev.flotilla.system.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.commands.CommandRun;
@@ -35,8 +34,6 @@ import org.openqa.selenium.OutputType;
 import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
-import org.openqa.selenium.chrome.ChromeDriverService;
-import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
 /**
@@ -47,10 +44,8 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class DashboardIT {
-  private static final Path BROWSER = Path.of("/usr/bin/chromium");
-  private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
-  private static final Path PICTURES = Path.of("target", "screenshots");
+  private static final Path PICTURES = Browser.PICTURES;
 
   @TempDir private static Path directory;
 
@@ -60,27 +55,8 @@ final class DashboardIT {
 
   @BeforeAll
   static void open() throws IOException {
-    assumeTrue(
-        Files.isExecutable(BROWSER) && Files.isExecutable(DRIVER),
-        "no browser here: Debian's chromium and chromium-driver are needed");
+    browser = Browser.open();
     cluster = ClusterBuilder.in(directory).up("--processes", "--enable-chaos");
-    Files.createDirectories(PICTURES);
-    ChromeOptions options = new ChromeOptions();
-    options.setBinary(BROWSER.toString());
-    options.addArguments(
-        // A picture in the middle of a change of colours shows neither.
-        "--force-prefers-reduced-motion",
-        "--headless=new",
-        "--no-sandbox",
-        "--disable-dev-shm-usage",
-        "--window-size=1440,1900");
-    browser =
-        new ChromeDriver(
-            new ChromeDriverService.Builder()
-                .usingDriverExecutable(DRIVER.toFile())
-                .usingAnyFreePort()
-                .build(),
-            options);
     browser.get("http://" + cluster.balancer() + "/");
   }
 
@@ -400,7 +376,7 @@ final class DashboardIT {
                 { name: 'b', health: 'degraded', score: 20, reason: 'it loses packets', orders: ['restarting'] }],
               placement: { available: true, moreSteps: 2,
                 steps: [{ state: 'running', seconds: 75, action: 'move g1', reason: 'b is full' }] },
-              backup: { continuous: true, restorableAgeMillis: 300000 },
+              backup: { continuous: true, restorableAgeMillis: 300000, targets: [{ name: 't', late: true }] },
             };
             const files = ['state', 'nodes', 'placement', 'header'].map((name) => import(`/ui/${name}.js`));
             return Promise.all(files).then(([state, nodes, placement, header]) => {

@@ -1,5 +1,9 @@
 package dev.flotilla.system.observability;
 
+import dev.flotilla.control.source.GrpcClusterSource;
+import dev.flotilla.control.source.WriterLease;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.server.config.ClusterConfig;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -7,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,6 +44,17 @@ public record LiveScrape(List<Target> targets) {
       targets.add(target(http, "flotilla-balancer", config.balancer().advertise().toString()));
     }
     return new LiveScrape(targets);
+  }
+
+  /** Makes the cluster know a target of backups, because some metrics exist only for one. */
+  public static void addBackupTarget(ClusterConfig config) throws IOException {
+    try (Network network = new Network(1);
+        GrpcClusterSource source =
+            new GrpcClusterSource(config.clusterId(), config.grpcAddresses().values(), network);
+        WriterLease lease = source.acquire("/backups", "a test", Duration.ofMinutes(1))) {
+      lease.report(
+          ArchiveProgress.newBuilder().setBackupMillis(source.record().getMetaMillis()).build());
+    }
   }
 
   private static Target target(HttpClient http, String job, String instance)

@@ -53,6 +53,7 @@ class ObservabilityIT {
       client.read("key-" + i);
     }
     client.send("DELETE", HttpApi.keyPath("key-0")).orFail("key-0");
+    LiveScrape.addBackupTarget(config);
     // Pauses are there to be measured once there was one.
     System.gc();
   }
@@ -91,7 +92,12 @@ class ObservabilityIT {
         .atMost(Duration.ofSeconds(60))
         .until(
             () -> LiveScrape.of(config),
-            scrape -> scrape.names().contains("jvm_gc_pause_seconds_sum"));
+            scrape ->
+                scrape
+                    .names()
+                    .containsAll(
+                        Set.of(
+                            "jvm_gc_pause_seconds_sum", "flotilla_backup_target_failing_tasks")));
   }
 
   @Test

@@ -8,15 +8,24 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.system.cluster.SmallCluster;
+import io.micrometer.common.KeyValue;
+import io.micrometer.core.instrument.Metrics;
 import java.io.File;
 import java.io.IOException;
+import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleFinder;
 import java.net.URISyntaxException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -29,8 +38,9 @@ import org.slf4j.Logger;
 
 /**
  * Other people's programs, with the client and the starter from the Maven repository of this build.
- * JAVA_21_HOME names a JDK 21. The oldest Spring Boot runs on that; {@code -Dflotilla.matrix} runs
- * every supported one on both Javas, and {@code -Dflotilla.matrix=4.0.0,4.2.1} the named ones.
+ * JAVA_21_HOME names a JDK 21. The oldest and the newest Spring Boot run on that; {@code
+ * -Dflotilla.matrix} runs every supported one on both Javas, and {@code
+ * -Dflotilla.matrix=4.0.0,4.2.1} the named ones.
  */
 final class OutsideProjectsIT {
   private static final List<String> BOOTS = List.of("3.5.16", "4.0.10", "4.1.3", "4.2.0");
@@ -143,18 +153,104 @@ final class OutsideProjectsIT {
     }
   }
 
+  /** Also with a Micrometer on the class path, which the client's module does not read at first. */
+  @Test
+  void aModuleThatRequiresOnlyTheClientRuns(@TempDir Path folder) throws Exception {
+    Files.writeString(
+        folder.resolve("module-info.java"), "module shop { requires dev.flotilla.client; }");
+    Files.writeString(
+        folder.resolve("Example.java"),
+        "package shop;\n"
+            + readmesProgram()
+                .replace("127.0.0.1:7001", cluster.node)
+                .replace("\"visits", "\"module/visits")
+                .replace("void main()", "class Example { void main()")
+            + "}");
+    Workplace project = new Workplace(folder, Map.of());
+    project.run(
+        THIS_JAVA.resolve("bin/javac"),
+        "-J-XX:TieredStopAtLevel=1",
+        "--module-path=" + twoJars(),
+        "-d",
+        "classes",
+        "module-info.java",
+        "Example.java");
+
+    int visits = 0;
+    String micrometer = jarOf(Metrics.class) + File.pathSeparator + jarOf(KeyValue.class);
+    for (String option : List.of("--limit-modules=shop", "--class-path=" + micrometer)) {
+      Workplace.Result result =
+          project.run(
+              THIS_JAVA.resolve("bin/java"),
+              "-XX:TieredStopAtLevel=1",
+              option,
+              "--module-path=classes" + File.pathSeparator + twoJars(),
+              "--module=shop/shop.Example");
+
+      assertThat(result.out()).isEqualTo("hello\n" + ++visits + "\nthe lock is mine\n");
+      assertThat(result.err()).isEmpty();
+    }
+  }
+
+  @Test
+  void theModuleOffersEveryServiceOfTheJar() throws IOException {
+    ModuleDescriptor module =
+        ModuleFinder.of(clientJar()).find("dev.flotilla.client").orElseThrow().descriptor();
+    Map<String, Set<String>> listed = new TreeMap<>();
+    try (FileSystem jar = FileSystems.newFileSystem(clientJar());
+        Stream<Path> files = Files.list(jar.getPath("META-INF/services"))) {
+      for (Path file : files.toList()) {
+        listed.put(file.getFileName().toString(), Set.copyOf(Files.readAllLines(file)));
+      }
+    }
+
+    assertThat(module.uses()).isEqualTo(listed.keySet());
+    assertThat(module.provides())
+        .hasSameSizeAs(listed.keySet())
+        .allSatisfy(service ->
+            assertThat(service.providers()).hasSameElementsAs(listed.get(service.service())));
+  }
+
+  @Test
+  void everyLibraryInTheJarHasItsNotice() throws IOException {
+    try (FileSystem jar = FileSystems.newFileSystem(clientJar())) {
+      String libraries =
+          Pattern.compile("(?m)^  ([a-z0-9.]+)  ")
+              .matcher(Files.readString(jar.getPath("META-INF/THIRD-PARTY.txt")))
+              .results()
+              .map(line -> Pattern.quote(line.group(1)))
+              .collect(Collectors.joining("|"));
+      // A library may have moved another one into its own packages.
+      String named =
+          "dev\\.flotilla\\.shaded\\.(proto|%s)(\\.(?!shaded|thirdparty|repackaged|org\\b|com\\b)\\w+)*"
+              .formatted(libraries);
+
+      assertThat(ModuleFinder.of(clientJar()).findAll().iterator().next().descriptor().packages())
+          .filteredOn(name -> !name.matches("dev\\.flotilla\\.(?!shaded).*"))
+          .isNotEmpty()
+          .allMatch(name -> name.matches(named), "named in THIRD-PARTY.txt");
+      assertThat(Files.readString(jar.getPath("META-INF/notices/netty/NOTICE.txt")))
+          .contains("The Netty Project", "JCTools");
+    }
+  }
+
+  private static Path clientJar() {
+    return REPOSITORY.resolve(
+        "dev/flotilla/flotilla-client/%1$s/flotilla-client-%1$s.jar".formatted(version));
+  }
+
+  private static Path jarOf(Class<?> type) throws URISyntaxException {
+    return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
+  }
+
   private static String twoJars() throws URISyntaxException {
-    Path client =
-        REPOSITORY.resolve(
-            "dev/flotilla/flotilla-client/%1$s/flotilla-client-%1$s.jar".formatted(version));
-    Path slf4j = Path.of(Logger.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-    return client + File.pathSeparator + slf4j;
+    return clientJar() + File.pathSeparator + jarOf(Logger.class);
   }
 
   static List<String> boots() {
     String matrix = System.getProperty("flotilla.matrix");
     if (matrix == null) {
-      return BOOTS.subList(0, 1);
+      return List.of(BOOTS.getFirst(), BOOTS.getLast());
     }
     return matrix.contains(".") ? List.of(matrix.split(",", -1)) : BOOTS;
   }
@@ -211,6 +307,7 @@ final class OutsideProjectsIT {
             "shop.Shop",
             "--server.address=127.0.0.1",
             "--server.port=0",
+            "--spring.security.user.password=secret",
             "--spring.main.banner-mode=off",
             "--logging.level.root=warn",
             "--management.endpoint.health.show-components=always",
@@ -233,7 +330,10 @@ final class OutsideProjectsIT {
             "reports afterwards: 1",
             "visits: 1 2",
             "visits without the stored session: 1",
-            "health: {\"status\":\"UP\"}")
+            "health: {\"status\":\"UP\"}",
+            "a missing page, signed out: 302",
+            "a missing page, signed in: 404",
+            "an asynchronous answer: done")
         .anyMatch(line -> line.matches("refused: .*bank/balance.* outside the prefixes.*"));
     assertThat(result.err()).as(prefix).isEmpty();
   }

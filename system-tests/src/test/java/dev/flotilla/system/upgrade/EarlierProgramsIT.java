@@ -2,12 +2,16 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -15,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** All earlier programs refuse data of this version, and change nothing in it. */
+/** Earlier programs refuse data of this version and change nothing in it, or are told to update. */
 final class EarlierProgramsIT {
   @TempDir Path temp;
   private final int base = FreePorts.base();
@@ -28,9 +32,39 @@ final class EarlierProgramsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"format-1-killed", "format-2-killed", "format-3-killed"})
+  @ValueSource(
+      strings = {"format-1-killed", "format-2-killed", "format-3-killed", "format-4-killed"})
   void upMigratesAndFinalizesADirectoryByItself(String name) throws Exception {
     assertRefusedAfterUp(RecordedData.unpack(name, temp));
+  }
+
+  @Test
+  void upAlsoFinalizesADirectoryWhoseFirstStartWasKilled() throws Exception {
+    Path data = RecordedData.unpack("format-4-killed", temp);
+    Files.writeString(
+        data.resolve("flotilla.yaml"), "bootstrap: true\n", StandardOpenOption.APPEND);
+    startAndStop(up(data));
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 5 ");
+  }
+
+  @Test
+  void aProgramOfRelease01ThatStartsAfterAMoveIsToldToUpdateItsJar() throws Exception {
+    Release old = Release.ofFormat2();
+    ClusterBuilder builder =
+        ClusterBuilder.in(temp).nodes(1).group("g1", "n1").keyspace("etcd", 2, "n1");
+    try (InJvmCluster cluster = builder.inThisJvm().awaitReady()) {
+      CommandRun add = CommandRun.quick();
+      assertThat(add.run("groups", "add", "g2", "--nodes", "n1", "-c", builder.file().toString()))
+          .as(add::err)
+          .isZero();
+      String node = cluster.config().node(1).grpcAddress();
+      try (ClientApplication program =
+          new ClientApplication(old, temp.resolve("program.out"), "SingleCalls.java", node)) {
+        for (String call : List.of("get", "put", "list", "watch", "etcd")) {
+          assertThat(program.ask(call)).as(call).contains("Exception", "update the jar");
+        }
+      }
+    }
   }
 
   private String[] up(Path data) {
@@ -42,7 +76,7 @@ final class EarlierProgramsIT {
   private void assertRefusedAfterUp(Path data) throws Exception {
     String[] up = up(data);
     startAndStop(up);
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 4 ");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 5 ");
 
     var before = RecordedData.checksums(data);
     for (Release earlier : Release.allEarlier()) {

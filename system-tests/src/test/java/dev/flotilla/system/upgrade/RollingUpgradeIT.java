@@ -23,11 +23,11 @@ final class RollingUpgradeIT {
   @AutoClose private UpgradedCluster cluster;
 
   /**
-   * Both releases have the same level, so every operation runs while they serve one group together.
+   * Every operation runs while both releases serve one group together, and again after finalizing.
    * Access control is on, because a user is a part of the number of a request.
    */
   @Test
-  void fromRelease03ForwardBackAndForward() throws Exception {
+  void fromRelease03ForwardBackForwardAndFinalize() throws Exception {
     Release old = Release.ofFormat4();
     startCluster(old);
     awaitBalancer("g5");
@@ -38,12 +38,15 @@ final class RollingUpgradeIT {
         ClientApplication oldWithToken = everyOperation(old, url, token);
         ClientApplication newWithToken = everyOperation(Release.THIS, url, token);
         NumberedRequests http = new NumberedRequests(url, token)) {
-      Retries retries =
-          new Retries(http, List.of(oldDirect, newDirect), List.of(oldWithToken, newWithToken));
+      RetriedRequests retries =
+          new RetriedRequests(
+              http, List.of(oldDirect, newDirect), List.of(oldWithToken, newWithToken));
       retries.beginAndRepeatAll("old");
 
       cluster.install(Release.THIS);
       cluster.roll("n1");
+      assertThat(cluster.run(1, "upgrade", "finalize"))
+          .contains("n2 runs release 0.3", "Nothing was changed");
       for (int leader : List.of(1, 2)) {
         cluster.makeLeader("g1", leader, UpgradedCluster.PATIENCE);
         cluster.makeLeader("g5", leader, UpgradedCluster.PATIENCE);
@@ -65,10 +68,14 @@ final class RollingUpgradeIT {
       cluster.install(Release.THIS);
       cluster.roll();
       retries.beginAndRepeatAll("forward");
+      cluster.assertRunning("4");
+
+      awaitOnlyTheNewBalancer();
+      finalizeUpgrade();
+      retries.beginAndRepeatAll("finalized");
     }
-    cluster.assertRunning("4");
     cluster.stopLoad();
-    cluster.run(0, "verify", "--timeout", "2m");
+    assertEndsWholeAndRefuses(old);
   }
 
   /** Turns access control on, and returns the token of a user who may use all keys. */
@@ -112,11 +119,7 @@ final class RollingUpgradeIT {
     cluster.install(Release.THIS);
     cluster.restartByHand("n1");
     cluster.roll("n2", "n3");
-    Awaitility.await("only the new balancer is there")
-        .atMost(UpgradedCluster.PATIENCE)
-        .until(
-            cluster::report,
-            found -> found.path("obstacles").isEmpty() && found.path("balancers").size() == 1);
+    awaitOnlyTheNewBalancer();
     finalizeUpgrade();
 
     // The jar of 0.2 follows slots in a cluster of this release.
@@ -182,13 +185,21 @@ final class RollingUpgradeIT {
     cluster.run(0, "set", "through", "the balancer");
   }
 
+  private void awaitOnlyTheNewBalancer() {
+    Awaitility.await("only the new balancer is there")
+        .atMost(UpgradedCluster.PATIENCE)
+        .until(
+            cluster::report,
+            found -> found.path("obstacles").isEmpty() && found.path("balancers").size() == 1);
+  }
+
   private void finalizeUpgrade(String... options) throws Exception {
     String[] command =
         Stream.concat(Stream.of("upgrade", "finalize"), Stream.of(options)).toArray(String[]::new);
     assertThat(cluster.run(0, command)).contains("Finalized");
     assertThat(cluster.run(0, command)).contains("already");
-    cluster.assertRunning("4");
-    assertThat(cluster.report().path("level").asInt()).isEqualTo(4);
+    cluster.assertRunning("5");
+    assertThat(cluster.report().path("level").asInt()).isEqualTo(5);
     cluster.assertLoadGoesOn();
   }
 

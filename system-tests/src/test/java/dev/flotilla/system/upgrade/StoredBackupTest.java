@@ -17,16 +17,23 @@ import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Every release's backups restore. The script {@code record-backup} in {@code formats} has made
@@ -75,6 +82,60 @@ final class StoredBackupTest {
         "restore %1$s/target -c %1$s/cluster.yaml --work-dir %1$s --dry-run".formatted(temp);
     assertThat(restore.run(command.split(" "))).as(restore::err).isEqualTo(ExitCode.DONE);
     assertThat(restore.out()).contains("ann", "shop");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation"})
+  void itIsListedAndVerifiedAndStaysAsItIs(String name) throws IOException {
+    var _ = RecordedData.unpack(name, temp);
+    Path target = temp.resolve("target");
+    var before = RecordedData.checksums(target);
+
+    JsonNode generation = json("backup", "list", target.toString()).at("/generations/0");
+    assertThat(generation.path("backups")).hasSize(1);
+    assertThat(generation.path("restorable")).hasSize(1);
+    assertThat(Instant.parse(generation.at("/restorable/0/to").asString()))
+        .isAfter(Instant.parse(generation.at("/backups/0/time").asString()));
+
+    json("backup", "verify", target.toString(), "--deep");
+    assertThat(RecordedData.checksums(target)).isEqualTo(before);
+  }
+
+  @Tag("slow")
+  @Test
+  void aClusterThatItRestoresGoesOnInItsTargetAndPrunesIt() throws IOException {
+    var _ = RecordedData.unpack("backup-0.3.0", temp);
+    String target = temp.resolve("target").toString();
+    JsonNode old = json("backup", "list", target).at("/generations/0");
+    ClusterBuilder builder =
+        ClusterBuilder.in(temp.resolve("restored"))
+            .named(old.path("cluster").asString())
+            .withoutBootstrap()
+            .nodes(1)
+            .group("g1", "n1")
+            .keyspace("etcd", 2, "n1");
+    String file = builder.file().toString();
+    try (InJvmCluster _ = builder.inThisJvm()) {
+      assertThat(json("restore", target, "-c", file).at("/groups/0/keys").asInt())
+          .isGreaterThan(30);
+      assertThat(json("upgrade", "-c", file).path("level").asInt()).isEqualTo(5);
+
+      JsonNode created = json("backup", "create", target, "-c", file);
+      assertThat(json("backup", "list", target).path("generations")).hasSize(2);
+      json("backup", "prune", target, "--drop", old.path("generation").asString(), "-c", file);
+      assertThat(json("backup", "list", target).path("generations").findValuesAsString("id"))
+          .containsExactly(created.path("id").asString());
+      json("backup", "verify", target, "--deep");
+    }
+  }
+
+  /** What a command prints that succeeds. */
+  private static JsonNode json(String... words) {
+    CommandRun run = CommandRun.quick();
+    String[] command =
+        Stream.concat(Stream.of(words), Stream.of("-o", "json")).toArray(String[]::new);
+    assertThat(run.run(command)).as(() -> run.out() + run.err()).isZero();
+    return Json.MAPPER.readTree(run.out());
   }
 
   private static List<KeyInfo> keys(Replay group, long millis) throws IOException {

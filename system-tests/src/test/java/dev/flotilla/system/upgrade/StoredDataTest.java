@@ -78,7 +78,7 @@ final class StoredDataTest {
       Awaitility.await("the cluster is finalized")
           .atMost(PATIENCE)
           .untilAsserted(() -> run("upgrade", "finalize", "-c", data));
-      assertThat(run("upgrade", "-c", data)).contains("level 4");
+      assertThat(run("upgrade", "-c", data)).contains("level 5");
       Awaitility.await("every group, meta and etcd too, takes writes")
           .atMost(PATIENCE)
           .untilAsserted(() -> assertThat(run("health", "-c", balancer)).contains("meta", "etcd"));

@@ -23,11 +23,9 @@ record CallHead(
   /** Reads the headers of ordinary calls. Whatever is unusual or wrong is left to gRPC. */
   static final class Reader {
     private static final AsciiString GRPC_PROTO = AsciiString.cached("application/grpc+proto");
-    private static final AsciiString TIMEOUT = AsciiString.cached("grpc-timeout");
     private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
     private static final AsciiString TOKEN = AsciiString.cached("token");
     private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
-    private static final int MAX_TIMEOUT_DIGITS = 8;
 
     private final Map<AsciiString, SmallCall.Method<?>> byPath = new HashMap<>();
     private final AccessControl access;
@@ -46,8 +44,9 @@ record CallHead(
       if (method == null || !isOrdinary(headers)) {
         return null;
       }
-      CharSequence timeout = headers.get(TIMEOUT);
-      Deadline deadline = timeout == null ? null : deadline(timeout);
+      CharSequence timeout = headers.get(CallTimeouts.HEADER);
+      long nanos = CallTimeouts.nanos(timeout);
+      Deadline deadline = nanos > 0 ? Deadline.after(nanos, TimeUnit.NANOSECONDS) : null;
       String token = token(headers);
       boolean awaitsKeys =
           token != null && !access.rules().isOpen() && access.awaitKeys(token) != null;
@@ -71,33 +70,6 @@ record CallHead(
       CharSequence token = headers.get(TOKEN);
       CharSequence sent = token == null ? headers.get(HttpHeaderNames.AUTHORIZATION) : token;
       return sent == null ? null : sent.toString();
-    }
-
-    /** Parses up to eight digits and a unit; null if the text is anything else, or zero. */
-    private static @Nullable Deadline deadline(CharSequence timeout) {
-      int digits = timeout.length() - 1;
-      if (digits < 1 || digits > MAX_TIMEOUT_DIGITS) {
-        return null;
-      }
-      long amount = 0;
-      for (int i = 0; i < digits; i++) {
-        char digit = timeout.charAt(i);
-        if (digit < '0' || digit > '9') {
-          return null;
-        }
-        amount = 10 * amount + (digit - '0');
-      }
-      TimeUnit unit =
-          switch (timeout.charAt(digits)) {
-            case 'n' -> TimeUnit.NANOSECONDS;
-            case 'u' -> TimeUnit.MICROSECONDS;
-            case 'm' -> TimeUnit.MILLISECONDS;
-            case 'S' -> TimeUnit.SECONDS;
-            case 'M' -> TimeUnit.MINUTES;
-            case 'H' -> TimeUnit.HOURS;
-            default -> null;
-          };
-      return unit == null || amount == 0 ? null : Deadline.after(amount, unit);
     }
   }
 }

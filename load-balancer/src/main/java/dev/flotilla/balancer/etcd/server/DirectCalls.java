@@ -46,6 +46,7 @@ final class DirectCalls extends Http2FrameListenerDecorator {
   private final CallHead.Reader heads;
   private final Admission admission;
   private final GrpcFrames answers;
+  private final CallTimeouts timeouts;
 
   /** A stream has its permit under this key until it is answered. */
   private final Http2Connection.PropertyKey unanswered;
@@ -62,6 +63,7 @@ final class DirectCalls extends Http2FrameListenerDecorator {
     this.heads = heads;
     this.admission = admission;
     this.answers = new GrpcFrames(grpc.encoder(), channel);
+    this.timeouts = new CallTimeouts(grpc, listener, answers);
     this.unanswered = connection.newKey();
   }
 
@@ -105,6 +107,7 @@ final class DirectCalls extends Http2FrameListenerDecorator {
     Http2Stream stream = connection.stream(id);
     CallHead head = last || held.size() == MAX_HELD ? null : heads.read(headers);
     if (head == null) {
+      timeouts.start(context, stream, headers);
       super.onHeadersRead(context, id, headers, dependency, weight, exclusive, padding, last);
     } else {
       held.add(new Held(context, stream, headers, head));
@@ -153,6 +156,7 @@ final class DirectCalls extends Http2FrameListenerDecorator {
 
   private void passOn(Held call) throws Http2Exception {
     if (call.stream.state() != Http2Stream.State.CLOSED && !call.stream.isResetSent()) {
+      timeouts.start(call.context, call.stream, call.headers);
       short weight = Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT;
       super.onHeadersRead(call.context, call.stream.id(), call.headers, 0, weight, false, 0, false);
     }
@@ -193,6 +197,7 @@ final class DirectCalls extends Http2FrameListenerDecorator {
   }
 
   private void cancel(Http2Stream stream) {
+    timeouts.closed(stream);
     Permit permit = stream.removeProperty(unanswered);
     if (permit != null) {
       admission.end(permit);

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.etcd.server;
 import com.google.protobuf.Message;
 import dev.flotilla.balancer.etcd.Admission;
 import dev.flotilla.balancer.etcd.MethodLevels;
+import dev.flotilla.balancer.etcd.SmallCall;
 import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.Routes.Route;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Translates JSON requests into calls of the gRPC services. */
@@ -107,6 +109,19 @@ final class JsonGateway {
       });
     }
     call.start(definition.getServerCallHandler());
+    long timeoutNanos = CallTimeouts.nanos(request.header("Grpc-Timeout"));
+    if (timeoutNanos >= 0 && method.getType().serverSendsOneMessage()) {
+      WebResponse tooLate = JsonErrors.response(SmallCall.TOO_LATE);
+      return answers
+          .response
+          .completeOnTimeout(tooLate, timeoutNanos, TimeUnit.NANOSECONDS)
+          .thenApply(response -> {
+            if (response.equals(tooLate)) {
+              call.cancel();
+            }
+            return response;
+          });
+    }
     return answers.response;
   }
 }

@@ -82,13 +82,13 @@ final class StatusEndpoints {
                 200,
                 """
                 # TYPE etcd_server_has_leader gauge
-                etcd_server_has_leader %d
+                etcd_server_has_leader %s
                 # TYPE etcd_server_proposals_committed_total gauge
-                etcd_server_proposals_committed_total %d
+                etcd_server_proposals_committed_total %s
                 # TYPE etcd_server_proposals_applied_total gauge
-                etcd_server_proposals_applied_total %d
+                etcd_server_proposals_applied_total %s
                 # TYPE etcd_mvcc_db_total_size_in_bytes gauge
-                etcd_mvcc_db_total_size_in_bytes %d
+                etcd_mvcc_db_total_size_in_bytes %s
                 """
                     .formatted(
                         status.getLeader() == 0 ? 0 : 1,

@@ -15,6 +15,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -157,6 +158,48 @@ final class DirectCallsTest {
     assertThat(range(client.await(read)).getKvs(0).getValue()).isEqualTo(value);
     awaitInFlight(0);
     assertThat(etcd.registry.get("flotilla_balancer_memory_bytes").gauge().value()).isZero();
+  }
+
+  @Test
+  void aCallWhoseTimeoutHasPassedGetsDeadlineExceeded() throws Exception {
+    etcd.keyspace.trouble(Trouble.NO_LEADER);
+
+    assertThat(call("Range", GET, "grpc-timeout", "1n").headers).containsEntry("grpc-status", "4");
+    assertThat(call("Put", PUT, "grpc-timeout", "1n").headers).containsEntry("grpc-status", "4");
+    assertThat(call("Put", PUT, "grpc-timeout", "1H").headers).containsEntry("grpc-status", "14");
+    awaitInFlight(0);
+  }
+
+  @Test
+  void aCallThatGrpcReadsGetsDeadlineExceededToo() throws Exception {
+    etcd.keyspace.trouble(Trouble.SILENT);
+    byte[] prefix = framed(RANGE.toBuilder().setRangeEnd(ByteString.copyFromUtf8("l")).build());
+
+    for (String timeout : List.of("0n", "1n", "20m")) {
+      assertThat(call("Range", prefix, "grpc-timeout", timeout).headers)
+          .containsEntry("grpc-status", "4");
+    }
+    assertThat(client.await(client.headers("Put", "grpc-timeout", "1m")).headers)
+        .as("without its request")
+        .containsEntry("grpc-status", "4");
+    awaitInFlight(0);
+    etcd.keyspace.trouble(Trouble.NONE);
+    assertThat(call("Range", prefix, "grpc-timeout", "1M").headers)
+        .containsEntry("grpc-status", "0");
+  }
+
+  @Test
+  void aCallInJsonGetsDeadlineExceededToo() {
+    etcd.keyspace.trouble(Trouble.SILENT);
+    String request =
+        "POST /v3/kv/range HTTP/1.1\r\nHost: localhost\r\nGrpc-Timeout: 1m\r\n"
+            + "Content-Length: 14\r\n\r\n{\"key\":\"aw==\"}";
+
+    try (RawCall call = RawCall.send(etcd.port(), request)) {
+      assertThat(call.status()).isEqualTo(504);
+      assertThat(call.next()).contains("\"code\":4");
+    }
+    awaitInFlight(0);
   }
 
   private Answer call(String method, byte[] data, String... headers) throws Exception {

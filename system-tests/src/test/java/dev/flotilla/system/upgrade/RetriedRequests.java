@@ -12,7 +12,7 @@ import java.util.Map;
  * Numbered requests of every operation, by HTTP and by the client jars of two releases. A retry
  * must get the first answer, whichever releases send, pass on and execute it.
  */
-final class Retries {
+final class RetriedRequests {
   private final NumberedRequests http;
   private final Map<String, List<ClientApplication>> programs;
   private final List<String> stages = new ArrayList<>();
@@ -22,7 +22,7 @@ final class Retries {
    * @param direct {@code EveryOperation} with each jar, at the nodes
    * @param withToken the same through the balancer
    */
-  Retries(
+  RetriedRequests(
       NumberedRequests http, List<ClientApplication> direct, List<ClientApplication> withToken) {
     this.http = http;
     programs = Map.of("direct", direct, "token", withToken);

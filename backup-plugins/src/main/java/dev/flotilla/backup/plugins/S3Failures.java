@@ -1,0 +1,166 @@
+package dev.flotilla.backup.plugins;
+
+import dev.flotilla.backup.storage.TargetException;
+import dev.flotilla.backup.storage.TargetException.Kind;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.nio.file.FileSystemException;
+import java.security.cert.CertificateException;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.apache.hc.client5.http.ConnectTimeoutException;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/** What the errors of Amazon and of the services that imitate it mean. */
+final class S3Failures {
+  private static final int MAX_CAUSES = 16;
+
+  /** These come with a status that otherwise blames the request. */
+  private static final Set<String> PASSING =
+      Set.of(
+          "RequestTimeout",
+          "OperationAborted",
+          "ConditionalRequestConflict",
+          "BadDigest",
+          "IncompleteBody",
+          "SlowDown",
+          "Throttling",
+          "IDPCommunicationError");
+
+  private S3Failures() {}
+
+  /** Empty if the answer has none, like that of a proxy. */
+  static String code(AwsServiceException e) {
+    return e.awsErrorDetails() == null
+        ? ""
+        : Objects.requireNonNullElse(e.awsErrorDetails().errorCode(), "");
+  }
+
+  private static String text(AwsServiceException e) {
+    return e.awsErrorDetails() == null
+        ? ""
+        : Objects.requireNonNullElse(e.awsErrorDetails().errorMessage(), "");
+  }
+
+  private static boolean mentions(AwsServiceException e, String words) {
+    return (code(e) + " " + text(e)).toLowerCase(Locale.ROOT).matches("(?s).*(" + words + ").*");
+  }
+
+  /** The credentials are good, but lack a right. */
+  static boolean isDenied(S3Exception e) {
+    return e.statusCode() == 403 && code(e).matches("AccessDenied|Forbidden|") && !isFull(e);
+  }
+
+  /** A rule of the bucket keeps the object as it is. */
+  static boolean isLocked(S3Exception e) {
+    return e.statusCode() == 412
+        || (e.statusCode() < 500
+            && mentions(e, "objectlocked|retentionpolicynotmet|activehold|worm protected"));
+  }
+
+  private static boolean isFull(AwsServiceException e) {
+    return e.statusCode() == 507
+        || (e.statusCode() != 429 && mentions(e, "quotaexceeded|storagefull|storage cap exceeded"));
+  }
+
+  static String describe(AwsServiceException e) {
+    String who = e instanceof S3Exception ? "the server" : "the token service";
+    return code(e).isEmpty()
+        ? who + " answers with status " + e.statusCode()
+        : who + " answers " + code(e) + ": " + text(e).replaceFirst("\\.$", "");
+  }
+
+  /**
+   * @param reached whether the server has ever answered, so that its address is right
+   */
+  static IOException of(RuntimeException failure, boolean reached) {
+    return causes(failure)
+        .filter(AwsServiceException.class::isInstance)
+        .findFirst()
+        .map(answer -> ofAnswer((AwsServiceException) answer, reached))
+        .orElseGet(() -> ofConnection(failure, reached));
+  }
+
+  private static IOException ofAnswer(AwsServiceException e, boolean reached) {
+    int status = e.statusCode();
+    String message = describe(e);
+    if (isFull(e)) {
+      return new TargetException(Kind.FULL, message, e);
+    }
+    // A proxy in front of a server that restarts may know no route to it.
+    if ((status >= 500 && status != 501)
+        || status == 408
+        || status == 429
+        || PASSING.contains(code(e))
+        || (status == 404 && code(e).isEmpty() && reached)) {
+      return new TargetException(Kind.PASSING, message, e);
+    }
+    if (code(e).equals("RequestTimeTooSkewed")) {
+      // The client signs the next attempt with the server's time.
+      return new TargetException(Kind.UNREACHED, message + ". Check this machine's clock", e);
+    }
+    if (status == 407) {
+      return new IOException("the proxy asks for another user or password (status 407)", e);
+    }
+    if (code(e).matches("PermanentRedirect|AuthorizationHeaderMalformed")) {
+      message +=
+          e.awsErrorDetails()
+              .sdkHttpResponse()
+              .firstMatchingHeader("x-amz-bucket-region")
+              .map(region -> ". Use --s3-region " + region)
+              .orElse("");
+    }
+    return new IOException(message, e);
+  }
+
+  private static IOException ofConnection(RuntimeException failure, boolean reached) {
+    Throwable last = causes(failure).toList().getLast();
+    String message =
+        last instanceof UnknownHostException
+            ? "unknown host " + last.getMessage()
+            : Objects.requireNonNullElse(last.getMessage(), last.getClass().getSimpleName());
+    if (has(failure, ApiCallAttemptTimeoutException.class)) {
+      return new TargetException(Kind.PASSING, "the server has stalled", failure);
+    }
+    if (has(failure, CertificateException.class)) {
+      return new IOException(
+          "the server's certificate is not trusted: %s. Name the file of its authority in AWS_CA_BUNDLE"
+              .formatted(message),
+          failure);
+    }
+    if (has(failure, FileSystemException.class)) {
+      return new IOException("the file " + message + " cannot be read", failure);
+    }
+    if (!has(failure, IOException.class)) {
+      return new IOException(message, failure);
+    }
+    boolean unreachable =
+        has(failure, UnknownHostException.class)
+            || has(failure, ConnectException.class)
+            || has(failure, ConnectTimeoutException.class)
+            || has(failure, NoRouteToHostException.class)
+            || message.matches("(?is).*(connect timed out|unreachable).*")
+            || (has(failure, SSLException.class)
+                && !has(failure, SocketException.class)
+                && !has(failure, SocketTimeoutException.class));
+    return new TargetException(
+        unreachable && !reached ? Kind.UNREACHED : Kind.PASSING, message, failure);
+  }
+
+  private static boolean has(Throwable failure, Class<? extends Throwable> kind) {
+    return causes(failure).anyMatch(kind::isInstance);
+  }
+
+  private static Stream<Throwable> causes(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+  }
+}

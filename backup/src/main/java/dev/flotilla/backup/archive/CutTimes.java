@@ -1,0 +1,155 @@
+package dev.flotilla.backup.archive;
+
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.CutTime;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.backup.format.SegmentName;
+import dev.flotilla.proto.archive.v1.ArchivedCut;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/**
+ * Converts between the labels of a generation's cuts, which are in the objects' names, and their
+ * {@linkplain CutTime times}, which are in the objects. It reads few segments.
+ */
+public final class CutTimes {
+  private final ObjectStore store;
+  private final Generation generation;
+
+  /** The segments that have cuts, in the order of their labels. */
+  private final List<SegmentName> segments;
+
+  private final Map<Long, Long> timeByLabel = new HashMap<>();
+
+  public CutTimes(ObjectStore store, Generation generation) {
+    this.store = store;
+    this.generation = generation;
+    segments =
+        generation.chains().values().stream()
+            .flatMap(chain -> chain.segments().stream())
+            .map(StoredSegment::name)
+            .filter(SegmentName::hasCuts)
+            .sorted(Comparator.comparingLong(SegmentName::firstCutMillis))
+            .toList();
+    generation.backups().forEach(backup -> remember(backup.getCut()));
+  }
+
+  private void remember(ArchivedCut cut) {
+    timeByLabel.putIfAbsent(cut.getMillis(), CutTime.of(cut));
+  }
+
+  /** The time of the cut with this label. If its segment is damaged, the time is estimated. */
+  public long of(long label) throws ArchiveException {
+    for (SegmentName segment : segments) {
+      if (segment.firstCutMillis() <= label
+          && label <= segment.lastCutMillis()
+          && !timeByLabel.containsKey(label)) {
+        try {
+          cuts(segment).forEach(this::remember);
+        } catch (ArchiveException e) {
+          // Whoever needs the segment itself meets the same trouble, and reports it.
+          if (!e.concernsOneObject() && e.reason() != ArchiveException.Reason.VERSION) {
+            throw e;
+          }
+        }
+      }
+    }
+    return timeByLabel.computeIfAbsent(label, _ -> label - leadBefore(label));
+  }
+
+  private long leadBefore(long label) {
+    return generation.backups().reversed().stream()
+        .map(BackupManifest::getCut)
+        .filter(cut -> cut.getMillis() <= label)
+        .mapToLong(cut -> cut.getMillis() - CutTime.of(cut))
+        .findFirst()
+        .orElse(0);
+  }
+
+  private List<ArchivedCut> cuts(SegmentName segment) throws ArchiveException {
+    return SegmentReader.read(store, segment).getCutsList();
+  }
+
+  /** {@link Generation#ranges()} in times. */
+  public List<RestorableRange> ranges() throws ArchiveException {
+    List<RestorableRange> times = new ArrayList<>();
+    for (RestorableRange labels : labelRanges()) {
+      times.add(times(labels));
+    }
+    return times;
+  }
+
+  private RestorableRange times(RestorableRange labels) throws ArchiveException {
+    long from = of(labels.fromMillis());
+    return new RestorableRange(from, Math.max(from, of(labels.toMillis())));
+  }
+
+  /** Where the cluster's time has jumped ahead, only the labels have a gap. */
+  private List<RestorableRange> labelRanges() throws ArchiveException {
+    List<RestorableRange> joined = new ArrayList<>();
+    for (RestorableRange range : generation.ranges()) {
+      if (!joined.isEmpty() && isJump(joined.getLast().toMillis(), range.fromMillis())) {
+        joined.add(new RestorableRange(joined.removeLast().fromMillis(), range.toMillis()));
+      } else {
+        joined.add(range);
+      }
+    }
+    return joined;
+  }
+
+  private boolean isJump(long before, long after) throws ArchiveException {
+    long distance = of(after) - of(before);
+    return distance >= 0
+        && distance <= RestorableRange.MAX_CUT_DISTANCE_MILLIS
+        && after - before > RestorableRange.MAX_CUT_DISTANCE_MILLIS
+        && generation.backups().stream()
+            .map(generation::ranges)
+            .anyMatch(own -> covers(own, before) && covers(own, after));
+  }
+
+  private static boolean covers(List<RestorableRange> ranges, long label) {
+    return ranges.stream().anyMatch(range -> range.contains(label));
+  }
+
+  /** The label at which a time is restored; empty if the generation does not cover the time. */
+  OptionalLong labelAt(long millis) throws ArchiveException {
+    for (RestorableRange labels : labelRanges().reversed()) {
+      RestorableRange times = times(labels);
+      if (times.contains(millis)) {
+        boolean asLabelled = times.equals(labels) && covers(generation.ranges(), millis);
+        return OptionalLong.of(asLabelled ? millis : search(labels, millis));
+      }
+    }
+    return OptionalLong.empty();
+  }
+
+  /** The highest label in a range whose time is not after this one. */
+  private long search(RestorableRange labels, long millis) throws ArchiveException {
+    List<ArchivedCut> seen = new ArrayList<>();
+    generation.backups().forEach(backup -> seen.add(backup.getCut()));
+    List<SegmentName> within =
+        segments.stream()
+            .filter(it -> it.lastCutMillis() >= labels.fromMillis())
+            .filter(it -> it.firstCutMillis() <= labels.toMillis())
+            .toList();
+    for (int low = 0, high = within.size(); low < high; ) {
+      int middle = (low + high) >>> 1;
+      List<ArchivedCut> cuts = cuts(within.get(middle));
+      seen.addAll(cuts);
+      if (cuts.stream().anyMatch(cut -> CutTime.of(cut) <= millis)) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return seen.stream()
+        .filter(cut -> labels.contains(cut.getMillis()) && CutTime.of(cut) <= millis)
+        .mapToLong(ArchivedCut::getMillis)
+        .reduce(labels.fromMillis(), Math::max);
+  }
+}

@@ -1,0 +1,242 @@
+package dev.flotilla.backup.archive;
+
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.format.SegmentName;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.storage.Target;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Leads a restore around damage. An earlier backup of the same chain gives the same point with a
+ * longer log. Any other point would lose writes, so it is only recommended.
+ */
+public final class Detour {
+  /** A refusal must come soon, so a larger backup is recommended without being read. */
+  private static final long PROOF_BYTES = 1L << 30;
+
+  /** Reads what it needs of a point. */
+  public interface Reader<R> {
+    R read(RestorePoint point) throws IOException;
+  }
+
+  private final Archive archive;
+  private final List<Generation> generations;
+  private final long proofBytes;
+
+  private Detour(Archive archive, List<Generation> generations, long proofBytes) {
+    this.archive = archive;
+    this.generations = new ArrayList<>(generations);
+    this.proofBytes = proofBytes;
+  }
+
+  /** For a restore, which reads a backup before it recommends it. */
+  public static Detour of(Archive archive, List<Generation> generations) {
+    return new Detour(archive, generations, PROOF_BYTES);
+  }
+
+  /** What a restore of the newest cut will do, as far as the damage is known. Reads no backup. */
+  public static RestorePoint forecast(Archive archive, List<Generation> generations)
+      throws IOException {
+    return new Detour(archive, generations, 0).choose(new RestoreGoal.NewestCut());
+  }
+
+  /** Like {@link Archive#choose}, but the point needs nothing that is known to be damaged. */
+  public RestorePoint choose(RestoreGoal goal) throws IOException {
+    RestorePoint point = chooseByNames(goal);
+    Generation found = generation(point.generation());
+    Optional<ArchiveException> damage = damageOf(found, point);
+    if (damage.isEmpty()) {
+      return point;
+    }
+    Optional<RestorePoint> same = samePoint(found, point);
+    if (same.isPresent()) {
+      return same.get();
+    }
+    // A time asks for the newest cut before it that can be restored, and that may be an earlier
+    // one.
+    Generation intact = found.intact();
+    if (goal instanceof RestoreGoal.Time
+        && intact.ranges().stream().anyMatch(range -> range.contains(point.cut().getMillis()))) {
+      return archive.choose(new RestoreGoal.Label(point.cut().getMillis()), List.of(intact));
+    }
+    throw refusal(damage.get(), found, point.cut().getMillis());
+  }
+
+  /** Reads a point, and begins again on another way to it whenever an object is bad. */
+  public <R> R read(RestorePoint point, Reader<R> reader) throws IOException {
+    // Each round leaves out another object.
+    for (RestorePoint way = point; ; ) {
+      try {
+        return reader.read(way);
+      } catch (ArchiveException e) {
+        way = around(way, e);
+      }
+    }
+  }
+
+  /** The same point without the object that a failure names, or else the failure with advice. */
+  private RestorePoint around(RestorePoint point, ArchiveException failure) throws IOException {
+    String object = objectAtFault(point, failure).orElseThrow(() -> failure);
+    Generation found = note(generation(point.generation()), object, failure);
+    Optional<RestorePoint> same = samePoint(found, point);
+    if (same.isEmpty()) {
+      throw refusal(failure, found, point.cut().getMillis());
+    }
+    return same.get();
+  }
+
+  /** The object or segment of a point that a failure names. */
+  public static Optional<String> objectAtFault(RestorePoint point, ArchiveException failure) {
+    Stream<String> objects =
+        ManifestObjects.objects(point.backup()).stream()
+            .map(object -> ObjectNames.objects(point.generation()) + object.getName());
+    return Stream.concat(objects, point.segments().stream().map(it -> it.name().object()))
+        .filter(failure::names)
+        .findFirst();
+  }
+
+  /** Choosing reads the segment with the cut, and the search for a time some others too. */
+  private RestorePoint chooseByNames(RestoreGoal goal) throws IOException {
+    ArchiveException failure;
+    try {
+      return archive.choose(goal, generations);
+    } catch (ArchiveException e) {
+      failure = e;
+    }
+    Optional<SegmentName> first = noteSegment(failure);
+    // Each round leaves out more of what is damaged.
+    for (int known = 0; goal instanceof RestoreGoal.Time && known < damageCount(); ) {
+      known = damageCount();
+      try {
+        RestorePoint point =
+            archive.choose(goal, generations.stream().map(Generation::intact).toList());
+        // Damage must not decide between two histories.
+        if (generations.size() == 1
+            || first.filter(it -> it.generation().equals(point.generation())).isPresent()) {
+          return point;
+        }
+      } catch (ArchiveException e) {
+        var _ = noteSegment(e);
+      }
+    }
+    SegmentName segment = first.orElseThrow(() -> failure);
+    throw refusal(
+        failure,
+        generation(segment.generation()),
+        segment.hasCuts() ? segment.lastCutMillis() : Long.MAX_VALUE);
+  }
+
+  private int damageCount() {
+    return generations.stream().mapToInt(generation -> generation.damage().size()).sum();
+  }
+
+  /** Notes the damage of the segment that a failure names, if it names one. */
+  private Optional<SegmentName> noteSegment(ArchiveException failure) {
+    Optional<SegmentName> segment =
+        generations.stream()
+            .flatMap(generation -> generation.objects().stream())
+            .map(Target.Listed::name)
+            .filter(failure::names)
+            .flatMap(name -> SegmentName.parse(name).stream())
+            .findFirst();
+    segment.ifPresent(it -> note(generation(it.generation()), it.object(), failure));
+    return segment;
+  }
+
+  private Generation generation(String name) {
+    return generations.stream().filter(it -> it.name().equals(name)).findFirst().orElseThrow();
+  }
+
+  private Generation note(Generation found, String object, ArchiveException failure) {
+    Generation noted = found.withDamage(Map.of(object, failure));
+    generations.replaceAll(it -> it.name().equals(found.name()) ? noted : it);
+    return noted;
+  }
+
+  private static Optional<ArchiveException> damageOf(Generation found, RestorePoint point) {
+    return found
+        .damageOf(point.backup())
+        .or(() ->
+            point.segments().stream()
+                .flatMap(it -> Stream.ofNullable(found.damage().get(it.name().object())))
+                .findFirst());
+  }
+
+  /** A backup's own cut is not in the log, so no other backup has it. */
+  private static Optional<RestorePoint> samePoint(Generation found, RestorePoint point) {
+    if (point.segments().isEmpty()) {
+      return Optional.empty();
+    }
+    long last = point.segments().getLast().name().last();
+    Generation intact = found.intact();
+    for (BackupManifest backup : intact.backups().reversed()) {
+      List<StoredSegment> log =
+          intact.logAfter(backup).stream().filter(it -> it.name().first() <= last).toList();
+      if (backup.getChain().equals(point.backup().getChain())
+          && backup.getId().compareTo(point.backup().getId()) <= 0
+          && !log.isEmpty()
+          && log.getLast().name().last() >= last) {
+        return Optional.of(
+            new RestorePoint(
+                found.name(), backup, point.cut(), point.consistent(), log, point.notices()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private ArchiveException refusal(ArchiveException failure, Generation found, long wantedMillis)
+      throws IOException {
+    return new ArchiveException(
+        failure.reason(), failure.getMessage() + ". " + advice(found, wantedMillis), failure);
+  }
+
+  /** Names the newest point that is left up to the wanted one, or else the first after it. */
+  private String advice(Generation found, long wantedMillis) throws IOException {
+    List<BackupManifest> candidates = new ArrayList<>();
+    for (BackupManifest backup : found.backups()) {
+      candidates.add(backup.getCut().getMillis() <= wantedMillis ? 0 : candidates.size(), backup);
+    }
+    ReadBack readBack = new ReadBack(archive, found, ProgressMeter.silent());
+    long budget = proofBytes;
+    for (BackupManifest backup : candidates) {
+      if (readBack.found().damageOf(backup).isPresent()) {
+        continue;
+      }
+      budget -= readBack.unreadBytes(backup);
+      if (budget >= 0 && !readBack.isWhole(backup)) {
+        continue;
+      }
+      String state = budget >= 0 ? "is whole" : "has no known damage";
+      long reach = backup.getCut().getMillis();
+      for (StoredSegment segment : readBack.found().intact().logAfter(backup)) {
+        budget -= segment.size();
+        if (segment.name().lastCutMillis() > wantedMillis
+            || (budget >= 0 && !readBack.isIntact(segment))) {
+          break;
+        }
+        reach = Math.max(reach, segment.name().lastCutMillis());
+      }
+      return "The backup %1$s %2$s. Restore it with %3$s--to %1$s%4$s"
+          .formatted(
+              backup.getId(),
+              state,
+              generations.size() > 1 ? "--generation " + found.name() + " " : "",
+              reach > backup.getCut().getMillis()
+                  ? ", or together with its log with --to "
+                      + Instant.ofEpochMilli(new CutTimes(archive.store(), found).of(reach))
+                  : "");
+    }
+    return "No backup of the generation %s is whole%s"
+        .formatted(
+            found.name(),
+            generations.size() > 1 ? ". `flotilla backup list` shows the other generations" : "");
+  }
+}

@@ -1,0 +1,100 @@
+package dev.flotilla.backup.archive;
+
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.proto.archive.v1.Inventory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A generation's inventory, in either form: one object that is replaced, or numbered ones beside a
+ * marker under the old name, which keeps release 0.3 away.
+ *
+ * @param inventory the default instance when it cannot be read
+ * @param numbers of the numbered inventories, ascending
+ * @param hasMarker whether an intact marker is there
+ */
+public record StoredInventory(
+    Inventory inventory, List<Long> numbers, boolean hasMarker, List<ArchiveException> problems) {
+  /** A writer deletes an inventory as soon as it has stored the next one. */
+  private static final int ATTEMPTS = 3;
+
+  public static StoredInventory read(ObjectStore store, String generation) throws ArchiveException {
+    List<ArchiveException> problems = new ArrayList<>();
+    Optional<Inventory> plain = get(store, ObjectNames.inventory(generation), problems);
+    boolean hasMarker = plain.filter(StoredInventory::isMarker).isPresent();
+    for (int attempt = 1; ; attempt++) {
+      List<Long> numbers = numbers(store, generation);
+      if (numbers.isEmpty() && !hasMarker) {
+        return new StoredInventory(
+            plain.orElse(Inventory.getDefaultInstance()), numbers, false, problems);
+      }
+      List<ArchiveException> all = new ArrayList<>(problems);
+      Optional<Inventory> newest = Optional.empty();
+      if (numbers.isEmpty()) {
+        all.add(ArchiveException.missing(ObjectNames.inventories(generation) + "*"));
+      } else {
+        newest = get(store, ObjectNames.inventory(generation, numbers.getLast()), all);
+      }
+      if (newest.isPresent() || attempt == ATTEMPTS) {
+        return new StoredInventory(
+            newest.orElse(Inventory.getDefaultInstance()), numbers, hasMarker, all);
+      }
+    }
+  }
+
+  /** The name of the cluster that a generation belongs to; empty when it cannot be read here. */
+  public static String cluster(ObjectStore store, String generation) throws ArchiveException {
+    return get(store, ObjectNames.inventory(generation), new ArrayList<>())
+        .map(Inventory::getCluster)
+        .orElse("");
+  }
+
+  public static Inventory marker(String cluster) {
+    return Inventory.newBuilder().setCluster(cluster).build();
+  }
+
+  private static boolean isMarker(Inventory content) {
+    return !content.getCluster().isEmpty() && content.getLease().isEmpty();
+  }
+
+  private static List<Long> numbers(ObjectStore store, String generation) throws ArchiveException {
+    String folder = ObjectNames.inventories(generation);
+    return store.list(folder).stream()
+        .map(object -> object.name().substring(folder.length()))
+        .filter(ObjectNames.INVENTORY_NUMBER.asMatchPredicate())
+        .map(Long::valueOf)
+        .toList();
+  }
+
+  /** Empty when the object is missing or damaged, which is then added to the problems. */
+  public static Optional<Inventory> get(
+      ObjectStore store, String object, List<ArchiveException> problems) throws ArchiveException {
+    try {
+      return Optional.of(store.get(object, Inventory.parser()));
+    } catch (ArchiveException e) {
+      if (!e.concernsOneObject()) {
+        throw e;
+      }
+      problems.add(e);
+      return Optional.empty();
+    }
+  }
+
+  public boolean isNumbered() {
+    return hasMarker || !numbers.isEmpty();
+  }
+
+  /** Raises the end of a chain. */
+  public static void extend(Inventory.Builder inventory, String chain, long sequence) {
+    for (var extent : inventory.getChainsBuilderList()) {
+      if (extent.getChain().equals(chain)) {
+        extent.setLastSequence(Math.max(sequence, extent.getLastSequence()));
+        return;
+      }
+    }
+    inventory.addChainsBuilder().setChain(chain).setLastSequence(sequence);
+  }
+}

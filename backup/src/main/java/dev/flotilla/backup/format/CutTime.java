@@ -1,0 +1,20 @@
+package dev.flotilla.backup.format;
+
+import dev.flotilla.proto.archive.v1.ArchivedCut;
+
+/**
+ * When a cut was taken. Its label is the time of the group {@code meta}, which stays ahead for long
+ * once a node's clock was. So the clock of the command that took the cut counts if it is earlier.
+ */
+public final class CutTime {
+  /** Clocks that are set differ by less, and then the label is the more exact. */
+  private static final long TOLERANCE_MILLIS = 1_000;
+
+  private CutTime() {}
+
+  /** In milliseconds since 1970. A cut of release 0.3 has only its label. */
+  public static long of(ArchivedCut cut) {
+    long clock = cut.getClockMillis();
+    return clock > 0 && clock < cut.getMillis() - TOLERANCE_MILLIS ? clock : cut.getMillis();
+  }
+}

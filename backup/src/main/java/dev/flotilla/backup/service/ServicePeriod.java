@@ -1,0 +1,55 @@
+package dev.flotilla.backup.service;
+
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.RestorableRange;
+import dev.flotilla.backup.write.Pruner;
+import dev.flotilla.raft.env.Clock;
+import java.time.Duration;
+
+/**
+ * The period that the service keeps. On one machine the cluster and the service share a clock, and
+ * its jump looks like a gap in the archive. So a gap counts as a tenth of the period at most.
+ */
+final class ServicePeriod implements Pruner.Period {
+  private static final int GAPS_PER_PERIOD = 10;
+
+  private final long keepMillis;
+  private final Clock clock;
+
+  // The archive's end, and since when the service has seen it there.
+  private long newestMillis = -1;
+  private long newestSinceNanos;
+
+  ServicePeriod(Duration keep, Clock clock) {
+    this.keepMillis = keep.toMillis();
+    this.clock = clock;
+  }
+
+  @Override
+  public long millis(Generation found, long groupMillis) {
+    if (found.newestMillis() != newestMillis) {
+      newestMillis = found.newestMillis();
+      newestSinceNanos = clock.nanoTime();
+    }
+    // A gap that the service has watched is real, and a full target must get room in the end.
+    long watched = Duration.ofNanos(clock.nanoTime() - newestSinceNanos).toMillis();
+    long counted = 0;
+    long skipped = 0;
+    long at = groupMillis;
+    for (RestorableRange range : found.ranges().reversed()) {
+      if (range.fromMillis() > at) {
+        continue;
+      }
+      long end = Math.min(at, range.toMillis());
+      long gap = Math.min(at - end, keepMillis / GAPS_PER_PERIOD + watched);
+      if (counted + gap >= keepMillis) {
+        break;
+      }
+      skipped += at - end - gap;
+      counted += gap + end - range.fromMillis();
+      at = range.fromMillis();
+      watched = 0;
+    }
+    return keepMillis + skipped;
+  }
+}

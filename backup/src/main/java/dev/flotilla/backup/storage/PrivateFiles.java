@@ -1,0 +1,109 @@
+package dev.flotilla.backup.storage;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Makes files and folders that only their owner can read, whatever the umask is. What root makes in
+ * a user's folder is given to that user, whose service could not go on otherwise.
+ */
+public final class PrivateFiles {
+  private static final Set<PosixFilePermission> FOLDER =
+      PosixFilePermissions.fromString("rwx------");
+  private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
+
+  private static final int ROOT = 0;
+  private static final int OTHERS_WRITE = 2;
+
+  private PrivateFiles() {}
+
+  /** Makes the missing folders of a path, durably. Existing ones stay as they are. */
+  public static void createFolders(Path folder) throws IOException {
+    Path absolute = folder.toAbsolutePath();
+    if (!Files.isDirectory(absolute)) {
+      createFolders(parent(absolute));
+      createFolder(absolute);
+    }
+  }
+
+  /** Makes one folder unless it exists, durably. */
+  static void createFolder(Path folder) throws IOException {
+    if (Files.isDirectory(folder)) {
+      return;
+    }
+    try {
+      Files.createDirectory(folder, PosixFilePermissions.asFileAttribute(FOLDER));
+    } catch (FileAlreadyExistsException e) {
+      if (!Files.isDirectory(folder)) {
+        throw new IOException(folder + " is not a folder", e);
+      }
+      return;
+    }
+    var _ = handOver(folder);
+    sync(parent(folder));
+  }
+
+  /** Never replaces a file. The caller hands it over. */
+  public static FileChannel createFile(Path file) throws IOException {
+    return FileChannel.open(
+        file,
+        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+        PosixFilePermissions.asFileAttribute(FILE));
+  }
+
+  /**
+   * Gives a new file to the owner of its folder. A folder that all may write to is nobody's.
+   *
+   * @return false if that user is now locked out, because only root can give files away
+   */
+  public static boolean handOver(Path file) throws IOException {
+    Map<String, Object> folder = Files.readAttributes(parent(file), "unix:uid,gid,mode");
+    Object owner = Objects.requireNonNull(folder.get("uid"));
+    if (owner.equals(ROOT)
+        || ((int) Objects.requireNonNull(folder.get("mode")) & OTHERS_WRITE) != 0
+        || owner.equals(Files.getAttribute(file, "unix:uid", NOFOLLOW_LINKS))) {
+      return true;
+    }
+    try {
+      Files.setAttribute(file, "unix:uid", owner, NOFOLLOW_LINKS);
+      Files.setAttribute(file, "unix:gid", folder.get("gid"), NOFOLLOW_LINKS);
+      return true;
+    } catch (FileSystemException _) {
+      return owner.equals(Files.getAttribute(file, "unix:uid", NOFOLLOW_LINKS));
+    }
+  }
+
+  /** Closes a folder that an earlier release, or a copy, has left open to others. */
+  public static void restrict(Path folder) throws IOException {
+    try {
+      if (!Files.isSymbolicLink(folder) && !Files.getPosixFilePermissions(folder).equals(FOLDER)) {
+        Files.setPosixFilePermissions(folder, FOLDER);
+      }
+    } catch (FileSystemException _) {
+      // Some shares have no modes, and only a folder's owner may change them.
+    }
+  }
+
+  /** Makes the folder's entries durable. */
+  public static void sync(Path folder) throws IOException {
+    try (FileChannel channel = FileChannel.open(folder)) {
+      channel.force(true);
+    }
+  }
+
+  private static Path parent(Path path) {
+    return Objects.requireNonNull(path.toAbsolutePath().getParent());
+  }
+}

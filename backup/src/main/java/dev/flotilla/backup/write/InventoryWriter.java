@@ -1,0 +1,253 @@
+package dev.flotilla.backup.write;
+
+import dev.flotilla.backup.archive.StoredInventory;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ArchiveException.Reason;
+import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.proto.archive.v1.Inventory;
+import dev.flotilla.raft.env.Clock;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Keeps a generation's inventory, and through it notices another writer that no lease has kept out,
+ * because it belongs to a copy of the cluster. The one that began later goes on. Thread-safe.
+ */
+final class InventoryWriter {
+  /** A numbered inventory is one more object, so the log's end is entered only this often. */
+  private static final Duration LOG_END_EVERY = Duration.ofMinutes(1);
+
+  private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
+
+  /** Where deleting was refused for long, the old inventories go a few at a time. */
+  private static final int MAX_DELETES = 100;
+
+  private final ObjectStore store;
+  private final ObjectStore.Permit permit;
+  private final Clock clock;
+  private final String generation;
+
+  /** The numbered inventories that may exist, oldest first. */
+  private final Deque<Long> numbers;
+
+  /** What the target had when it was last read or written. */
+  private Inventory stored;
+
+  private Inventory wanted;
+  private boolean isCertain;
+  private volatile boolean numbered;
+  private boolean hasMarker;
+  private boolean mayDelete = true;
+  private long lastNumber;
+  private long writtenNanos;
+  private long checkedNanos;
+
+  /**
+   * @param own what this writer's inventories have, with the backups and chains that were found
+   */
+  InventoryWriter(
+      ObjectStore store,
+      ObjectStore.Permit permit,
+      Clock clock,
+      String generation,
+      StoredInventory found,
+      Inventory own) {
+    this.store = store;
+    this.permit = permit;
+    this.clock = clock;
+    this.generation = generation;
+    numbers = new ArrayDeque<>(found.numbers());
+    lastNumber = numbers.isEmpty() ? 0 : numbers.getLast();
+    stored = found.inventory();
+    wanted = own;
+    isCertain = found.problems().isEmpty();
+    numbered = found.isNumbered();
+    hasMarker = found.hasMarker();
+    writtenNanos = clock.nanoTime();
+    checkedNanos = writtenNanos;
+  }
+
+  /** From now on no object is replaced, and release 0.3 refuses the generation. Never waits. */
+  void useNumbers() {
+    numbered = true;
+  }
+
+  /** Comes before each put: the inventory must name this writer, and no later one. */
+  synchronized void claim() throws IOException {
+    if (stored.getWriterToken() != wanted.getWriterToken()
+        || stored.getWriterSinceMillis() != wanted.getWriterSinceMillis()) {
+      write(wanted);
+    } else {
+      checkIfDue();
+    }
+  }
+
+  synchronized void checkIfDue() throws IOException {
+    if (clock.nanoTime() - checkedNanos >= CHECK_EVERY.toNanos()) {
+      check();
+    }
+  }
+
+  /** Stores a change, and those that have waited. If it fails, the change is not made. */
+  synchronized void change(Consumer<Inventory.Builder> change) throws IOException {
+    Inventory.Builder next = wanted.toBuilder();
+    change.accept(next);
+    Inventory changed = next.build();
+    if (!isCertain || !withoutWriter(changed).equals(withoutWriter(stored))) {
+      write(changed);
+    }
+  }
+
+  /** Like {@link #change}, but a numbered inventory may get it up to a minute later. */
+  synchronized void changeSoon(Consumer<Inventory.Builder> change) throws IOException {
+    Inventory.Builder next = wanted.toBuilder();
+    change.accept(next);
+    wanted = next.build();
+    if (!numbered || clock.nanoTime() - writtenNanos >= LOG_END_EVERY.toNanos()) {
+      change(_ -> {});
+    }
+  }
+
+  private static Inventory withoutWriter(Inventory inventory) {
+    return inventory.toBuilder().clearWriterToken().clearWriterSinceMillis().build();
+  }
+
+  private void write(Inventory next) throws IOException {
+    check();
+    isCertain = false; // a write that fails may still have stored it
+    if (numbered) {
+      writeNumbered(next);
+    } else {
+      replace(next);
+    }
+    stored = next;
+    wanted = next;
+    isCertain = true;
+    writtenNanos = clock.nanoTime();
+    deleteOlder();
+  }
+
+  private void replace(Inventory next) throws IOException {
+    try {
+      var _ = store.put(ObjectNames.inventory(generation), next.toByteArray(), permit);
+    } catch (ArchiveException e) {
+      if (e.reason() != Reason.PROTECTED) {
+        throw e;
+      }
+      throw new ArchiveException(
+          Reason.PROTECTED,
+          e.getMessage()
+              + ". A target that forbids overwriting needs level 5: run `flotilla upgrade finalize`",
+          e);
+    }
+  }
+
+  private void writeNumbered(Inventory next) throws IOException {
+    // The marker is a new generation's first object, but must not replace its only inventory.
+    if (stored.getLease().isEmpty()) {
+      writeMarker();
+    }
+    // Even a failed write uses up its number, because the next one may have other content.
+    long number = ++lastNumber;
+    try {
+      var _ = store.put(ObjectNames.inventory(generation, number), next.toByteArray(), permit);
+    } catch (ArchiveException e) {
+      if (e.isFull()) {
+        lastNumber--;
+      }
+      throw e;
+    }
+    numbers.add(number);
+    writeMarker();
+  }
+
+  private void writeMarker() throws IOException {
+    if (!hasMarker) {
+      try {
+        store.putMarker(
+            ObjectNames.inventory(generation),
+            StoredInventory.marker(wanted.getCluster()).toByteArray(),
+            permit);
+      } catch (ArchiveException e) {
+        // Release 0.3 then reads an old inventory, and still refuses to restore a later level.
+        if (e.reason() != Reason.PROTECTED) {
+          throw e;
+        }
+      }
+      hasMarker = true;
+    }
+  }
+
+  private void deleteOlder() throws SourceException {
+    for (int count = 0; mayDelete && count < MAX_DELETES && numbers.size() > 1; count++) {
+      try {
+        store.delete(ObjectNames.inventory(generation, numbers.getFirst()), permit);
+        numbers.removeFirst();
+      } catch (ArchiveException e) {
+        // They do no harm, and pruning reports a target that deletes nothing.
+        mayDelete = e.reason() != Reason.PROTECTED;
+        return;
+      }
+    }
+  }
+
+  /** Deletes the inventory, because a full target has no room for a correct one. */
+  synchronized void discard() throws IOException {
+    isCertain = false;
+    if (numbers.isEmpty()) {
+      store.delete(ObjectNames.inventory(generation), permit);
+      hasMarker = false;
+    }
+    while (!numbers.isEmpty()) {
+      store.delete(ObjectNames.inventory(generation, numbers.getFirst()), permit);
+      numbers.removeFirst();
+    }
+  }
+
+  private void check() throws IOException {
+    Optional<Inventory> last =
+        get(
+            numbers.isEmpty()
+                ? ObjectNames.inventory(generation)
+                : ObjectNames.inventory(generation, numbers.getLast()));
+    boolean unchanged =
+        last.filter(stored::equals).isPresent()
+            && (!numbered || get(ObjectNames.inventory(generation, lastNumber + 1)).isEmpty());
+    if (!unchanged) {
+      readAgain();
+    }
+    checkedNanos = clock.nanoTime();
+  }
+
+  private void readAgain() throws IOException {
+    StoredInventory found = StoredInventory.read(store, generation);
+    Inventory other = found.inventory();
+    if (other.getWriterToken() != wanted.getWriterToken()
+        && other.getWriterToken() != stored.getWriterToken()
+        && other.getWriterSinceMillis() >= wanted.getWriterSinceMillis()) {
+      throw new SourceException(
+          SourceException.Reason.LEASE_LOST,
+          "Another writer has begun to write to %s. It may belong to a copy of this cluster."
+              .formatted(store.place()));
+    }
+    isCertain &= found.problems().isEmpty() && other.equals(stored);
+    numbers.clear();
+    numbers.addAll(found.numbers());
+    lastNumber = Math.max(lastNumber, numbers.isEmpty() ? 0 : numbers.getLast());
+    if (found.isNumbered()) {
+      useNumbers();
+    }
+    hasMarker = found.hasMarker();
+  }
+
+  private Optional<Inventory> get(String object) throws ArchiveException {
+    return StoredInventory.get(store, object, new ArrayList<>());
+  }
+}

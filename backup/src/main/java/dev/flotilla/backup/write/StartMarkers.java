@@ -1,0 +1,71 @@
+package dev.flotilla.backup.write;
+
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.storage.Target;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * {@code GENERATION/started/ID} says that a backup has begun to send files. No manifest names them
+ * yet, and pruning leaves them alone so that the next attempt need not send them again.
+ */
+final class StartMarkers {
+  private static final Duration LIFETIME = Duration.ofDays(7);
+
+  private final WriterSession session;
+  private final Generation found;
+  private final SortedSet<String> ids;
+
+  StartMarkers(WriterSession session, Generation found) {
+    this.session = session;
+    this.found = found;
+    ids = idsIn(found);
+  }
+
+  /** The marker that protects objects now: it is recent, and no backup was completed since. */
+  static Optional<String> pending(Generation found, long groupMillis) {
+    String oldest = ObjectNames.backupId(Math.max(0, groupMillis - LIFETIME.toMillis()));
+    String newest = ObjectNames.backupId(groupMillis + LIFETIME.toMillis());
+    return idsIn(found).subSet(oldest, newest).stream()
+        .filter(id -> found.backupIds().subSet(id, newest).isEmpty())
+        .findFirst()
+        .map(id -> ObjectNames.started(found.name()) + id);
+  }
+
+  private static SortedSet<String> idsIn(Generation found) {
+    String folder = ObjectNames.started(found.name());
+    List<String> ids =
+        found.objects().stream()
+            .map(Target.Listed::name)
+            .filter(name -> name.startsWith(folder))
+            .map(name -> name.substring(folder.length()))
+            .filter(ObjectNames.BACKUP_ID.asMatchPredicate())
+            .toList();
+    return new TreeSet<>(ids);
+  }
+
+  /** The first attempt's marker counts, so that failing attempts do not fill the target. */
+  void start(String id) throws IOException {
+    if (pending(found, ObjectNames.millisOf(id)).isEmpty()) {
+      ids.add(id);
+      session.put(ObjectNames.started(found.name()) + id, new byte[0]);
+    }
+  }
+
+  void clear() throws IOException {
+    try {
+      // Older ones are left only where deleting is refused.
+      if (!ids.isEmpty()) {
+        session.delete(ObjectNames.started(found.name()) + ids.getLast());
+      }
+    } catch (ArchiveException _) {
+      // A marker harms nothing, and pruning deletes it.
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package dev.flotilla.backup.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.backup.fixture.ArchiveRig;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** {@code --to} with the true time, when the cluster's time is ahead. */
+final class CutTimesTest {
+  private final ArchiveRig rig = new ArchiveRig();
+
+  /** The state at each true time at which the service has just taken a cut. */
+  private final NavigableMap<Long, Map<Integer, Long>> states = new TreeMap<>();
+
+  private void rounds(int count) throws IOException {
+    for (int round = 0; round < count; round++) {
+      rig.rounds(1);
+      states.put(rig.cluster.wallMillis(), rig.cluster.hashes());
+    }
+  }
+
+  private void assertEveryTimeRestores() throws IOException {
+    for (Map.Entry<Long, Map<Integer, Long>> state : states.headMap(states.lastKey()).entrySet()) {
+      for (long millis : new long[] {state.getKey(), state.getKey() + 4_000}) {
+        assertThat(rig.restore(new RestoreGoal.Time(millis))).isEqualTo(state.getValue());
+      }
+    }
+  }
+
+  @Test
+  void everyTrueTimeRestoresBeforeAndAfterTheJumpAndWhileTheLeadShrinks() throws IOException {
+    rig.start();
+    rounds(3);
+    rig.cluster.lead = Duration.ofDays(30);
+    for (int round = 0; round < 16; round++) {
+      rounds(1);
+      rig.cluster.lead = rig.cluster.lead.minus(ArchiveRig.CUT_EVERY.dividedBy(8));
+    }
+
+    assertEveryTimeRestores();
+  }
+
+  @Test
+  void aTimeAfterTheArchiveIsRefusedAlthoughALabelHasIt() throws IOException {
+    rig.cluster.lead = Duration.ofSeconds(20);
+    rig.start();
+    rounds(8);
+
+    assertEveryTimeRestores();
+    assertThatThrownBy(() -> rig.restore(new RestoreGoal.Time(states.lastKey() + 1)))
+        .hasMessageEndingWith("newest cut is " + Instant.ofEpochMilli(states.lastKey()));
+  }
+
+  @Test
+  void aBackupAloneIsFoundByItsTrueTime() throws IOException {
+    rig.cluster.lead = Duration.ofDays(30);
+    rig.create();
+
+    assertThat(rig.restore(new RestoreGoal.Time(rig.cluster.wallMillis())))
+        .isEqualTo(rig.cluster.hashes());
+  }
+
+  @Test
+  void aLabelFarAfterAllTimesIsTakenWithANoticeBecauseTheCommandMayHaveBeenBehind()
+      throws IOException {
+    rig.cluster.lead = Duration.ofDays(30);
+    long label = rig.create().manifest().getCut().getMillis();
+
+    assertThat(rig.archive.choose(new RestoreGoal.Time(label), (String) null).notices())
+        .singleElement()
+        .asString()
+        .contains(Instant.ofEpochMilli(label).toString());
+  }
+}

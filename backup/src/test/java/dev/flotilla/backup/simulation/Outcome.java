@@ -1,0 +1,21 @@
+package dev.flotilla.backup.simulation;
+
+/** Situations that the runs must reach, or their rules would prove nothing. */
+enum Outcome {
+  PRUNED,
+  PRUNED_WITH_A_WRONG_CLOCK,
+  OLD_BACKUP_SPARED,
+  LAST_BACKUP_NOT_DROPPED,
+  GENERATION_DROPPED,
+  DELETE_REFUSED,
+  LISTING_REFUSED,
+  WRITER_KILLED,
+  SECOND_WRITER_REFUSED,
+  FIRST_WRITER_ENDED,
+  ROLL_BACK_NOTICED,
+  COPY_WRITTEN,
+  BACKUP_MARKED,
+  RESTORED_BESIDE_DAMAGE,
+  RESTORE_REFUSED,
+  ADVICE_FOLLOWED
+}

@@ -1,0 +1,82 @@
+package dev.flotilla.backup.write;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.backup.fixture.ArchiveRig;
+import dev.flotilla.backup.storage.MemoryTarget;
+import java.io.IOException;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Which targets share a lease, while a service writes to the first. */
+final class CopiedTargetTest {
+  private final ArchiveRig rig = new ArchiveRig();
+
+  @BeforeEach
+  void startTheService() throws IOException {
+    rig.start();
+    rig.rounds(2);
+  }
+
+  private ArchiveRig at(String location, MemoryTarget objects) {
+    ArchiveRig other = new ArchiveRig(rig.cluster, objects);
+    other.target.location = location;
+    return other;
+  }
+
+  private void assertASecondTarget(ArchiveRig second, String lease) throws IOException {
+    rig.rounds(1);
+    second.create();
+    rig.rounds(1);
+    second.create();
+
+    second.assertIntact();
+    rig.assertIntact();
+    assertThat(rig.cluster.record().getRecord().getTargetsMap()).containsOnlyKeys("memory", lease);
+    try (WriterSession _ = second.session()) {
+      assertThatThrownBy(at("/link", second.target.objects)::create).hasMessageContaining("lease");
+    }
+  }
+
+  @Test
+  void aCopyIsASecondTarget() throws IOException {
+    assertASecondTarget(at("/copy", rig.target.objects.copy()), "/copy");
+  }
+
+  @Test
+  void soIsACopyThatIsKnownToBeElsewhereBeforeTheOriginalHasGoneOn() throws IOException {
+    ArchiveRig copy = at("/copy", rig.target.objects.copy());
+    assertThatThrownBy(() -> openKnowingThatItIsACopy(copy)).hasMessageContaining("lease");
+
+    rig.cluster.pass(WriterSession.LEASE_TTL);
+    rig.cluster.expireLeases();
+    openKnowingThatItIsACopy(copy);
+
+    assertThat(rig.cluster.record().getRecord().getTargetsMap()).containsKey("/copy");
+  }
+
+  private static void openKnowingThatItIsACopy(ArchiveRig copy) throws IOException {
+    WriterSession.open(copy.cluster, copy.archive, "test", copy.cluster, "memory"::equals).close();
+  }
+
+  @Test
+  void soIsACopyWithTheSameNameElsewhere() throws IOException {
+    assertASecondTarget(at("memory", rig.target.objects.copy()), "memory (2)");
+  }
+
+  @Test
+  void soIsAnEmptyTargetWithTheSameNameElsewhere() throws IOException {
+    assertASecondTarget(at("memory", new MemoryTarget()), "memory (2)");
+  }
+
+  @Test
+  void anotherSpellingIsNotEvenIfTheEndOfTheLogIsLost() throws IOException {
+    rig.rounds(1);
+    rig.target.objects.delete(
+        rig.target.names().stream().filter(name -> name.contains("/log/")).toList().getLast());
+
+    assertThatThrownBy(at("/mnt/elsewhere", rig.target.objects)::create)
+        .hasMessageContaining("lease");
+  }
+}

@@ -1,0 +1,101 @@
+package dev.flotilla.launcher.archive;
+
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Refuses the ways in which other tools name a remote place. Each is also a valid name of a local
+ * folder, where a backup would succeed and protect nothing.
+ */
+final class TargetSpelling {
+  private static final String S3_FORM = "s3://BUCKET/PREFIX";
+
+  private static final Pattern WEB =
+      Pattern.compile("(?i)(?:s3:(?://)?)?(https?://[^/]+)/*(.*)|s3:(?://)?([^/:]+:[0-9]+)/*(.*)");
+  private static final Pattern S3 =
+      Pattern.compile("(?i)(?:s3[an]?:/*|s3//|arn:aws:s3:::)([^/].*)?");
+  private static final Pattern GOOGLE = Pattern.compile("(?i)gc?s:/*(.*)");
+  private static final Pattern FILE = Pattern.compile("(?i)file:(?://(?:localhost)?(?=/))?(.*)");
+  private static final Pattern SERVICE =
+      Pattern.compile("(?i)(?!sftp|ssh|nfs|smb)[a-z][a-z0-9+]*://.*|(b2|r2|minio|azure|rclone):.*");
+
+  /** A colon before the first slash, unless it is that of a time of day. */
+  private static final Pattern HOST =
+      Pattern.compile("(?![^/:]*[0-9]{2}:[0-9]{2}(?![0-9]))[^/:]*:.*|\\\\\\\\.*");
+
+  private TargetSpelling() {}
+
+  /**
+   * @throws CommandFailure unless the target is a path, or begins like a URL of S3
+   */
+  static void check(String target) {
+    if (target.isBlank()) {
+      throw refusal(target, "");
+    }
+    if (!target.equals(target.strip()) || target.chars().anyMatch(Character::isISOControl)) {
+      throw refusal(
+          target.replaceAll("\\p{Cntrl}", "?"), "Remove the space or line break around it.");
+    }
+    Matcher web = WEB.matcher(target);
+    if (web.matches()) {
+      String path = web.group(1) == null ? web.group(4) : web.group(2);
+      String server = web.group(1) == null ? "https://" + web.group(3) : web.group(1);
+      boolean bucketInHost = server.toLowerCase(Locale.ROOT).matches(".*\\.s3[.-].*");
+      throw refusal(
+          target,
+          path.isEmpty() || bucketInHost
+              ? "Write " + S3_FORM + ", and name the server with --s3-endpoint or --s3-region."
+              : "Write s3://%s --s3-endpoint %s".formatted(path, server));
+    }
+    if (target.matches("s3://[^/].*")) {
+      return;
+    }
+    Matcher s3 = S3.matcher(target);
+    if (s3.matches()) {
+      throw refusal(target, s3.group(1) == null ? "" : "Write s3://" + s3.group(1));
+    }
+    Matcher google = GOOGLE.matcher(target);
+    if (google.matches()) {
+      throw refusal(
+          target,
+          "Write s3://%s --s3-endpoint https://storage.googleapis.com".formatted(google.group(1)));
+    }
+    Matcher file = FILE.matcher(target);
+    if (file.matches()) {
+      throw refusal(target, "Write " + file.group(1).replaceFirst("^//", ""));
+    }
+    if (SERVICE.matcher(target).matches()) {
+      throw refusal(target, "For a service that speaks S3, name its server with --s3-endpoint.");
+    }
+    if (HOST.matcher(target).matches()) {
+      throw refusal(
+          target,
+          "Mount the other machine's folder, and name that. A local folder of this name is ./"
+              + target);
+    }
+    checkExpanded(target);
+  }
+
+  /** No shell expands a name in quotes, after {@code =}, or in a service's unit. */
+  static void checkExpanded(String path) {
+    if (path.startsWith("~")) {
+      throw CommandFailure.usage(
+          "No shell has expanded the ~ in '" + path + "'.",
+          "Write the whole path, such as $HOME" + path.replaceFirst("^~[^/]*", ""));
+    }
+    if (path.startsWith("$")) {
+      throw CommandFailure.usage(
+          "No shell has expanded the variable in '" + path + "'.", "Write the whole path.");
+    }
+  }
+
+  static CommandFailure refusal(String target, String advice) {
+    // A URL may have a password.
+    String login = "(?<=://)[^/@]*:[^/@]*@";
+    return CommandFailure.usage(
+        "Expected a folder or %s, found '%s'.".formatted(S3_FORM, target.replaceAll(login, "")),
+        advice.replaceAll(login, ""));
+  }
+}

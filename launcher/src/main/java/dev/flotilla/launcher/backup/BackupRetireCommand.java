@@ -1,0 +1,89 @@
+package dev.flotilla.launcher.backup;
+
+import dev.flotilla.control.source.SourceException;
+import dev.flotilla.launcher.archive.BackupFailures;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import java.io.File;
+import java.io.IOException;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "retire",
+    description = {
+      "Tells the cluster to expect no more backups in a target.",
+      "",
+      "Its age leaves the status, and its alert ends. The target is not touched and need not exist.",
+      "Stop its flotilla backup run first. A later backup brings the target back."
+    })
+final class BackupRetireCommand implements Callable<Integer> {
+  @Parameters(paramLabel = "TARGET", description = "As flotilla status names it.")
+  private String target = "";
+
+  @Mixin private ClusterOption cluster = new ClusterOption();
+  @Mixin private OutputOption output = new OutputOption();
+
+  private final Terminal terminal;
+
+  BackupRetireCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    String name;
+    try (AgentConnection agent = new AgentConnection(cluster)) {
+      name = find(new TreeSet<>(agent.source().record().getRecord().getTargetsMap().keySet()));
+      agent.source().retire(name);
+    } catch (SourceException e) {
+      if (e.reason() == SourceException.Reason.REFUSED) {
+        throw CommandFailure.failed(
+            String.valueOf(e.getMessage()), "Do all nodes run release 0.4 or later?", e);
+      }
+      throw BackupFailures.of(e);
+    } catch (IOException e) {
+      throw BackupFailures.of(e);
+    }
+    output.print(
+        terminal,
+        Json.object("retired", name),
+        "Retired " + name + ". Its backups stay where they are.");
+    return ExitCode.DONE;
+  }
+
+  /** Also takes the spelling with which the backups were written, if it fits only one target. */
+  private String find(SortedSet<String> known) throws IOException {
+    if (known.contains(target)) {
+      return target;
+    }
+    File folder = new File(target);
+    String bucket = target.replaceFirst("/+$", "");
+    List<String> spellings =
+        List.of(
+            bucket,
+            folder.toPath().toAbsolutePath().normalize().toString(),
+            folder.getCanonicalPath());
+    List<String> found =
+        known.stream()
+            .filter(name -> spellings.contains(name) || name.startsWith(bucket + " at "))
+            .toList();
+    if (found.size() != 1) {
+      throw CommandFailure.failed(
+          (found.isEmpty() ? "The cluster knows no target " : "Several targets fit ")
+              + target
+              + ".",
+          known.isEmpty() ? "" : "It knows: " + String.join(", ", known));
+    }
+    return found.getFirst();
+  }
+}

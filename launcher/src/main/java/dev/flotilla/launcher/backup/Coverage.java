@@ -1,0 +1,58 @@
+package dev.flotilla.launcher.backup;
+
+import dev.flotilla.backup.archive.CutTimes;
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.RestorableRange;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.CutTime;
+import dev.flotilla.backup.format.ObjectStore;
+import dev.flotilla.proto.archive.v1.BackupManifest;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The times of a generation that can be restored in spite of its damage, as {@code --to} takes
+ * them.
+ *
+ * @param gaps one between each two ranges
+ */
+record Coverage(Generation generation, List<RestorableRange> ranges, List<Gap> gaps) {
+  record Gap(long afterMillis, long beforeMillis, String reason) {}
+
+  static Coverage of(ObjectStore store, Generation generation) throws ArchiveException {
+    List<RestorableRange> ranges = new CutTimes(store, generation.intact()).ranges();
+    CutTimes times = new CutTimes(store, generation);
+    List<RestorableRange> lost = new ArrayList<>();
+    if (!generation.damage().isEmpty()) {
+      lost.addAll(times.ranges());
+    }
+    for (BackupManifest backup : generation.backups()) {
+      if (generation.missingAfter(backup).isPresent()) {
+        long end = times.of(generation.ranges(backup).getLast().toMillis());
+        lost.add(new RestorableRange(end, end + 1));
+      }
+    }
+    List<Gap> gaps = new ArrayList<>();
+    for (int i = 1; i < ranges.size(); i++) {
+      long after = ranges.get(i - 1).toMillis();
+      long before = ranges.get(i).fromMillis();
+      boolean isLost =
+          lost.stream().anyMatch(it -> it.fromMillis() < before && it.toMillis() > after);
+      gaps.add(
+          new Gap(
+              after,
+              before,
+              isLost ? "objects are missing or damaged" : reason(generation, before)));
+    }
+    return new Coverage(generation, ranges, gaps);
+  }
+
+  private static String reason(Generation generation, long beforeMillis) {
+    return generation.backups().stream()
+        .filter(backup -> CutTime.of(backup.getCut()) == beforeMillis)
+        .map(backup ->
+            backup.getGapReason().isEmpty() ? "the log was not archived" : backup.getGapReason())
+        .findFirst()
+        .orElse("no cut was taken");
+  }
+}

@@ -1,0 +1,49 @@
+package dev.flotilla.launcher.backup;
+
+import dev.flotilla.backup.archive.Archive;
+import dev.flotilla.backup.archive.Detour;
+import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.CutTime;
+import dev.flotilla.launcher.archive.BackupFailures;
+import dev.flotilla.server.json.Json;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a restore without {@code --to} will do. The restore's own code finds that out.
+ *
+ * @param damaged whether damage stands in its way
+ */
+record Forecast(String text, Map<String, @Nullable Object> document, boolean damaged) {
+
+  static Forecast of(Archive archive, List<Generation> generations) throws IOException {
+    try {
+      RestorePoint point = Detour.forecast(archive, generations);
+      String time = Instant.ofEpochMilli(CutTime.of(point.cut())).toString();
+      String backup = point.backup().getId();
+      List<String> lines = new ArrayList<>(point.notices());
+      lines.addFirst(
+          "A restore without --to takes the cut %s of the generation %s."
+              .formatted(time, point.generation()));
+      return new Forecast(
+          String.join(System.lineSeparator(), lines),
+          Json.object("generation", point.generation(), "time", time, "backup", backup),
+          false);
+    } catch (ArchiveException e) {
+      if (e.reason() == ArchiveException.Reason.UNAVAILABLE) {
+        throw e;
+      }
+      String refusal = BackupFailures.sentence(String.valueOf(e.getMessage()));
+      return new Forecast(
+          "A restore without --to is refused. " + refusal,
+          Json.object("refusal", refusal),
+          e.concernsOneObject());
+    }
+  }
+}

@@ -1,0 +1,38 @@
+package dev.flotilla.launcher.cluster;
+
+import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.admin.v1.StatusRequest;
+import dev.flotilla.proto.health.v1.FailingTask;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.tls.Credentials;
+import io.grpc.Deadline;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Puts the failing tasks of a supervisor, which has no port, into the status of its nodes. */
+public final class FailureRelay {
+  /** Less than half the time for which the nodes remember a report. */
+  static final Duration EVERY = Duration.ofSeconds(5);
+
+  private FailureRelay() {}
+
+  public static void send(ClusterConfig config, List<FailingTask> failing) {
+    if (failing.isEmpty()) {
+      return;
+    }
+    StatusRequest request = StatusRequest.newBuilder().addAllFailingTasks(failing).build();
+    try (Credentials credentials = ProcessCredentials.load(config, ProcessCredentials.ADMIN);
+        Network network = new Network(1).with(credentials);
+        GrpcClusterAdmin admin = new GrpcClusterAdmin(network)) {
+      Deadline deadline = Deadline.after(EVERY.toMillis(), TimeUnit.MILLISECONDS);
+      config.grpcAddresses().values().stream()
+          .map(address -> admin.status(address, request, deadline))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+  }
+}

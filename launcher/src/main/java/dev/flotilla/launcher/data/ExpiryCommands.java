@@ -1,0 +1,74 @@
+package dev.flotilla.launcher.data;
+
+import static dev.flotilla.launcher.connect.HttpApi.keyPath;
+
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.text.Durations;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** The commands {@code ttl} and {@code expire}. */
+public interface ExpiryCommands {
+  Terminal terminal();
+
+  @Command(
+      name = "ttl",
+      description = {
+        "Prints the time that a key has left, or none if it does not expire.",
+        "Exit code 3 when there is no such key."
+      },
+      footer = {"  flotilla ttl session", "  flotilla ttl -o json session      in milliseconds"})
+  default int ttl(
+      @Mixin ClientOptions options,
+      @Parameters(paramLabel = "KEY", description = "The key.") String key) {
+    // The condition leaves out the value. HEAD would also leave out the reason of an error.
+    HttpApi.Response answer =
+        options
+            .client()
+            .send("GET", keyPath(key), Map.of("If-None-Match", "*"), HttpApi.EMPTY_BODY);
+    String left = (answer.status() == 304 ? answer : answer.orFail(key)).expiresIn();
+    options.print(
+        terminal(),
+        Json.object(
+            "key",
+            key,
+            "expiresInMillis",
+            left.isEmpty() ? null : Durations.parse(left).toMillis()),
+        left.isEmpty() ? "none" : left);
+    return ExitCode.DONE;
+  }
+
+  @Command(
+      name = "expire",
+      description = {
+        "Gives a key a new time to live, and keeps its value and revision.",
+        "Exit code 3 when there is no such key."
+      },
+      footer = {"  flotilla expire session 30m", "  flotilla expire session 60       seconds"})
+  default int expire(
+      @Mixin ClientOptions options,
+      @Parameters(index = "0", paramLabel = "KEY", description = "The key.") String key,
+      @Parameters(
+              index = "1",
+              paramLabel = "TIME",
+              description = "How long it lives from now on, as in 30s or 5m. A number is seconds.")
+          String time) {
+    if (time.isEmpty()) {
+      throw CommandFailure.usage("TIME is empty; expected a duration such as 30s or 5m.", "");
+    }
+    String duration = time.matches("[0-9]+") ? time + "s" : time;
+    var _ = options.client().send("POST", keyPath(key, "touch", duration)).orFail(key);
+    options.print(
+        terminal(),
+        Json.object("key", key, "expiresInMillis", Durations.parseMillis(duration)),
+        "expires in " + duration);
+    return ExitCode.DONE;
+  }
+}

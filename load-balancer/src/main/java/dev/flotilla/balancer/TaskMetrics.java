@@ -1,0 +1,35 @@
+package dev.flotilla.balancer;
+
+import dev.flotilla.proto.health.v1.FailingTask;
+import dev.flotilla.proto.task.Tasks;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.Labels;
+import java.util.List;
+
+/** The metrics of a process's periodic tasks, for balancers and nodes. */
+public final class TaskMetrics {
+  private TaskMetrics() {}
+
+  /** Tasks come at any time, so each scrape lists them; Micrometer's counters cannot do that. */
+  public static void register(Tasks tasks, PrometheusRegistry registry, Labels labels) {
+    CounterWithCallback.builder()
+        .name("flotilla_task_failures")
+        .help("Failed runs of a periodic task.")
+        .constLabels(labels)
+        .labelNames("task")
+        .callback(row -> tasks.failures().forEach((name, count) -> row.call(count, name)))
+        .register(registry);
+    GaugeWithCallback.builder()
+        .name("flotilla_task_failing")
+        .help("Whether a periodic task keeps failing.")
+        .constLabels(labels)
+        .labelNames("task")
+        .callback(row -> {
+          List<String> failing = tasks.failing().stream().map(FailingTask::getName).toList();
+          tasks.failures().keySet().forEach(name -> row.call(failing.contains(name) ? 1 : 0, name));
+        })
+        .register(registry);
+  }
+}

@@ -1,0 +1,83 @@
+package dev.flotilla.balancer.api;
+
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The milliseconds that a key has left after an operation. A write's result is stored in its
+ * session and has no expiry, so a read follows it. Only writes that bring a time to live and may
+ * not have set it pay for that.
+ */
+final class TimeLeft {
+  private static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private TimeLeft() {}
+
+  /** Empty if the key does not expire. */
+  static OptionalLong of(KvAnswer.Found found) {
+    return found.expiresAtMillis() == 0
+        ? OptionalLong.empty()
+        : OptionalLong.of(Math.max(0, found.expiresAtMillis() - found.clockMillis()));
+  }
+
+  /**
+   * A read that fails gives no time, because the operation's own answer must reach its caller.
+   *
+   * @param options of the operation, whose timeout covers the read too
+   */
+  static CompletableFuture<OptionalLong> after(
+      KvRequest operation,
+      CompletableFuture<KvAnswer> answered,
+      Permit permit,
+      CallOptions options) {
+    long endNanos = System.nanoTime() + options.timeoutNanos();
+    return answered.thenCompose(answer ->
+        after(
+            operation,
+            answer,
+            permit,
+            options.timeoutNanos() == 0 ? MAX_READ_NANOS : endNanos - System.nanoTime()));
+  }
+
+  private static CompletableFuture<OptionalLong> after(
+      KvRequest operation, KvAnswer answer, Permit permit, long timeoutNanos) {
+    if (!(operation instanceof KvRequest.Write write) || ttlMillis(write.message()) == 0) {
+      return CompletableFuture.completedFuture(
+          answer instanceof KvAnswer.Found found ? of(found) : OptionalLong.empty());
+    }
+    boolean added = answer instanceof KvAnswer.Written && write.message().hasAdd();
+    if (added && answer instanceof KvAnswer.Written written && !written.existed()) {
+      return CompletableFuture.completedFuture(OptionalLong.of(ttlMillis(write.message())));
+    }
+    boolean refusedByKey =
+        (answer instanceof KvAnswer.OutOfBounds refused && refused.revision() != 0)
+            || (answer instanceof KvAnswer.ConditionFailed failed && failed.revision() != 0);
+    if (!(added || refusedByKey) || timeoutNanos <= 0) {
+      return CompletableFuture.completedFuture(OptionalLong.empty());
+    }
+    return permit
+        .readExpiry(write, new CallOptions(Math.min(timeoutNanos, MAX_READ_NANOS), null))
+        .thenApply(read ->
+            switch (read) {
+              case KvAnswer.Found found -> of(found);
+              case KvAnswer.Absent _ -> OptionalLong.of(0); // it has ended since the write
+              default -> OptionalLong.empty();
+            });
+  }
+
+  /** 0 if the command has none. */
+  static long ttlMillis(Command command) {
+    return switch (command.getOpCase()) {
+      case ADD -> command.getAdd().getTtlMillis();
+      case PUT -> command.getPut().getTtlMillis();
+      case TOUCH -> command.getTouch().getTtlMillis();
+      default -> 0;
+    };
+  }
+}

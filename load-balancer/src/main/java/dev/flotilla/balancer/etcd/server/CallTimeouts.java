@@ -1,0 +1,111 @@
+package dev.flotilla.balancer.etcd.server;
+
+import dev.flotilla.balancer.etcd.SmallCall;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListener;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers DEADLINE_EXCEEDED to the calls that gRPC reads. gRPC itself only resets their streams,
+ * which a proxy reports as a cancellation. Runs on the connection's event loop.
+ */
+final class CallTimeouts {
+  static final AsciiString HEADER = AsciiString.cached("grpc-timeout");
+
+  private static final int MAX_DIGITS = 8;
+  private static final long MAX_AMOUNT = 99_999_999;
+
+  /** gRPC gets this much more time, so that it does not end the call first. */
+  private static final long GRACE_MILLIS = 250;
+
+  private final Http2ConnectionHandler grpc;
+  private final Http2FrameListener calls;
+  private final GrpcFrames answers;
+  private final Http2Connection.PropertyKey timer;
+
+  /**
+   * @param calls gRPC's own listener
+   */
+  CallTimeouts(Http2ConnectionHandler grpc, Http2FrameListener calls, GrpcFrames answers) {
+    this.grpc = grpc;
+    this.calls = calls;
+    this.answers = answers;
+    this.timer = grpc.connection().newKey();
+  }
+
+  /** Parses up to eight digits and a unit; -1 if the text is anything else. */
+  static long nanos(@Nullable CharSequence timeout) {
+    if (timeout == null || timeout.length() < 2 || timeout.length() > MAX_DIGITS + 1) {
+      return -1;
+    }
+    int digits = timeout.length() - 1;
+    long amount = 0;
+    for (int i = 0; i < digits; i++) {
+      char digit = timeout.charAt(i);
+      if (digit < '0' || digit > '9') {
+        return -1;
+      }
+      amount = 10 * amount + (digit - '0');
+    }
+    return switch (timeout.charAt(digits)) {
+      case 'n' -> amount;
+      case 'u' -> TimeUnit.MICROSECONDS.toNanos(amount);
+      case 'm' -> TimeUnit.MILLISECONDS.toNanos(amount);
+      case 'S' -> TimeUnit.SECONDS.toNanos(amount);
+      case 'M' -> TimeUnit.MINUTES.toNanos(amount);
+      case 'H' -> TimeUnit.HOURS.toNanos(amount);
+      default -> -1;
+    };
+  }
+
+  /** Takes over the timeout of a call, before gRPC gets its headers. */
+  void start(ChannelHandlerContext context, Http2Stream stream, Http2Headers headers) {
+    long nanos = nanos(headers.get(HEADER));
+    if (nanos < 0 || stream.getProperty(timer) != null) {
+      return;
+    }
+    long millis = TimeUnit.NANOSECONDS.toMillis(nanos) + GRACE_MILLIS;
+    if (millis <= MAX_AMOUNT) {
+      headers.remove(HEADER);
+      headers.add(HEADER, new AsciiString(millis + "m"));
+    }
+    stream.setProperty(
+        timer,
+        context.executor().schedule(() -> end(context, stream), nanos, TimeUnit.NANOSECONDS));
+  }
+
+  void closed(Http2Stream stream) {
+    Future<?> scheduled = stream.removeProperty(timer);
+    if (scheduled != null) {
+      scheduled.cancel(false);
+    }
+  }
+
+  /** An answer that has begun is left to gRPC. */
+  private void end(ChannelHandlerContext context, Http2Stream stream) {
+    if (stream.isHeadersSent() || stream.isResetSent()) {
+      return;
+    }
+    try {
+      calls.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
+    } catch (Http2Exception e) {
+      grpc.onError(context, false, e);
+      return;
+    }
+    boolean clientStillSends = stream.state() == Http2Stream.State.OPEN;
+    var _ = answers.write(context, stream.id(), null, SmallCall.TOO_LATE);
+    if (clientStillSends) {
+      var _ =
+          grpc.resetStream(context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package dev.flotilla.proto.task;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Work that repeats. A run that fails is reported to {@link Tasks}, and does not prevent the next.
+ * Thread-safe.
+ *
+ * <p>{@link #repeat} brings its own schedule. Code that has a timer instead, as all in the
+ * simulator does, passes each run through {@link #run} or {@link #start}, and sets its timer
+ * outside of that.
+ */
+public final class PeriodicTask implements AutoCloseable {
+  /** One run. */
+  public interface Work {
+    void run() throws Exception;
+  }
+
+  private final String name;
+  private final Tasks tasks;
+  private volatile boolean failed;
+  private volatile boolean closed;
+  private volatile @Nullable Thread thread;
+
+  PeriodicTask(String name, Tasks tasks) {
+    this.name = name;
+    this.tasks = tasks;
+  }
+
+  String name() {
+    return name;
+  }
+
+  /** Runs the work once, and returns whether it succeeded. */
+  public boolean run(Work work) {
+    try {
+      work.run();
+    } catch (Throwable e) {
+      caught(e);
+      return false;
+    }
+    succeeded();
+    return true;
+  }
+
+  /** Starts a run that ends later. The result fails if the work throws. */
+  public CompletableFuture<?> start(Supplier<CompletableFuture<?>> work) {
+    CompletableFuture<?> result;
+    try {
+      result = work.get();
+    } catch (Throwable e) {
+      caught(e);
+      return CompletableFuture.failedFuture(e);
+    }
+    var unused =
+        result.whenComplete((value, failure) -> {
+          if (failure == null) {
+            succeeded();
+          } else {
+            failed(failure, false);
+          }
+        });
+    return result;
+  }
+
+  private void caught(Throwable failure) {
+    tasks.rethrowIfStrict(failure);
+    failed(failure, true);
+  }
+
+  private void succeeded() {
+    if (failed) {
+      failed = false;
+      tasks.recovered(this);
+    }
+  }
+
+  private void failed(Throwable failure, boolean wasThrown) {
+    if (!closed) {
+      failed = true;
+      tasks.failed(this, failure, wasThrown);
+    }
+  }
+
+  /** Repeats the work with pauses, until the executor is shut down. */
+  public void repeat(ScheduledExecutorService executor, Duration first, Duration pause, Work work) {
+    var unused =
+        executor.scheduleWithFixedDelay(
+            () -> run(work), first.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Runs the work after each pause, on a thread of its own, which {@link #close} interrupts. */
+  public void repeat(Duration pause, Work work) {
+    Thread own = Thread.ofVirtual().name(name).unstarted(() -> loop(pause, work));
+    thread = own;
+    own.start();
+  }
+
+  private void loop(Duration pause, Work work) {
+    while (!closed) {
+      try {
+        Thread.sleep(pause);
+        run(work);
+      } catch (InterruptedException e) {
+        // Only closing ends the task; an interrupt that the work has left does not.
+      }
+    }
+  }
+
+  /** The task no longer counts as failing, and later failures are ignored. */
+  @Override
+  public void close() {
+    closed = true;
+    tasks.forget(this);
+    Thread own = thread;
+    if (own != null) {
+      own.interrupt();
+    }
+  }
+}

@@ -1,0 +1,178 @@
+package dev.flotilla.proto.task;
+
+import dev.flotilla.proto.health.v1.FailingTask;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** Logs and counts the failures of periodic tasks, and knows which keep failing. Thread-safe. */
+public final class Tasks {
+  /** Like the log and the JVM's metrics, it is shared by the nodes of one process. */
+  public static final Tasks PROCESS = new Tasks(System::nanoTime);
+
+  /** For the simulator and for tests, which must see a bug: what a run throws is thrown on. */
+  public static final Tasks STRICT = new Tasks(() -> 0, true);
+
+  private static final Logger LOG = LoggerFactory.getLogger(Tasks.class);
+
+  private static final String FAILED = "event=task-failed task={} why=\"{}\"";
+  private static final long LOG_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** Shorter trouble is normal, as during an election or while files are being replaced. */
+  public static final long KEEPS_FAILING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Longer than any task's period. A task that has not run since is no longer needed. */
+  static final long FORGET_NANOS = TimeUnit.SECONDS.toNanos(90);
+
+  private static final int MAX_REPORTED = 16;
+  private static final int MAX_TEXT_CHARS = 300;
+
+  private record Streak(long firstNanos, long lastNanos, String problem, boolean logged) {
+    boolean isLong() {
+      return lastNanos - firstNanos >= KEEPS_FAILING_NANOS;
+    }
+  }
+
+  private final LongSupplier nanoTime;
+  private final boolean strict;
+
+  // Guarded by this.
+  private final SortedMap<String, Long> failures = new TreeMap<>();
+  private final Map<String, Long> loggedNanos = new TreeMap<>();
+  private final Map<PeriodicTask, Streak> streaks = new LinkedHashMap<>();
+
+  public Tasks(LongSupplier nanoTime) {
+    this(nanoTime, false);
+  }
+
+  private Tasks(LongSupplier nanoTime, boolean strict) {
+    this.nanoTime = nanoTime;
+    this.strict = strict;
+  }
+
+  /**
+   * @param name a constant, because it labels metrics; several tasks may share it
+   */
+  public synchronized PeriodicTask named(String name) {
+    failures.putIfAbsent(name, 0L);
+    return new PeriodicTask(name, this);
+  }
+
+  /** The failed runs of all tasks so far, by name. */
+  public synchronized SortedMap<String, Long> failures() {
+    return new TreeMap<>(failures);
+  }
+
+  /** The tasks that keep failing, one for each name. */
+  public synchronized List<FailingTask> failing() {
+    forgetOld();
+    SortedMap<String, FailingTask> byName = new TreeMap<>();
+    streaks.forEach((task, streak) -> {
+      if (streak.isLong()) {
+        byName.put(task.name(), message(task.name(), streak.problem));
+      }
+    });
+    return List.copyOf(byName.values());
+  }
+
+  /** Cuts what another process has reported to a size and to characters that status can show. */
+  public static List<FailingTask> limited(List<FailingTask> reported) {
+    return reported.stream()
+        .limit(MAX_REPORTED)
+        .map(task -> message(task.getName(), task.getProblem()))
+        .toList();
+  }
+
+  private static FailingTask message(String name, String problem) {
+    return FailingTask.newBuilder().setName(oneLine(name)).setProblem(oneLine(problem)).build();
+  }
+
+  private static String oneLine(String text) {
+    return text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS)).replaceAll("\\p{Cc}+", " ");
+  }
+
+  void rethrowIfStrict(Throwable failure) {
+    if (strict) {
+      switch (failure) {
+        case Error error -> throw error;
+        case RuntimeException bug -> throw bug;
+        default -> {}
+      }
+    }
+  }
+
+  /**
+   * @param wasThrown otherwise a call has failed, as calls do during every election. That is no
+   *     warning unless it lasts
+   */
+  void failed(PeriodicTask task, Throwable failure, boolean wasThrown) {
+    Throwable cause = unwrapped(failure);
+    // The subclasses of IOException often have only a path as their message.
+    String problem =
+        cause.getClass() == IOException.class
+            ? String.valueOf(cause.getMessage())
+            : cause.toString();
+    // A log on a slow disk must not hold the lock, which status needs.
+    Level level = count(task, problem, wasThrown).orElse(null);
+    if (level == Level.WARN) {
+      LOG.warn(FAILED, task.name(), oneLine(problem), cause instanceof IOException ? null : cause);
+    } else if (level == Level.INFO) {
+      LOG.info(FAILED, task.name(), oneLine(problem));
+    }
+  }
+
+  private static Throwable unwrapped(Throwable failure) {
+    boolean wraps =
+        failure instanceof CompletionException || failure instanceof UncheckedIOException;
+    Throwable cause = failure.getCause();
+    return wraps && cause != null ? unwrapped(cause) : failure;
+  }
+
+  /** Returns the level at which to log the failure; empty if such a line is recent. */
+  private synchronized Optional<Level> count(PeriodicTask task, String problem, boolean wasThrown) {
+    if (strict) {
+      return Optional.of(Level.INFO);
+    }
+    forgetOld();
+    long now = nanoTime.getAsLong();
+    failures.merge(task.name(), 1L, Long::sum);
+    Streak old = streaks.getOrDefault(task, new Streak(now, now, problem, false));
+    Level level =
+        wasThrown || now - old.firstNanos >= KEEPS_FAILING_NANOS ? Level.WARN : Level.INFO;
+    String kind = task.name() + " " + level;
+    boolean logs = now - loggedNanos.getOrDefault(kind, now - LOG_EVERY_NANOS) >= LOG_EVERY_NANOS;
+    if (logs) {
+      loggedNanos.put(kind, now);
+    }
+    streaks.put(task, new Streak(old.firstNanos, now, problem, old.logged || logs));
+    return logs ? Optional.of(level) : Optional.empty();
+  }
+
+  private void forgetOld() {
+    long now = nanoTime.getAsLong();
+    streaks.values().removeIf(streak -> now - streak.lastNanos > FORGET_NANOS);
+  }
+
+  void recovered(PeriodicTask task) {
+    if (forget(task)) {
+      LOG.info("event=task-recovered task={}", task.name());
+    }
+  }
+
+  /** Returns whether the log says that the task fails. */
+  synchronized boolean forget(PeriodicTask task) {
+    Streak streak = streaks.remove(task);
+    return streak != null && streak.logged;
+  }
+}

@@ -1,0 +1,30 @@
+package dev.flotilla.raft.env;
+
+import java.util.regex.Pattern;
+
+/**
+ * What file systems, file servers and desktops put into a folder by themselves. A folder that holds
+ * nothing else is empty to its user, who often can neither read nor delete them.
+ */
+public final class SystemFiles {
+  private static final Pattern NAMES =
+      Pattern.compile(
+          String.join(
+              "|",
+              // Linux and NFS
+              "lost\\+found|a?quota\\.(user|group)|\\.Trash(-\\d+)?|\\.nfs\\p{XDigit}+|\\.directory",
+              // Snapshots, and file servers
+              "[.~#]snapshots?|\\.zfs|\\.snap|\\.ckpt|\\.etc|@eaDir|#recycle|@Recycle|\\.trashcan",
+              // macOS
+              "\\.DS_Store|\\._.*|\\.fseventsd|\\.Trashes|\\.TemporaryItems|\\.localized",
+              "\\.(Spotlight|DocumentRevisions)-V100|\\.VolumeIcon\\.icns|\\.AppleDouble",
+              // Windows
+              "System Volume Information|\\$RECYCLE\\.BIN|Thumbs\\.db|desktop\\.ini"),
+          Pattern.CASE_INSENSITIVE);
+
+  private SystemFiles() {}
+
+  public static boolean includes(String name) {
+    return NAMES.matcher(name).matches();
+  }
+}

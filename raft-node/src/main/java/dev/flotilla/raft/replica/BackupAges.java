@@ -1,0 +1,141 @@
+package dev.flotilla.raft.replica;
+
+import dev.flotilla.proto.admin.v1.BackupStatus;
+import dev.flotilla.proto.admin.v1.BackupTargetStatus;
+import dev.flotilla.proto.source.v1.ArchiveProgress;
+import dev.flotilla.proto.source.v1.TargetRecord;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * How old the backups in each target are, and which are late. Pure.
+ *
+ * @param groupMillis the time of the labels' group, if this node has it. It counts before the
+ *     node's own clock, which may be wrong
+ */
+record BackupAges(
+    SortedMap<String, TargetRecord> targets, OptionalLong groupMillis, long wallMillis) {
+  /** Twice the longest time between two cuts. */
+  static final long SERVICE_LIMIT_MILLIS = TimeUnit.MINUTES.toMillis(1);
+
+  static final long BACKUP_LIMIT_MILLIS = TimeUnit.DAYS.toMillis(2);
+
+  /** After this, the newest backup is taken to have been the only one that was planned. */
+  static final long ONE_OFF_MILLIS = TimeUnit.DAYS.toMillis(14);
+
+  private static final long CLOCK_SKEW_MILLIS = 5_000;
+
+  /** What an agent reports as a label when its target has lost everything. */
+  private static final long NO_LABEL = 1;
+
+  private record Judged(long restorableMillis, BackupTargetStatus status) {
+    long age() {
+      return status.hasRestorableAgeMillis() ? status.getRestorableAgeMillis() : Long.MAX_VALUE;
+    }
+  }
+
+  /**
+   * A late target is the worst. Otherwise a service counts before single backups, whose age would
+   * look like an outage of the service; and a target of which nothing is expected counts last.
+   */
+  private static final Comparator<Judged> WORST_LAST =
+      Comparator.comparing((Judged each) -> each.status.getLate())
+          .thenComparing(each -> !each.status.getLate() && each.status.getContinuous())
+          .thenComparing(each -> each.status.getLimitMillis() > 0)
+          .thenComparingLong(
+              each -> each.status.getLimitMillis() > 0 ? each.age() : each.restorableMillis);
+
+  BackupStatus status() {
+    long newest = targets.values().stream().mapToLong(BackupAges::restorableMillis).max().orElse(0);
+    boolean hasService = targets.values().stream().anyMatch(it -> it.getProgress().getContinuous());
+    BackupStatus.Builder all =
+        BackupStatus.newBuilder()
+            .setContinuous(hasService)
+            .setAgesUnknown(targets.values().stream().anyMatch(this::isInTheFuture));
+    List<Judged> judged =
+        targets.entrySet().stream()
+            .map(target -> {
+              long label = restorableMillis(target.getValue());
+              boolean isLast = !hasService && label == newest && label > 0;
+              return new Judged(
+                  label, judge(target.getKey(), target.getValue(), isLast, all.getAgesUnknown()));
+            })
+            .toList();
+    judged.forEach(each -> all.addTargets(each.status));
+    for (TargetRecord target : targets.values()) {
+      all.setGaps(all.getGaps() + target.getProgress().getGaps())
+          .setSpooledBytes(all.getSpooledBytes() + target.getProgress().getSpooledBytes());
+    }
+    Judged worst = judged.stream().max(WORST_LAST).orElseThrow();
+    all.setRestorableMillis(worst.restorableMillis);
+    if (worst.status.hasRestorableAgeMillis()) {
+      all.setRestorableAgeMillis(worst.status.getRestorableAgeMillis());
+    }
+    if (worst.status.hasBackupAgeMillis()) {
+      all.setBackupAgeMillis(worst.status.getBackupAgeMillis());
+    }
+    return all.build();
+  }
+
+  /**
+   * @param isLast whether the cluster has nothing newer, and no service
+   */
+  private BackupTargetStatus judge(
+      String name, TargetRecord target, boolean isLast, boolean agesUnknown) {
+    ArchiveProgress progress = target.getProgress();
+    BackupTargetStatus.Builder status =
+        BackupTargetStatus.newBuilder()
+            .setName(name)
+            .setContinuous(progress.getContinuous())
+            .addAllFailingTasks(progress.getFailingTasksList());
+    if (!agesUnknown && progress.getBackupMillis() > NO_LABEL) {
+      status.setBackupAgeMillis(age(progress.getBackupMillis(), target.getBackupAheadMillis()));
+    }
+    long age = Long.MAX_VALUE;
+    if (!agesUnknown && restorableMillis(target) > 0) {
+      age = age(restorableMillis(target), restorableAheadMillis(target));
+      status.setRestorableAgeMillis(age);
+    }
+    long limit = limit(target, isLast, age);
+    return status.setLimitMillis(limit).setLate(!agesUnknown && limit > 0 && age > limit).build();
+  }
+
+  private static long limit(TargetRecord target, boolean isLast, long age) {
+    long interval = target.getBackupIntervalMillis();
+    if (target.getProgress().getContinuous()) {
+      return SERVICE_LIMIT_MILLIS;
+    }
+    if (isLast && (interval > 0 || age <= ONE_OFF_MILLIS)) {
+      return BACKUP_LIMIT_MILLIS;
+    }
+    return interval == 0 ? 0 : Math.max(BACKUP_LIMIT_MILLIS, 2 * interval);
+  }
+
+  /** A group's time that is ahead runs slowly, and stands still while the group is down. */
+  private long age(long label, long aheadMillis) {
+    long byGroup = groupMillis.orElse(wallMillis) - label;
+    long byClock = aheadMillis > CLOCK_SKEW_MILLIS ? wallMillis - (label - aheadMillis) : 0;
+    return Math.max(0, Math.max(byGroup, byClock));
+  }
+
+  private boolean isInTheFuture(TargetRecord target) {
+    long label = restorableMillis(target);
+    long now = groupMillis.orElse(wallMillis + restorableAheadMillis(target));
+    return label > now + CLOCK_SKEW_MILLIS;
+  }
+
+  private static long restorableMillis(TargetRecord target) {
+    ArchiveProgress progress = target.getProgress();
+    long label = Math.max(progress.getRestorableMillis(), progress.getBackupMillis());
+    return label > NO_LABEL ? label : 0;
+  }
+
+  private static long restorableAheadMillis(TargetRecord target) {
+    return target.getProgress().getRestorableMillis() > target.getProgress().getBackupMillis()
+        ? target.getRestorableAheadMillis()
+        : target.getBackupAheadMillis();
+  }
+}

@@ -1,0 +1,38 @@
+package dev.flotilla.simulation.backup;
+
+import dev.flotilla.raft.env.Clock;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.World;
+import java.time.Duration;
+
+/** The clocks of the agent's machine. Its wall clock is right unless a fault sets it. */
+public final class AgentClock implements Clock {
+  private final World world;
+  private long offsetMillis;
+  private boolean jumped;
+
+  AgentClock(World world) {
+    this.world = world;
+  }
+
+  public void setOffset(Duration offset) {
+    offsetMillis = offset.toMillis();
+    jumped |= !offset.isZero();
+  }
+
+  boolean hasJumped() {
+    return jumped;
+  }
+
+  @Override
+  public long nanoTime() {
+    return world.host(1).clock().nanoTime();
+  }
+
+  @Override
+  public long wallMillis() {
+    world.marks().hitIf(offsetMillis != 0, Mark.AGENT_READ_A_WRONG_CLOCK);
+    return HostClock.wallMillisAt(world.timeline().nowNanos()) + offsetMillis;
+  }
+}

@@ -1,0 +1,66 @@
+package dev.flotilla.system.behaviour;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.system.cluster.Release;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * This build answers requests and commands as the last release did. At a release, {@code
+ * -Dflotilla.behaviour=CHECKOUT} first records what that built checkout answers.
+ */
+final class BehaviourTest {
+  private static final String RECORDING = "0.3.0.jsonl";
+  private static final Pattern ROUTE = Pattern.compile("(?m)^## `([A-Z]+ /\\S*)`$");
+
+  @TempDir Path temp;
+
+  @Test
+  @Timeout(600)
+  void whatTheLastReleaseAnsweredIsStillAnswered() throws Exception {
+    String checkout = System.getProperty("flotilla.behaviour");
+    if (checkout != null) {
+      new Recorder(new Release(Path.of(checkout)), temp.resolve("recorded")).record();
+    }
+    List<Answer> released = Answer.lines(RECORDING).stream().map(Answer::parse).toList();
+    List<Answer> today;
+    try (Player player = new Player(temp.resolve("replayed"), BehaviourTest::run);
+        InJvmCluster _ = player.cluster().inThisJvm()) {
+      today = player.play(released.stream().map(Answer::step).toList());
+    }
+    Files.write(Path.of("target/behaviour.jsonl"), today.stream().map(Answer::line).toList());
+
+    Comparison comparison =
+        new Comparison(Answer.lines("varying.txt"), Answer.lines("intended.txt"));
+    assertThat(String.join("\n", comparison.problems(released, today)))
+        .as("differences from %s; target/behaviour.jsonl has this build's answers", RECORDING)
+        .isEmpty();
+  }
+
+  private static Player.Printed run(List<String> arguments) {
+    CommandRun command = CommandRun.quick();
+    int exitCode = command.run(arguments.toArray(String[]::new));
+    return new Player.Printed(exitCode, command.out(), command.err());
+  }
+
+  @Test
+  void everyRouteHasAStep() throws IOException {
+    List<String> steps = Answer.lines("steps.txt");
+    String page = Files.readString(Release.THIS.root().resolve("docs/routes.md"));
+    assertThat(ROUTE.matcher(page).results().map(route -> route.group(1)))
+        .hasSizeGreaterThan(40)
+        .allSatisfy(route -> {
+          String step = route.replaceAll("\\{\\w+}", "[^ ?]+") + "([ ?].*)?";
+          assertThat(steps).as(route).anyMatch(line -> line.matches(step));
+        });
+  }
+}

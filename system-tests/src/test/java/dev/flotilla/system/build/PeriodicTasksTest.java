@@ -1,0 +1,167 @@
+package dev.flotilla.system.build;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import dev.flotilla.client.routing.RouterEnvironment;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Work that repeats goes through {@code PeriodicTask}, so that it neither ends nor fails in
+ * silence. A class repeats work if it uses a scheduler's period, sets a timer again from that
+ * timer's task, or starts a thread and sleeps.
+ */
+final class PeriodicTasksTest {
+  private static final Pattern GENERATED = Pattern.compile(".*/proto/\\w+/v1/.*");
+  private static final String MECHANISM = "dev.flotilla.proto.task.PeriodicTask";
+
+  private static final Pattern PERIOD =
+      Pattern.compile(".*\\.schedule(AtFixedRate|WithFixedDelay)|java\\.util\\.Timer\\..*");
+  private static final Pattern TIMER =
+      Pattern.compile(
+          ".*(Timer|Timers|TaskLoop|KeyspaceCalls)\\.(after|retry|retrySince)"
+              + "|(java|io\\.netty)\\..*\\.(schedule|delayedExecutor)");
+  private static final Pattern THREAD =
+      Pattern.compile("java\\.lang\\.Thread\\.(<init>|ofVirtual|ofPlatform|startVirtualThread)");
+  private static final Pattern SLEEP = Pattern.compile("java\\..*\\.(sleep|parkNanos)");
+
+  private static final String ONE_CALL = "serves one call, whose caller learns of its end";
+
+  /** Classes that repeat work by themselves, and why no failure of theirs is silent. */
+  private static final Map<String, String> EXEMPT =
+      Map.ofEntries(
+          Map.entry("AgentRunner", "a failure ends the process, with its reason"),
+          Map.entry("BalancerServer", "checks a few times when to start what a request starts too"),
+          Map.entry("ClusterDriver", "HealthMonitor's task repeats its rounds"),
+          Map.entry("EventFeed", "its loop logs a bug, and going on could skip events"),
+          Map.entry("FreezeTurns", "only completes futures"),
+          Map.entry("NodeClient", "its loop logs a bug, and each request sets the timer again"),
+          Map.entry("PeerDialer", "status names a peer that is not reached"),
+          Map.entry("Discovery", ONE_CALL),
+          Map.entry("EpochRound", ONE_CALL),
+          Map.entry("GroupWatch", ONE_CALL),
+          Map.entry("HttpConnection", ONE_CALL),
+          Map.entry("LeaderObserver", ONE_CALL),
+          Map.entry("LeaseRenewals", ONE_CALL),
+          Map.entry("LineProtocol", ONE_CALL),
+          Map.entry("LockQueues", ONE_CALL),
+          Map.entry("LockWaiter", ONE_CALL),
+          Map.entry("Poller", ONE_CALL),
+          Map.entry("RouteCall", ONE_CALL),
+          Map.entry("SpaceReclaim", ONE_CALL),
+          Map.entry("WatchStream", ONE_CALL));
+
+  @Test
+  void noClassRepeatsWorkByItself() {
+    Stream<JavaClass> product =
+        new ClassFileImporter()
+                .withImportOption(new ImportOption.DoNotIncludeTests())
+                .withImportOption(file -> !file.matches(GENERATED))
+                .importPackages(
+                    Stream.of(
+                            "backup",
+                            "balancer",
+                            "client",
+                            "control",
+                            "kv",
+                            "launcher",
+                            "mvcc",
+                            "net",
+                            "proto",
+                            "raft",
+                            "server",
+                            "spring",
+                            "tls")
+                        .map(name -> "dev.flotilla." + name)
+                        .toList())
+                .stream();
+    assertThat(product.filter(PeriodicTasksTest::isBare).map(JavaClass::getSimpleName))
+        .containsExactlyInAnyOrderElementsOf(EXEMPT.keySet());
+  }
+
+  @Test
+  void everyKindOfBareTaskIsSeen() {
+    assertThat(new ClassFileImporter().importClasses(Scheduled.class, Timed.class, Looping.class))
+        .hasSize(3)
+        .allMatch(PeriodicTasksTest::isBare);
+  }
+
+  private static boolean isBare(JavaClass type) {
+    if (type.getName().equals(MECHANISM)) {
+      return false;
+    }
+    boolean repeats =
+        (uses(type, THREAD) && uses(type, SLEEP))
+            || type.getCodeUnits().stream()
+                .anyMatch(method -> uses(method, TIMER) && reachesItself(method));
+    return uses(type, PERIOD)
+        || (repeats && !uses(type, Pattern.compile(Pattern.quote(MECHANISM) + "\\..*")));
+  }
+
+  private static boolean uses(JavaClass type, Pattern target) {
+    return type.getCodeUnits().stream().anyMatch(method -> uses(method, target));
+  }
+
+  private static boolean uses(JavaCodeUnit method, Pattern target) {
+    return method.getAccessesFromSelf().stream()
+        .map(access -> access.getTargetOwner().getName() + "." + access.getName())
+        .anyMatch(target.asMatchPredicate());
+  }
+
+  /** Through the calls, lambdas and method references of its own class. */
+  private static boolean reachesItself(JavaCodeUnit start) {
+    Set<JavaCodeUnit> reached = new HashSet<>();
+    Deque<JavaCodeUnit> open = new ArrayDeque<>(Set.of(start));
+    while (!open.isEmpty()) {
+      for (JavaAccess<?> access : open.pop().getAccessesFromSelf()) {
+        if (access.getTargetOwner().equals(start.getOwner())
+            && access.getTarget().resolveMember().orElse(null) instanceof JavaCodeUnit next
+            && reached.add(next)) {
+          open.push(next);
+        }
+      }
+    }
+    return reached.contains(start);
+  }
+
+  record Scheduled(ScheduledExecutorService executor) {
+    void start(Runnable work) {
+      var _ = executor.scheduleAtFixedRate(work, 1, 1, TimeUnit.SECONDS);
+    }
+  }
+
+  record Timed(RouterEnvironment.Timer timer, Runnable work) {
+    void start() {
+      timer.after(1, this::tick);
+    }
+
+    void tick() {
+      work.run();
+      start();
+    }
+  }
+
+  record Looping(Runnable work) {
+    void start() {
+      Thread.ofVirtual().start(work);
+    }
+
+    void pause() throws InterruptedException {
+      Thread.sleep(Duration.ofSeconds(1));
+    }
+  }
+}

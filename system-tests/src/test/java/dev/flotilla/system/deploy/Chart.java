@@ -1,0 +1,37 @@
+package dev.flotilla.system.deploy;
+
+import com.marcnuri.helm.Helm;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/** A copy of the Helm chart, which a test may change. */
+record Chart(Path folder) {
+  static final Path FOLDER = Path.of("../deploy/helm/flotilla").toAbsolutePath().normalize();
+
+  static Chart copy(Path parent) throws IOException {
+    Path copy = Files.createTempDirectory(parent, "chart").resolve("flotilla");
+    try (Stream<Path> files = Files.walk(FOLDER)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(FOLDER.relativize(file)));
+      }
+    }
+    return new Chart(copy);
+  }
+
+  Chart with(String file, String text) throws IOException {
+    Files.writeString(folder.resolve(file), text);
+    return this;
+  }
+
+  /** As the release flotilla in the namespace db. */
+  String render(String values) throws IOException {
+    return new Helm(folder)
+        .template()
+        .withName("flotilla")
+        .withNamespace("db")
+        .withValuesFile(Files.writeString(folder.resolveSibling("values.yaml"), values))
+        .call();
+  }
+}

@@ -1,0 +1,146 @@
+package dev.flotilla.system.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.ProcessCluster;
+import dev.flotilla.system.cluster.Release;
+import dev.flotilla.system.cluster.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Release 0.3.0 begins a target, and this build goes on with it through the upgrade. Until that is
+ * finalized, each release reads what the other has written.
+ */
+final class ContinuedBackupIT {
+  @TempDir Path temp;
+  @AutoClose private ProcessCluster cluster;
+
+  @Test
+  void aTargetOfRelease03IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
+    Release old = Release.ofFormat4();
+    cluster = oneNode("cluster", old).processes();
+    cluster.startAndAwait(cluster::awaitHealthy);
+    cluster.endBootstrap();
+    archive(old, "is complete", "old");
+    run(old, "backup create TARGET -c FILE");
+    List<String> ofOld = backups();
+    assertThat(ofOld).hasSize(2);
+
+    archive(Release.THIS, "archiving", "old-nodes");
+    cluster.processes().forEach(ServerProcess::stop);
+    cluster.processes().forEach(process -> process.start(Release.THIS));
+    cluster.awaitHealthy();
+    archive(Release.THIS, "archiving", "upgraded");
+    run(Release.THIS, "backup create TARGET -c FILE");
+    run(Release.THIS, "backup prune TARGET -c FILE --drop " + ofOld.getFirst());
+    assertThat(backups()).hasSize(2).startsWith(ofOld.getLast());
+    run(old, "backup verify TARGET --deep");
+    assertThat(restored(old, old, "latest")).containsExactly("old", "old-nodes", "upgraded");
+    assertThat(restored(Release.THIS, old, ofOld.getLast())).containsExactly("old");
+    archive(old, "archiving", "back");
+
+    run(Release.THIS, "upgrade finalize --force -c FILE");
+    archive(Release.THIS, "archiving", "finalized");
+    assertThat(backups()).hasSize(2).startsWith(ofOld.getLast());
+    run(Release.THIS, "backup verify TARGET --deep");
+    assertRefuses(old);
+    assertThat(restored(Release.THIS, Release.THIS, "latest"))
+        .containsExactly("back", "finalized", "old", "old-nodes", "upgraded");
+
+    run(Release.THIS, "backup create TARGET -c FILE");
+    String newest = backups().getLast();
+    Awaitility.await("the earlier backups are old enough")
+        .atMost(UpgradedCluster.PATIENCE)
+        .until(() -> {
+          run(Release.THIS, "backup prune TARGET --keep 1s -c FILE");
+          return backups().equals(List.of(newest));
+        });
+    run(Release.THIS, "backup verify TARGET --deep");
+  }
+
+  private ClusterBuilder oneNode(String folder, Release release) throws IOException {
+    return ClusterBuilder.in(Files.createTempDirectory(temp, folder))
+        .release(release)
+        .nodes(1)
+        .group("g1", "n1");
+  }
+
+  /** Writes a key under the service of a release. */
+  private void archive(Release release, String readyLine, String key) throws Exception {
+    String command = "backup run TARGET -c FILE --spool " + temp.resolve("spool");
+    Path output = temp.resolve(key + ".out");
+    ServerProcess service =
+        new ServerProcess(key, release, List.of(), List.of(words(command)), Map.of(), output);
+    try {
+      service.start();
+      service.awaitPrinted(readyLine);
+      run(Release.THIS, "set " + key + " value -c FILE");
+      service.stop();
+    } finally {
+      service.kill();
+    }
+    assertThat(service.printed()).contains("the archive has all");
+  }
+
+  /** Their ids. The target must still have one generation, without a gap. */
+  private List<String> backups() throws Exception {
+    JsonNode generations =
+        Json.MAPPER.readTree(run(Release.THIS, "backup list TARGET -o json")).path("generations");
+    assertThat(generations).hasSize(1);
+    return generations.get(0).path("backups").findValuesAsString("id");
+  }
+
+  /** The keys after one release's command has restored into another's node, which restarts. */
+  private List<String> restored(Release command, Release node, String point) throws Exception {
+    try (ProcessCluster empty = oneNode("restored", node).withoutBootstrap().processes()) {
+      empty.node(1).start();
+      run(
+          command,
+          "restore TARGET --open --timeout 2m --to %s -c %s".formatted(point, empty.file()));
+      empty.node(1).stop();
+      empty.startAll();
+      empty.awaitHealthy();
+      return run(Release.THIS, "scan --keys-only -c " + empty.file()).lines().toList();
+    }
+  }
+
+  private void assertRefuses(Release old) throws Exception {
+    var before = RecordedData.checksums(temp.resolve("target"));
+    for (String command :
+        List.of("backup create TARGET -c FILE", "backup prune TARGET --keep 1s -c FILE")) {
+      Release.Ran ran = old.run(words(command));
+      assertThat(ran.exitCode()).as(ran.output()).isNotZero();
+    }
+    assertThat(RecordedData.checksums(temp.resolve("target"))).isEqualTo(before);
+  }
+
+  private String run(Release release, String command) throws IOException, InterruptedException {
+    if (release.equals(Release.THIS)) {
+      CommandRun run = CommandRun.quick();
+      assertThat(run.run(words(command))).as(() -> command + ": " + run.out() + run.err()).isZero();
+      return run.out();
+    }
+    Release.Ran ran = release.run(words(command));
+    assertThat(ran.exitCode()).as("%s: %s", command, ran.output()).isZero();
+    return ran.output();
+  }
+
+  private String[] words(String command) {
+    return command
+        .replace("TARGET", temp.resolve("target").toString())
+        .replace("FILE", cluster.file().toString())
+        .split(" ");
+  }
+}
