@@ -283,7 +283,7 @@ final class CommandExecutor {
     return switch (condition.getTestCase()) {
       case ABSENT -> !condition.getAbsent();
       case PRESENT -> !condition.getPresent();
-      case REVISION_IS, TEST_NOT_SET -> false;
+      case REVISION_IS, CHANGE_REVISION_IS, TEST_NOT_SET -> false;
     };
   }
 }

@@ -58,7 +58,7 @@ final class QueryExecutor {
                       .state()
                       .setState(
                           StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
-      case OP_NOT_SET -> invalid(nowMillis, "no query this version knows");
+      case SNAPSHOT, UNFINISHED, OP_NOT_SET -> invalid(nowMillis, "no query this version knows");
     };
   }
 
@@ -107,6 +107,7 @@ final class QueryExecutor {
     }
     return result
         .setRevision(record.revision())
+        .setChangeRevision(record.changeRevision())
         .setExpiresAtMillis(record.expiresAtMillis())
         .build();
   }

@@ -46,13 +46,13 @@ public final class CallFormat {
           case DELETE -> call.setDelete(command.getDelete());
           case ADD -> call.setAdd(command.getAdd());
           case TOUCH -> call.setTouch(command.getTouch());
-          case BATCH, TICK, ASSIGN_SLOTS, OP_NOT_SET -> throw noCall(request);
+          default -> throw noCall(request);
         };
       }
       case KvRequest.Read read ->
           switch (read.operation()) {
             case GET -> call.setGet(read.key()).setConsistency(consistency(read.consistency()));
-            case LIST, EVENTS, STATE, UNKNOWN -> throw noCall(request);
+            default -> throw noCall(request);
           };
       case KvRequest.Scan scan ->
           call.setScan(
@@ -150,6 +150,7 @@ public final class CallFormat {
   private static Condition accepted(Condition condition) {
     return switch (condition.getTestCase()) {
       case REVISION_IS -> Conditions.revisionIs(condition.getRevisionIs());
+      case CHANGE_REVISION_IS -> Conditions.changeRevisionIs(condition.getChangeRevisionIs());
       case ABSENT -> Conditions.ABSENT;
       case PRESENT -> Conditions.PRESENT;
       case TEST_NOT_SET -> Conditions.NONE;

@@ -56,6 +56,9 @@ public final class CommandFingerprint {
 
   CommandFingerprint add(Condition condition) {
     hash.putInt(condition.getTestCase().getNumber()).putLong(condition.getRevisionIs());
+    if (condition.hasChangeRevisionIs()) {
+      hash.putLong(condition.getChangeRevisionIs());
+    }
     return this;
   }
 }

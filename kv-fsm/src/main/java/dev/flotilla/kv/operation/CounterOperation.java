@@ -32,11 +32,17 @@ enum CounterOperation implements KeyOperation {
       fingerprint.add(add.getKey()).add(add.getTtlMillis()).add(add.getDelta());
       fingerprint.add(add.hasMin()).add(add.getMin());
       fingerprint.add(add.hasMax()).add(add.getMax());
+      if (add.hasCondition()) {
+        fingerprint.add(add.getCondition());
+      }
     }
 
     @Override
     public Evaluation evaluate(Command command, KeyState key) {
       Add add = command.getAdd();
+      if (!key.meets(add.getCondition())) {
+        return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
+      }
       DataRecord current = key.live();
       OptionalLong counter =
           current == null ? OptionalLong.of(0) : DecimalCounter.parse(current.value());

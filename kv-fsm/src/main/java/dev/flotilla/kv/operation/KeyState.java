@@ -23,6 +23,8 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
     return switch (condition.getTestCase()) {
       case TEST_NOT_SET -> true;
       case REVISION_IS -> current != null && current.revision() == condition.getRevisionIs();
+      case CHANGE_REVISION_IS ->
+          (current == null ? 0 : current.changeRevision()) == condition.getChangeRevisionIs();
       case ABSENT -> current == null;
       case PRESENT -> current != null;
     };

@@ -40,6 +40,9 @@ enum ValueOperation implements KeyOperation {
       if (put.getRestoredRevision() != 0) {
         fingerprint.add(put.getRestoredRevision());
       }
+      if (put.getKeepTtl()) {
+        fingerprint.add(true);
+      }
     }
 
     @Override
@@ -48,11 +51,14 @@ enum ValueOperation implements KeyOperation {
       if (!key.meets(put.getCondition())) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
-      DataRecord record =
-          key.withValue(
-              put.getValue(), key.expiresAt(put.getTtlMillis()), put.getRestoredRevision());
+      DataRecord current = key.live();
+      long expiresAtMillis =
+          put.getKeepTtl() && current != null
+              ? current.expiresAtMillis()
+              : key.expiresAt(put.getTtlMillis());
+      DataRecord record = key.withValue(put.getValue(), expiresAtMillis, put.getRestoredRevision());
       return new Evaluation(
-          KeyWrite.ofValue(record), new KeyResult(Code.OK, record.revision(), key.live() != null));
+          KeyWrite.ofValue(record), new KeyResult(Code.OK, record.revision(), current != null));
     }
   },
 

@@ -260,6 +260,7 @@ final class FakeKv implements KvService {
       case ABSENT -> entry == null;
       case PRESENT -> entry != null;
       case REVISION_IS -> entry != null && entry.revision() == condition.getRevisionIs();
+      case CHANGE_REVISION_IS -> revisionOf(entry) == condition.getChangeRevisionIs();
     };
   }
 

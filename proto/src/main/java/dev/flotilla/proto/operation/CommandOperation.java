@@ -35,6 +35,11 @@ public enum CommandOperation implements Operation<Command> {
     public int budgetBytes(Command command) {
       return bytes(command);
     }
+
+    @Override
+    public int level(Command command) {
+      return command.getPut().getKeepTtl() ? Levels.V0_4 : super.level(command);
+    }
   },
 
   DELETE("delete", Levels.V0_1, true) {
@@ -66,8 +71,18 @@ public enum CommandOperation implements Operation<Command> {
     }
 
     @Override
+    public Condition condition(Command command) {
+      return command.getAdd().getCondition();
+    }
+
+    @Override
     boolean revealsState(Command command) {
       return true; // the sum
+    }
+
+    @Override
+    public int level(Command command) {
+      return command.getAdd().hasCondition() ? Levels.V0_4 : level();
     }
   },
 
@@ -88,30 +103,61 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
-  BATCH("batch", Levels.V0_3, false) {
+  CHECK("check", Levels.V0_4, false) {
     @Override
-    public List<KeyUse> uses(Command command) {
-      List<KeyUse> uses = new ArrayList<>();
-      for (Command write : command.getBatch().getCommandsList()) {
-        uses.addAll(of(write).uses(write));
-      }
-      return uses;
+    public ByteString key(Command command) {
+      return command.getCheck().getKey();
     }
 
     @Override
-    public int bytes(Command command) {
-      int bytes = 0;
-      for (Command write : command.getBatch().getCommandsList()) {
-        bytes += of(write).bytes(write);
-      }
-      return bytes;
-    }
-
-    @Override
-    public int budgetBytes(Command command) {
-      return bytes(command);
+    public Condition condition(Command command) {
+      return command.getCheck().getCondition();
     }
   },
+
+  READ("get", Levels.V0_4, false) {
+    @Override
+    public ByteString key(Command command) {
+      return command.getRead().getKey();
+    }
+
+    @Override
+    public Condition condition(Command command) {
+      return command.getRead().getCondition();
+    }
+
+    @Override
+    public boolean returnsValue(Command command) {
+      return true;
+    }
+  },
+
+  BATCH("batch", Levels.V0_3, false) {
+    @Override
+    public List<Command> inner(Command command) {
+      return command.getBatch().getCommandsList();
+    }
+  },
+
+  PREPARE("prepare", Levels.V0_4, false) {
+    @Override
+    public List<Command> inner(Command command) {
+      return command.getPrepare().getPart().getOpsList();
+    }
+  },
+
+  COMMIT("commit", Levels.V0_4, false) {
+    @Override
+    public List<Command> inner(Command command) {
+      return command.getCommit().getPart().getOpsList();
+    }
+  },
+
+  RESOLVE("resolve", Levels.V0_4, false),
+
+  FORGET("forget", Levels.V0_4, false),
+
+  ABORT("abort", Levels.V0_4, false),
 
   /** A client sends it as a probe: it changes no key, and proves that the group accepts writes. */
   TICK("probe", Levels.V0_1, false),
@@ -137,7 +183,14 @@ public enum CommandOperation implements Operation<Command> {
       case DELETE -> DELETE;
       case ADD -> ADD;
       case TOUCH -> TOUCH;
+      case CHECK -> CHECK;
+      case READ -> READ;
       case BATCH -> BATCH;
+      case PREPARE -> PREPARE;
+      case COMMIT -> COMMIT;
+      case RESOLVE -> RESOLVE;
+      case FORGET -> FORGET;
+      case ABORT -> ABORT;
       case TICK -> TICK;
       case ASSIGN_SLOTS -> ASSIGN_SLOTS;
       case OP_NOT_SET -> UNKNOWN;
@@ -152,6 +205,20 @@ public enum CommandOperation implements Operation<Command> {
   @Override
   public int level() {
     return level;
+  }
+
+  @Override
+  public int level(Command command) {
+    int needed = condition(command).hasChangeRevisionIs() ? Levels.V0_4 : level;
+    List<Command> inner = inner(command);
+    for (int i = 0; i < inner.size(); i++) {
+      CommandOperation operation = of(inner.get(i));
+      // Every version skips or refuses the others.
+      if (operation.onKey) {
+        needed = Math.max(needed, operation.level(inner.get(i)));
+      }
+    }
+    return needed;
   }
 
   @Override
@@ -184,12 +251,37 @@ public enum CommandOperation implements Operation<Command> {
     return onKey && !returnsValue(command);
   }
 
+  /** Whether it may be an operation of a transaction. */
+  public final boolean fitsTransaction() {
+    return onKey || onlyReads();
+  }
+
+  /** Whether it names one key and never changes it. It exists only in a transaction. */
+  public final boolean onlyReads() {
+    return this == CHECK || this == READ;
+  }
+
+  /** The operations that a batch or a step of a transaction carries. */
+  public List<Command> inner(Command command) {
+    return List.of();
+  }
+
   /** A write also reads its key if its result reveals the key's state. */
   @Override
   public List<KeyUse> uses(Command command) {
-    return onKey
-        ? List.of(new KeyUse(KeyInterval.ofKey(key(command)), revealsState(command), true))
-        : List.of();
+    return fitsTransaction()
+        ? List.of(
+            new KeyUse(KeyInterval.ofKey(key(command)), !onKey || revealsState(command), onKey))
+        : usesOfAll(inner(command));
+  }
+
+  /** The keys that the caller of all these operations needs rights for. */
+  public static List<KeyUse> usesOfAll(List<Command> commands) {
+    List<KeyUse> uses = new ArrayList<>();
+    for (Command command : commands) {
+      uses.addAll(of(command).uses(command));
+    }
+    return uses;
   }
 
   boolean revealsState(Command command) {
@@ -204,7 +296,16 @@ public enum CommandOperation implements Operation<Command> {
 
   /** The size of its keys and values. */
   public int bytes(Command command) {
-    return key(command).size() + valueBytes(command);
+    return key(command).size() + valueBytes(command) + bytesOfAll(inner(command));
+  }
+
+  /** The size of the keys and values of all these operations. */
+  public static int bytesOfAll(List<Command> commands) {
+    int bytes = 0;
+    for (int i = 0; i < commands.size(); i++) {
+      bytes += of(commands.get(i)).bytes(commands.get(i));
+    }
+    return bytes;
   }
 
   /**
@@ -212,6 +313,6 @@ public enum CommandOperation implements Operation<Command> {
    * because their number limits them well enough.
    */
   public int budgetBytes(Command command) {
-    return 0;
+    return bytesOfAll(inner(command));
   }
 }

@@ -14,4 +14,9 @@ public final class Conditions {
   public static Condition revisionIs(long revision) {
     return Condition.newBuilder().setRevisionIs(revision).build();
   }
+
+  /** The key's value or expiry last changed at this revision. 0 = the key is absent. */
+  public static Condition changeRevisionIs(long changeRevision) {
+    return Condition.newBuilder().setChangeRevisionIs(changeRevision).build();
+  }
 }

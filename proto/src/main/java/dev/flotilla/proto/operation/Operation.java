@@ -16,7 +16,7 @@ public sealed interface Operation<M> permits CommandOperation, QueryOperation {
   /** Whether it acts on one key. It is then routed by that key, and follows it to another group. */
   boolean isOnKey();
 
-  /** Empty unless {@link #isOnKey}. */
+  /** Empty unless it names one key. */
   ByteString key(M message);
 
   /** The keys that the caller needs rights for. */
@@ -24,4 +24,9 @@ public sealed interface Operation<M> permits CommandOperation, QueryOperation {
 
   /** The level that the cluster must have reached: an older replica would skip it and diverge. */
   int level();
+
+  /** The same for one message, whose fields may be younger than its operation. */
+  default int level(M message) {
+    return level();
+  }
 }

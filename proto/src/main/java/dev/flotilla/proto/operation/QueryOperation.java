@@ -42,6 +42,15 @@ public enum QueryOperation implements Operation<Query> {
 
   STATE("state", Levels.V0_1, false),
 
+  SNAPSHOT("snapshot", Levels.V0_4, false) {
+    @Override
+    public List<KeyUse> uses(Query query) {
+      return CommandOperation.usesOfAll(query.getSnapshot().getPart().getOpsList());
+    }
+  },
+
+  UNFINISHED("unfinished", Levels.V0_4, false),
+
   /** None, or one of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
 
@@ -61,6 +70,8 @@ public enum QueryOperation implements Operation<Query> {
       case LIST -> LIST;
       case EVENTS -> EVENTS;
       case STATE -> STATE;
+      case SNAPSHOT -> SNAPSHOT;
+      case UNFINISHED -> UNFINISHED;
       case OP_NOT_SET -> UNKNOWN;
     };
   }
@@ -86,7 +97,7 @@ public enum QueryOperation implements Operation<Query> {
   }
 
   @Override
-  public final List<KeyUse> uses(Query query) {
+  public List<KeyUse> uses(Query query) {
     return List.of(new KeyUse(keys(query), true, false));
   }
 

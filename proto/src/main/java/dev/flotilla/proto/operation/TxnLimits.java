@@ -1,0 +1,33 @@
+package dev.flotilla.proto.operation;
+
+/** The limits of transactions. Replicas enforce them, so a change needs a new level. */
+public final class TxnLimits {
+  /** The operations of a transaction that a user sends. */
+  public static final int MAX_PUBLIC_OPS = 1_000;
+
+  /** The operations of a transaction whose session keeps all results. */
+  public static final int MAX_KEPT_RESULTS = 1_024;
+
+  /** The operations of any transaction. */
+  public static final int MAX_OPS = 16_384;
+
+  /** The keys and values that a transaction carries, and the values that it returns. */
+  public static final int MAX_BYTES = 4 << 20;
+
+  /** The values that a transaction returns if its session keeps them. */
+  public static final int MAX_KEPT_VALUE_BYTES = 16 << 10;
+
+  /** An encoded step or its answer: {@link #MAX_BYTES}, and 96 bytes around each operation. */
+  public static final int MAX_STEP_BYTES = MAX_BYTES + 96 * MAX_OPS;
+
+  /** A group refuses a Prepare that would lock more keys than this in all. */
+  public static final int MAX_LOCKED_KEYS = 65_536;
+
+  /** The attempts of one Forget, and the entries of a page of locks and decisions. */
+  public static final int MAX_ATTEMPTS = 1_000;
+
+  /** Keeps a fence far from overflow. */
+  public static final long MAX_BALLOT = 1L << 62;
+
+  private TxnLimits() {}
+}
