@@ -67,6 +67,8 @@ public final class AnswerFormat {
                       .setClockMillis(found.clockMillis()));
           case KvAnswer.Absent absent -> out.setKey(result(Kind.KIND_ABSENT, 0));
           case KvAnswer.Keys page -> out.setKeys(list(page));
+          case KvAnswer.Committed unused -> throw new IllegalArgumentException("not of one key");
+          case KvAnswer.OpFailed unused -> throw new IllegalArgumentException("not of one key");
           case KvAnswer.Failed failed ->
               failure(failed.code(), failed.outcome().isUnknown(), failed.message());
         };

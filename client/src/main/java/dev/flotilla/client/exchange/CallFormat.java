@@ -60,6 +60,7 @@ public final class CallFormat {
                   .setRange(range(scan.range()))
                   .setLimit(scan.limit())
                   .setWithValues(scan.maxValueBytes() > 0));
+      case KvRequest.Txn unused -> throw noCall(request);
       case KvRequest.Probe unused -> throw noCall(request);
     };
   }

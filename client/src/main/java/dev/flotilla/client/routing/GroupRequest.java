@@ -22,6 +22,11 @@ interface GroupRequest<A extends GroupAnswer> {
     return op().command();
   }
 
+  /** Whether the router gives it a number of its own session, unless the caller has one. */
+  default boolean needsNumber() {
+    return command();
+  }
+
   /** Whether the answer may have more than {@link KvRequest#INLINE_BYTES}. */
   boolean largeAnswer();
 
@@ -47,6 +52,11 @@ interface GroupRequest<A extends GroupAnswer> {
 
   /** Reads a reply whose outcome is APPLIED. */
   A decode(int group, Reply reply) throws IOException;
+
+  /** The answer to report when an earlier copy of the command may still take effect. */
+  default A afterDoubt(A answer) {
+    return answer;
+  }
 
   A failed(KvAnswer.Failed failure);
 }

@@ -1,6 +1,7 @@
 package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import java.util.List;
@@ -81,6 +82,7 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param valueBytes size of the stored value
    * @param expiresAtMillis on the group's clock, 0 = never
    * @param clockMillis the group's clock
+   * @param changeRevision of the last change of its value or its expiry
    */
   record Found(
       int group,
@@ -89,8 +91,21 @@ public sealed interface KvAnswer extends GroupAnswer {
       ByteString value,
       int valueBytes,
       long expiresAtMillis,
-      long clockMillis)
+      long clockMillis,
+      long changeRevision)
       implements KvAnswer {
+
+    /** A key whose expiry has not changed since its value did. */
+    public Found(
+        int group,
+        long term,
+        long revision,
+        ByteString value,
+        int valueBytes,
+        long expiresAtMillis,
+        long clockMillis) {
+      this(group, term, revision, value, valueBytes, expiresAtMillis, clockMillis, revision);
+    }
 
     /** Whether {@code value} is the stored value. */
     public boolean complete() {
@@ -99,6 +114,49 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   record Absent(int group, long term) implements KvAnswer {}
+
+  /**
+   * A transaction took effect, or a snapshot was read.
+   *
+   * @param group that of its first key
+   * @param results one for each operation; none from a session that kept only the outcome
+   */
+  record Committed(int group, long term, List<CommandResult> results) implements KvAnswer {
+    /**
+     * A result in the form that its operation has outside a transaction. A check is {@link
+     * Written}. The clock of a {@link Found} is 0, so its expiry is the time that was left.
+     */
+    public KvAnswer answer(int index, Command op) {
+      CommandResult result = results.get(index);
+      if (!op.hasRead()) {
+        return SlotRequest.decodeCommand(group, term, result);
+      }
+      return result.getStatus() == Status.STATUS_NOT_FOUND
+          ? new Absent(group, term)
+          : new Found(
+              group,
+              term,
+              result.getRevision(),
+              result.getValue(),
+              result.getValue().size(),
+              result.getExpiresInMillis(),
+              0,
+              result.getChangeRevision());
+    }
+  }
+
+  /**
+   * A transaction had no effect because of one of its operations.
+   *
+   * @param op the operation's index
+   * @param cause {@link ConditionFailed}, {@link OutOfBounds} or {@link Failed}
+   */
+  record OpFailed(int group, long term, int op, KvAnswer cause) implements KvAnswer {
+    @Override
+    public OutcomeCode outcome() {
+      return OutcomeCode.NOT_APPLIED;
+    }
+  }
 
   /**
    * A page of keys, in ascending order.
@@ -186,6 +244,8 @@ public sealed interface KvAnswer extends GroupAnswer {
     WRONG_SHARD(true),
     /** The slot was still on its way to another group at the deadline. */
     SLOT_MOVING(true),
+    /** Transactions held a key until the deadline. */
+    KEY_LOCKED(true),
     /** The state machine no longer knows whether this (client, seq) took effect. */
     SESSION_EXPIRED(false),
     /** The group cannot serve the request now; the message gives the reason. */

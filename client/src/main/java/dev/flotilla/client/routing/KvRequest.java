@@ -9,8 +9,10 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.KeyUse;
 import dev.flotilla.proto.operation.Operation;
 import dev.flotilla.proto.operation.QueryOperation;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request to the sharded store. Its kinds differ in how they are routed. An operation on a key is
@@ -154,6 +156,86 @@ public sealed interface KvRequest {
   private static void requireOnKey(Operation<?> operation) {
     if (!operation.isOnKey()) {
       throw new IllegalArgumentException("not an operation on one key: " + operation.text());
+    }
+  }
+
+  /**
+   * Operations on any keys that take effect at one instant, or not at all. One without writes is a
+   * <i>snapshot</i>. The answer is {@link KvAnswer.Committed}, {@link KvAnswer.OpFailed} or {@link
+   * KvAnswer.Failed}.
+   *
+   * @param ops without identities: one number covers the whole transaction
+   * @param maxValueBytes of all values that a snapshot returns; see {@link #needsMoreRoom}
+   * @param outcomeOnly the session keeps no results, so a repeated request gets none. In return the
+   *     transaction may have {@link TxnLimits#MAX_OPS} operations
+   */
+  record Txn(List<Command> ops, int maxValueBytes, boolean outcomeOnly) implements KvRequest {
+    public Txn {
+      if (maxValueBytes < 1 || maxValueBytes > TxnLimits.MAX_BYTES) {
+        throw new IllegalArgumentException("maxValueBytes is out of range: " + maxValueBytes);
+      }
+      ops = List.copyOf(ops);
+    }
+
+    public Txn(List<Command> ops) {
+      this(ops, TxnLimits.MAX_BYTES, false);
+    }
+
+    public Txn withMaxValueBytes(int bytes) {
+      return new Txn(ops, bytes, outcomeOnly);
+    }
+
+    public boolean writes() {
+      for (Command op : ops) {
+        if (!CommandOperation.of(op).onlyReads()) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    /** The size of its keys and values. */
+    public int bytes() {
+      return CommandOperation.bytesOfAll(ops);
+    }
+
+    /** Why no cluster would execute it; null = it may be sent. */
+    public KvAnswer.@Nullable OpFailed refusal() {
+      return TxnValidation.refusal(this);
+    }
+
+    /** Whether the answer says that a larger {@link #maxValueBytes} would help. */
+    public boolean needsMoreRoom(KvAnswer answer) {
+      return maxValueBytes < TxnLimits.MAX_BYTES
+          && answer instanceof KvAnswer.OpFailed failed
+          && failed.cause() instanceof KvAnswer.Failed cause
+          && cause.code() == KvAnswer.FailureCode.TOO_LARGE
+          && !writes()
+          && refusal() == null;
+    }
+
+    /** The limit of the values in its answer. */
+    int valueLimit() {
+      if (!writes()) {
+        return maxValueBytes;
+      }
+      return outcomeOnly ? TxnLimits.MAX_BYTES : TxnLimits.MAX_KEPT_VALUE_BYTES;
+    }
+
+    @Override
+    public Op op() {
+      return writes() ? Op.TXN : Op.SNAPSHOT;
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return CommandOperation.usesOfAll(ops);
+    }
+
+    @Override
+    public boolean largeAnswer() {
+      return valueLimit() > INLINE_BYTES
+          && ops.stream().anyMatch(op -> CommandOperation.of(op).returnsValue(op));
     }
   }
 

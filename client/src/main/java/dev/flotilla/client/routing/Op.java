@@ -17,6 +17,12 @@ public final class Op {
   /** A long poll for changes. */
   public static final Op MVCC_WATCH = new Op("mvcc_watch", false);
 
+  /** A transaction that writes. It is measured, its steps are not. */
+  public static final Op TXN = new Op("txn", true);
+
+  /** A transaction without writes. */
+  public static final Op SNAPSHOT = new Op("snapshot", false);
+
   // Sent only by the control plane.
   static final Op RAW_COMMAND = new Op("raw_command", true);
   static final Op RAW_QUERY = new Op("raw_query", false);
@@ -54,7 +60,7 @@ public final class Op {
     Stream.of(QueryOperation.values())
         .filter(query -> query.isOnKey() || query == QueryOperation.LIST)
         .forEach(query -> measured.add(of(query)));
-    measured.addAll(List.of(MVCC_COMMAND, MVCC_QUERY, MVCC_WATCH));
+    measured.addAll(List.of(TXN, SNAPSHOT, MVCC_COMMAND, MVCC_QUERY, MVCC_WATCH));
     return measured;
   }
 

@@ -11,7 +11,8 @@ public enum RetryReason {
   REPLICA_UNFIT(FailureCode.NO_LEADER, "the replica is missing or has failed"),
   OVERLOADED(FailureCode.OVERLOADED, "the group is overloaded"),
   WRONG_SHARD(FailureCode.WRONG_SHARD, "the group does not own the key's slot"),
-  SLOT_MOVING(FailureCode.SLOT_MOVING, "the key's slot is moving to another group");
+  SLOT_MOVING(FailureCode.SLOT_MOVING, "the key's slot is moving to another group"),
+  KEY_LOCKED(FailureCode.KEY_LOCKED, "a transaction has locked the key");
 
   private final FailureCode code;
   private final String message;

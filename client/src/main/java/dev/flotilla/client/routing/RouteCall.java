@@ -452,7 +452,8 @@ final class RouteCall<A extends GroupAnswer> {
     } else {
       group.breaker.succeeded(took);
     }
-    deliver(result, took);
+    // The request has ended, so no copy follows those that are counted here.
+    deliver(maybeApplied ? request.afterDoubt(result) : result, took);
   }
 
   /** Fails the request. The outcome is unknown if an earlier attempt may have been applied. */

@@ -88,6 +88,19 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return execute(table.route(request), request, call);
   }
 
+  /**
+   * @param deadlineNanos on the router's clock
+   */
+  CompletableFuture<GroupAnswer> execute(StepRequest step, long deadlineNanos) {
+    return execute(
+        table.route(step), step, new CallOptions(Math.max(1, deadlineNanos - now()), null));
+  }
+
+  /** The steps that end a transaction whose coordinator is gone. */
+  public LockSteps lockSteps() {
+    return new RoutedLockSteps(this);
+  }
+
   private CompletableFuture<KvAnswer> probeKeyspace(GroupRoute route, CallOptions call) {
     Command tick = Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
     return execute(new MvccRequest.Execute(route.id, tick), call)
@@ -119,7 +132,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
           request, route.id, refusal.code(), withCause(route, refusal.code(), refusal.message()));
     }
     CallerIdentity identity = call.identity();
-    boolean own = request.command() && identity == null;
+    boolean own = request.needsNumber() && identity == null;
     if (own) {
       identity = route.session.begin();
       if (identity == null) {

@@ -31,6 +31,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.OnKey one -> slots.groupOf(Slots.of(one.key()));
       case KvRequest.Scan scan -> scan.group();
       case KvRequest.Probe probe -> probe.group();
+      case KvRequest.Txn unused -> throw notOneRequest();
     };
   }
 
@@ -75,7 +76,12 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               .toByteString();
       case KvRequest.Probe unused ->
           numbered(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
+      case KvRequest.Txn unused -> throw notOneRequest();
     };
+  }
+
+  private static IllegalArgumentException notOneRequest() {
+    return new IllegalArgumentException("a transaction travels in steps");
   }
 
   /** The bytes of a command with its identity. */
@@ -121,6 +127,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     long revision = 0;
     long expiresAtMillis = 0;
     long clockMillis = 0;
+    long changeRevision = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
         case QueryResult.STATUS_FIELD_NUMBER -> status = in.readEnum();
@@ -129,6 +136,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
         case QueryResult.REVISION_FIELD_NUMBER -> revision = in.readUInt64();
         case QueryResult.EXPIRES_AT_MILLIS_FIELD_NUMBER -> expiresAtMillis = in.readUInt64();
         case QueryResult.CLOCK_MILLIS_FIELD_NUMBER -> clockMillis = in.readUInt64();
+        case QueryResult.CHANGE_REVISION_FIELD_NUMBER -> changeRevision = in.readUInt64();
         default -> in.skipField(tag);
       }
     }
@@ -140,7 +148,8 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
             value,
             Math.max(value.size(), leftOutBytes),
             expiresAtMillis,
-            clockMillis)
+            clockMillis,
+            changeRevision)
         : null;
   }
 

@@ -74,7 +74,7 @@ final class FormApi {
         switch (answer) {
           case KvAnswer.Written _ -> ByteBuffer.wrap(WRITTEN);
           case KvAnswer.Absent _ -> ByteBuffer.wrap(ABSENT);
-          case KvAnswer.Found(_, _, _, ByteString value, _, _, _) ->
+          case KvAnswer.Found(_, _, _, ByteString value, _, _, _, _) ->
               new JsonBytes(value.size() + 64).raw(FOUND).escaped(value).raw(END).toBuffer();
           default -> throw calls.unexpected(answer);
         };

@@ -147,6 +147,7 @@ public final class KvCalls {
       case KvAnswer.ConditionFailed failed -> failed.revision();
       case KvAnswer.Found found -> found.revision();
       case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Failed _ -> 0;
+      case KvAnswer.Committed _, KvAnswer.OpFailed _ -> 0;
     };
   }
 
@@ -173,7 +174,7 @@ public final class KvCalls {
       case TOO_LARGE -> 413;
       case OVERLOADED -> 429;
       case INTERNAL -> 500;
-      case NO_LEADER, WRONG_SHARD, SLOT_MOVING, UNAVAILABLE -> 503;
+      case NO_LEADER, WRONG_SHARD, SLOT_MOVING, KEY_LOCKED, UNAVAILABLE -> 503;
       case TIMEOUT -> 504;
     };
   }
@@ -201,6 +202,7 @@ public final class KvCalls {
       case KvAnswer.Absent _, KvAnswer.Written _ ->
           notApplied(404, "NOT_FOUND", answer, "the key is absent");
       case KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _ -> unexpected(answer);
+      case KvAnswer.Committed _, KvAnswer.OpFailed _ -> unexpected(answer);
     };
   }
 

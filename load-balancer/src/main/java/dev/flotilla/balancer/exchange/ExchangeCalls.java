@@ -109,6 +109,7 @@ record ExchangeCalls(
               "permission denied: a revision above 2^52 needs the right to write all keys");
       case KvRequest.Write write ->
           permit.execute(write, options).thenApply(answer -> AnswerFormat.ofWrite(write, answer));
+      case KvRequest.Txn txn -> answer(permit.execute(txn, options));
       case KvRequest.Probe _ -> throw new IllegalArgumentException("an exchange has no probe");
     };
   }

@@ -165,7 +165,7 @@ public final class Gate {
           scan.range().start().size() <= limits.maxKeyBytes()
               ? null
               : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
-      case KvRequest.Probe _ -> null;
+      case KvRequest.Probe _, KvRequest.Txn _ -> null;
     };
   }
 

@@ -147,6 +147,7 @@ final class FakeKv implements KvService {
 
   private KvAnswer answer(KvRequest request) {
     return switch (request) {
+      case KvRequest.Txn _ -> throw new IllegalArgumentException("no transactions here");
       case KvRequest.Write write -> write(write);
       case KvRequest.Read get -> {
         Entry entry = entries.get(get.key());
