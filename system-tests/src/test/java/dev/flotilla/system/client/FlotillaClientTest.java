@@ -19,6 +19,11 @@ import dev.flotilla.client.StoredKey;
 import dev.flotilla.client.StoredValue;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.shedlock.FlotillaLockProvider;
+import dev.flotilla.history.Bank;
+import dev.flotilla.history.SerializabilityChecker;
+import dev.flotilla.history.Transaction.Append;
+import dev.flotilla.history.Transaction.Read;
+import dev.flotilla.history.TransactionRecorder;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -44,6 +49,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -265,6 +271,34 @@ class FlotillaClientTest {
       Arrays.fill(value, (byte) size);
       client.execute(Request.put("large", value));
       assertThat(client.get("large").orElseThrow().bytes()).isEqualTo(value);
+    }
+  }
+
+  /** Half of each batch is refused, and no answer for the whole would be true. */
+  @Test
+  void theJudgesOfTransactionsObjectToBatches() {
+    Bank bank = new Bank(Map.of("ann", 5L, "bob", 5L));
+    client.executeAll(List.of(Request.add("ann", 5), Request.add("bob", 5)));
+    client.executeAll(List.of(Request.add("ann", -10).between(0, 99), Request.add("bob", 10)));
+    assertThat(bank.audit(Map.of("ann", client.add("ann", 0), "bob", client.add("bob", 0))))
+        .containsExactly("the total is 20 instead of 10: {ann=5, bob=15}");
+
+    for (boolean committed : List.of(true, false)) {
+      TransactionRecorder recorder = new TransactionRecorder(System::nanoTime);
+      List<String> keys = List.of("taken-" + committed, "free-" + committed);
+      var first = recorder.begin(List.of(new Append(keys.getFirst(), "a")));
+      client.put(keys.getFirst(), "a");
+      first.committed();
+      var batch = recorder.begin(keys.stream().map(key -> new Append(key, "b")).toList());
+      client.executeAll(keys.stream().map(key -> Request.put(key, "b").ifAbsent()).toList());
+      Runnable end = committed ? batch::committed : batch::refused;
+      end.run();
+      for (String key : keys) {
+        var read = recorder.begin(List.of());
+        read.committed(List.of(new Read(key, List.of(client.get(key).orElseThrow().text()))));
+      }
+      assertThat(SerializabilityChecker.check(recorder.history()).toString())
+          .startsWith(committed ? "LOST: taken-true lacks b" : "FROM_REFUSED: free-false has b");
     }
   }
 

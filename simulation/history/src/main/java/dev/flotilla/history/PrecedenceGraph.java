@@ -1,0 +1,155 @@
+package dev.flotilla.history;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * Says which transaction must come before which, and finds the shortest cycle.
+ *
+ * <p>The first nodes are transactions. The others are junctions, which let many transactions
+ * precede many others without an edge for each pair. They form no cycle among themselves, and add
+ * nothing to the length of one.
+ */
+final class PrecedenceGraph {
+  /** After this many steps the search settles for the shortest cycle that it has found. */
+  private static final long MAX_STEPS = 50_000_000;
+
+  enum Reason {
+    WRITE_WRITE,
+    WRITE_READ,
+    READ_WRITE,
+    REAL_TIME
+  }
+
+  /**
+   * @param key empty for real time
+   */
+  record Edge(int from, int to, Reason reason, String key) {}
+
+  private static final class Node {
+    final List<Edge> out = new ArrayList<>(4);
+    final List<Edge> in = new ArrayList<>(4);
+    int successors;
+    int predecessors;
+    boolean removed;
+  }
+
+  private final int transactions;
+  private final List<Node> nodes = new ArrayList<>();
+  private long steps;
+
+  PrecedenceGraph(int transactions) {
+    this.transactions = transactions;
+    while (nodes.size() < transactions) {
+      nodes.add(new Node());
+    }
+  }
+
+  int addJunction() {
+    nodes.add(new Node());
+    return nodes.size() - 1;
+  }
+
+  /** Ignores an edge from a transaction to itself. */
+  void add(int from, int to, Reason reason, String key) {
+    if (from != to) {
+      Edge edge = new Edge(from, to, reason, key);
+      nodes.get(from).out.add(edge);
+      nodes.get(from).successors++;
+      nodes.get(to).in.add(edge);
+      nodes.get(to).predecessors++;
+    }
+  }
+
+  /**
+   * Uses the graph up. Each search starts from one transaction, which is then removed together with
+   * every node that can no longer be on a cycle. So a graph without a cycle needs no search.
+   *
+   * @return edges between transactions; empty if there is no cycle
+   */
+  List<Edge> shortestCycle() {
+    for (Node node : nodes) {
+      if (node.predecessors == 0 || node.successors == 0) {
+        remove(node);
+      }
+    }
+    List<Edge> best = List.of();
+    Edge[] reachedBy = new Edge[nodes.size()];
+    int[] reachedFrom = new int[nodes.size()];
+    Arrays.fill(reachedFrom, -1);
+    for (int start = 0; start < transactions; start++) {
+      if (best.size() == 2 || (!best.isEmpty() && steps > MAX_STEPS)) {
+        break;
+      }
+      if (!nodes.get(start).removed) {
+        int limit = best.isEmpty() ? transactions : best.size() - 1;
+        if (returnsTo(start, limit, reachedBy, reachedFrom)) {
+          best = path(start, reachedBy);
+        }
+        remove(nodes.get(start));
+      }
+    }
+    return best;
+  }
+
+  /** Breadth first, with one round for each transaction of the path. */
+  private boolean returnsTo(int start, int limit, Edge[] reachedBy, int[] reachedFrom) {
+    Deque<Integer> round = new ArrayDeque<>(List.of(start));
+    for (int length = 1; length <= limit && !round.isEmpty(); length++) {
+      Deque<Integer> next = new ArrayDeque<>();
+      while (!round.isEmpty()) {
+        for (Edge edge : nodes.get(round.poll()).out) {
+          steps++;
+          if (!nodes.get(edge.to).removed && reachedFrom[edge.to] != start) {
+            reachedFrom[edge.to] = start;
+            reachedBy[edge.to] = edge;
+            if (edge.to == start) {
+              return true;
+            }
+            (edge.to < transactions ? next : round).add(edge.to);
+          }
+        }
+      }
+      round = next;
+    }
+    return false;
+  }
+
+  private List<Edge> path(int start, Edge[] reachedBy) {
+    List<Edge> backwards = new ArrayList<>();
+    int to = start;
+    do {
+      Edge edge = reachedBy[to];
+      while (edge.from >= transactions) {
+        edge = reachedBy[edge.from];
+      }
+      backwards.add(new Edge(edge.from, to, edge.reason, edge.key));
+      to = edge.from;
+    } while (to != start);
+    return backwards.reversed();
+  }
+
+  private void remove(Node first) {
+    Deque<Node> todo = new ArrayDeque<>(List.of(first));
+    while (!todo.isEmpty()) {
+      Node node = todo.poll();
+      if (node.removed) {
+        continue;
+      }
+      node.removed = true;
+      for (Edge edge : node.out) {
+        if (--nodes.get(edge.to).predecessors == 0) {
+          todo.add(nodes.get(edge.to));
+        }
+      }
+      for (Edge edge : node.in) {
+        if (--nodes.get(edge.from).successors == 0) {
+          todo.add(nodes.get(edge.from));
+        }
+      }
+    }
+  }
+}

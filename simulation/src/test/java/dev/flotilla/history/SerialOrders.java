@@ -1,0 +1,129 @@
+package dev.flotilla.history;
+
+import dev.flotilla.history.Transaction.Access;
+import dev.flotilla.history.Transaction.Append;
+import dev.flotilla.history.Transaction.Ending;
+import dev.flotilla.history.Transaction.Read;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/** Runs transactions one at a time: to make legal histories, and to judge any by brute force. */
+final class SerialOrders {
+  private SerialOrders() {}
+
+  /** Tries every order, with and without each transaction whose outcome is unknown. */
+  static boolean isLegal(List<Transaction> history) {
+    return search(history.stream().filter(t -> t.ending() != Ending.REFUSED).toList(), Map.of());
+  }
+
+  private static boolean search(List<Transaction> left, Map<String, List<String>> store) {
+    if (left.stream().allMatch(t -> t.ending() == Ending.UNKNOWN)) {
+      return true;
+    }
+    for (Transaction next : left) {
+      Map<String, List<String>> after = new HashMap<>(store);
+      if (left.stream().noneMatch(other -> other.returnNanos() < next.callNanos())
+          && run(next.steps(), after).equals(next.steps())
+          && search(left.stream().filter(other -> other.id() != next.id()).toList(), after)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the steps with what their reads find. */
+  private static List<Access> run(List<Access> steps, Map<String, List<String>> store) {
+    List<Access> done = new ArrayList<>();
+    for (Access step : steps) {
+      List<String> list = store.getOrDefault(step.key(), List.of());
+      if (step instanceof Append append) {
+        store.put(step.key(), Stream.concat(list.stream(), Stream.of(append.element())).toList());
+        done.add(step);
+      } else {
+        done.add(new Read(step.key(), list));
+      }
+    }
+    return done;
+  }
+
+  /** Transaction i takes effect at the time 10 i, if at all. The keys change as time passes. */
+  static List<Transaction> legal(SplittableRandom random, int size, int keys, int spread) {
+    Map<String, List<String>> store = new HashMap<>();
+    List<Transaction> history = new ArrayList<>();
+    for (int id = 0; id < size; id++) {
+      List<Access> steps = new ArrayList<>();
+      for (int left = random.nextInt(1, 5); left > 0; left--) {
+        String key = "k" + (id / 20 + random.nextInt(keys));
+        steps.add(
+            random.nextBoolean() ? new Read(key, List.of()) : new Append(key, id + "." + left));
+      }
+      Ending ending = random.nextInt(4) > 0 ? Ending.COMMITTED : anyEnding(random);
+      if (ending == Ending.COMMITTED || (ending == Ending.UNKNOWN && random.nextBoolean())) {
+        steps = run(steps, store);
+      }
+      long at = 10L * id;
+      history.add(
+          ended(id, steps, at - random.nextInt(spread), at + random.nextInt(spread), ending));
+    }
+    return history;
+  }
+
+  /** Changes one thing, which may or may not make the history illegal. */
+  static void mutate(SplittableRandom random, List<Transaction> history) {
+    int index = random.nextInt(history.size());
+    Transaction old = history.get(index);
+    List<Access> steps = new ArrayList<>(old.steps());
+    long call = old.callNanos();
+    long end = old.ending() == Ending.UNKNOWN ? call + 20 : old.returnNanos();
+    Ending ending = old.ending();
+    int position = random.nextInt(steps.size());
+    switch (random.nextInt(6)) {
+      case 0 -> ending = anyEnding(random);
+      case 1 -> {
+        call = random.nextInt(10 * history.size());
+        end = call + random.nextInt(10);
+      }
+      case 2 -> steps.add(random.nextInt(steps.size()), steps.remove(position));
+      default -> {
+        if (steps.get(position) instanceof Read read) {
+          steps.set(position, misread(random, read, history));
+        }
+      }
+    }
+    history.set(index, ended(old.id(), steps, call, end, ending));
+  }
+
+  private static Read misread(SplittableRandom random, Read read, List<Transaction> history) {
+    List<String> list = new ArrayList<>(read.elements());
+    List<String> appended = new ArrayList<>();
+    for (Transaction transaction : history) {
+      for (Access step : transaction.steps()) {
+        if (step instanceof Append append && append.key().equals(read.key())) {
+          appended.add(append.element());
+        }
+      }
+    }
+    int how = random.nextInt(4);
+    if (list.isEmpty() || how == 0) {
+      list.add(appended.isEmpty() ? "strange" : appended.get(random.nextInt(appended.size())));
+    } else if (how == 1) {
+      list.addFirst(list.remove(random.nextInt(list.size())));
+    } else {
+      list = list.subList(0, random.nextInt(list.size()));
+    }
+    return new Read(read.key(), list);
+  }
+
+  private static Ending anyEnding(SplittableRandom random) {
+    return Ending.values()[random.nextInt(Ending.values().length)];
+  }
+
+  private static Transaction ended(int id, List<Access> steps, long call, long end, Ending ending) {
+    return new Transaction(
+        id, steps, call, ending == Ending.UNKNOWN ? Operation.NEVER : end, ending);
+  }
+}
