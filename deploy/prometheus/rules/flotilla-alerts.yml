@@ -312,6 +312,20 @@ groups:
             for five minutes or more.
           runbook_url: docs/runbook.md#flotillamovestuck
 
+      # The locks of an abandoned transaction end within five seconds. Only a leader reports the age, and the minute
+      # lets an election in the deciding group pass.
+      - alert: FlotillaLockStuck
+        expr: max by (group) (flotilla_txn_oldest_lock_seconds) >= 10
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: A transaction keeps keys of group {{ $labels.group }} locked.
+          description: >-
+            The oldest lock in {{ $labels.group }} is {{ $value | humanizeDuration }} old. Requests for its key wait, and
+            fail at their deadline.
+          runbook_url: docs/runbook.md#flotillalockstuck
+
       # An urgent step waits although none runs; or one step has run for half an hour; or steps keep failing.
       - alert: FlotillaPlacementStuck
         expr: |

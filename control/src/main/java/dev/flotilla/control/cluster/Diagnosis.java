@@ -97,6 +97,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (overview != null) {
         overview.progress().moves().forEach(this::examine);
       }
+      GroupLocks.in(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
       findings.addAll(MaintenanceFindings.of(view));
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =
@@ -135,6 +136,28 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
                 Runbook.MOVE_STUCK,
                 view.atMillis() - 1_000 * move.seconds()));
       }
+    }
+
+    /** The text has no age, so that groups share the finding and it does not change. */
+    private void examine(GroupLocks locks) {
+      List<String> down =
+          view.groups().stream()
+              .filter(group -> group.kind() == GroupKind.KV && hasData(group))
+              .filter(group -> !group.takesWrites() && !view.isFounding(group))
+              .map(Group::name)
+              .toList();
+      findings.add(
+          new Finding(
+              Severity.WARN,
+              List.of(locks.group()),
+              List.of(locks.group()),
+              "a transaction has kept keys locked for 10 s or more",
+              down.isEmpty()
+                  ? "check that its leader reaches the leaders of all other groups"
+                  : "bring back " + list(down, "and") + ", which may have to decide it",
+              List.of(),
+              Runbook.LOCK_STUCK,
+              view.atMillis() - locks.oldestLockMillis()));
     }
 
     private String conclusion(List<Group> unavailable, double share) {

@@ -47,6 +47,7 @@ public record Finding(
     DISK_FULL("FlotillaDiskFull"),
     SLOW_FSYNC("FlotillaSlowFsync"),
     MOVE_STUCK("FlotillaMoveStuck"),
+    LOCK_STUCK("FlotillaLockStuck"),
     GROUP_FRAGILE("FlotillaGroupFragile"),
     TIME_AHEAD("FlotillaTimeAhead"),
     BACKUP_OLD("FlotillaBackupOld"),

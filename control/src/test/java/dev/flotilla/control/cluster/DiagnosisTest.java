@@ -352,6 +352,31 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aLockIsAFindingFromTenSecondsOnAndNamesTheGroupsThatCannotDecide() {
+    group(1, 8_192, 1, 2, 3);
+    group(2, 8_192, 3, 4, 5);
+    answer(1, 2, 3, 4, 5);
+    nodes.get(1).getReplicasBuilder(0).setLocks(2).setOldestLockMillis(9_999);
+    assertThat(texts()).isEmpty();
+
+    nodes.get(1).getReplicasBuilder(0).setOldestLockMillis(10_000);
+    assertThat(diagnosis().findings())
+        .singleElement()
+        .satisfies(finding -> {
+          assertThat(finding.runbook()).isEqualTo(Finding.Runbook.LOCK_STUCK);
+          assertThat(finding.sinceMillis()).isEqualTo(atMillis - 10_000);
+          assertThat(finding.remedy()).startsWith("check that its leader reaches");
+        });
+
+    answer(1, 2, 3);
+    nodes.get(1).getReplicasBuilder(0).setLocks(2).setOldestLockMillis(30_000);
+    assertThat(texts())
+        .contains(
+            "g1: a transaction has kept keys locked for 10 s or more;"
+                + " bring back g2, which may have to decide it");
+  }
+
+  @Test
   void failingTasksOfNodesAndBalancersAreNamed() {
     group(1, 1, 1, 2, 3);
     answer(1, 2, 3);

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.admin;
 import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.GroupLocks;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.connect.ClientOptions;
@@ -125,29 +126,14 @@ public interface ClusterCommands {
                   .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                   .readValue(status.path("progress"))));
     }
-    List<BackupTarget> targets =
-        Json.MAPPER
-            .readerForListOf(BackupTarget.class)
-            .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .readValue(
-                status.has("backupTargets")
-                    ? status.path("backupTargets")
-                    : Json.MAPPER.createArrayNode());
+    List<BackupTarget> targets = listIn(status, "backupTargets", BackupTarget.class);
     if (!targets.isEmpty()) {
       JsonNode age = status.path("restorableAgeMillis");
       lines.addAll(ClusterTable.backupLines(targets, age.isNumber() ? age.asLong() : null));
     }
-    status
-        .path("hotSlots")
-        .forEach(hot ->
-            lines.add(
-                terminal()
-                    .yellow(
-                        Json.MAPPER
-                            .readerFor(HotSlot.class)
-                            .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                            .<HotSlot>readValue(hot)
-                            .text())));
+    lines.addAll(ClusterTable.lockLines(listIn(status, "locks", GroupLocks.class)));
+    listIn(status, "hotSlots", HotSlot.class)
+        .forEach(hot -> lines.add(terminal().yellow(hot.text())));
     status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));
     UnaryOperator<String> colour =
         status.path("findings").isEmpty() ? terminal()::green : terminal()::yellow;
@@ -157,6 +143,14 @@ public interface ClusterCommands {
             : terminal().red("Without a leader: " + String.join(", ", leaderless)));
     options.print(terminal(), status, lines.toArray(String[]::new));
     return exitCode(leaderless.isEmpty());
+  }
+
+  /** Empty if the balancer is of a release without that field. */
+  private static <T> List<T> listIn(JsonNode status, String field, Class<T> type) {
+    return Json.MAPPER
+        .readerForListOf(type)
+        .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+        .readValue(status.has(field) ? status.path(field) : Json.MAPPER.createArrayNode());
   }
 
   @Command(

@@ -8,6 +8,7 @@ import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
+import dev.flotilla.control.cluster.GroupLocks;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.terminal.Amounts;
@@ -112,9 +113,28 @@ public final class ClusterTable {
                 backupLines(
                     BackupTarget.in(backup),
                     backup.hasRestorableAgeMillis() ? backup.getRestorableAgeMillis() : null)));
+    lines.addAll(lockLines(GroupLocks.in(view)));
     HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
+  }
+
+  /** Empty while no key is locked. */
+  public static List<String> lockLines(List<GroupLocks> oldestFirst) {
+    long keys = oldestFirst.stream().mapToLong(GroupLocks::locks).sum();
+    return oldestFirst.stream()
+        .filter(group -> group.locks() > 0)
+        .limit(1)
+        .map(oldest ->
+            "Transactions: %d %s locked. The oldest lock is in %s, and %s old."
+                .formatted(
+                    keys,
+                    keys == 1 ? "key is" : "keys are",
+                    oldest.group(),
+                    oldest.oldestLockMillis() < 1_000
+                        ? oldest.oldestLockMillis() + " ms"
+                        : Amounts.seconds(oldest.oldestLockMillis() / 1_000)))
+        .toList();
   }
 
   /** The worst target's age, and a line for each target. */
@@ -207,6 +227,7 @@ public final class ClusterTable {
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
     document.put("hotSlots", HotSlot.in(view));
+    document.put("locks", GroupLocks.in(view));
     return document;
   }
 

@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.GroupLocks;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.slot.Slots;
@@ -56,6 +57,7 @@ public final class StatusController {
         .forEach(group -> groups.add(DashboardJson.addWanted(group(group), cluster, group)));
     DashboardJson.addProgress(json, cluster);
     json.set("hotSlots", JsonBody.of(HotSlot.in(cluster)));
+    json.set("locks", JsonBody.of(GroupLocks.in(cluster)));
     json.set("backupTargets", JsonBody.of(BackupTarget.in(cluster)));
     cluster
         .backup()

@@ -534,6 +534,17 @@ paths:
                         slot: {type: integer}
                         share: {type: number, description: "Of the group's requests for keys, from 0 to 1."}
                         requestsPerSecond: {type: integer, format: int64, description: To the slot. An estimate.}
+                  locks:
+                    type: array
+                    description: The groups with unfinished transactions, that with the oldest lock first.
+                    items:
+                      title: GroupLocks
+                      type: object
+                      properties:
+                        group: {type: string}
+                        locks: {type: integer, format: int64, description: Keys that transactions have locked.}
+                        decisions: {type: integer, format: int64, description: Committed transactions whose locks in other groups may still be there.}
+                        oldestLockMillis: {type: integer, format: int64, description: The age of the oldest lock; 0 without one.}
                   findings:
                     type: array
                     description: What is wrong and what to do, the most severe first. Empty when all is well.

@@ -97,6 +97,24 @@ public interface StateMachine extends AutoCloseable {
    */
   record Size(long keys, long bytes) {}
 
+  /** What the state holds of transactions that span groups. May be called from any thread. */
+  default Unfinished unfinished() {
+    return Unfinished.NONE;
+  }
+
+  /**
+   * @param locks number of locked keys
+   * @param decisions number of committed transactions whose locks may not be resolved yet
+   * @param lockedSinceMillis the group's time when the oldest lock was taken; 0 without locks
+   */
+  record Unfinished(long locks, long decisions, long lockedSinceMillis) {
+    public static final Unfinished NONE = new Unfinished(0, 0, 0);
+
+    public boolean isEmpty() {
+      return locks == 0 && decisions == 0;
+    }
+  }
+
   /**
    * Whether the command only makes the state smaller, so that it is accepted while the disk is
    * nearly full. Depends on nothing but the command; called from any thread.

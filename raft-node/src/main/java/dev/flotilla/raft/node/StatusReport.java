@@ -11,6 +11,7 @@ import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.replica.Replica;
 import dev.flotilla.raft.replica.ReplicaContext;
@@ -94,6 +95,13 @@ final class StatusReport {
             .setTimeAheadMillis(replica.cuts.timeAheadMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());
+    StateMachine.Unfinished unfinished = replica.unfinished();
+    status.setLocks(unfinished.locks()).setDecisions(unfinished.decisions());
+    // A follower may still have a lock that its leader has resolved long ago.
+    if (unfinished.locks() > 0 && status.getRole() == Role.ROLE_LEADER) {
+      status.setOldestLockMillis(
+          Math.max(0, replica.cuts.groupMillis() - unfinished.lockedSinceMillis()));
+    }
     if (core.sinceLeaderContactNanos() != Long.MAX_VALUE) {
       status.setSinceLeaderContactMillis(core.sinceLeaderContactNanos() / NANOS_PER_MILLI);
     }

@@ -161,6 +161,10 @@ public final class Replica implements Effects {
     return stateMachine.machine.size();
   }
 
+  public StateMachine.Unfinished unfinished() {
+    return stateMachine.machine.unfinished();
+  }
+
   public ReplicaView view() {
     return new ReplicaView(status(), failure, this::entries);
   }

@@ -96,6 +96,15 @@ final class StatusMeters {
         "kv_bytes",
         "Bytes of all keys and values stored, without history and overhead.",
         of.getStateBytes());
+    page.gauge("txn_locks", "Keys that transactions have locked.", of.getLocks());
+    page.gauge(
+        "txn_decisions",
+        "Committed transactions whose locks in other groups are not known to be resolved.",
+        of.getDecisions());
+    page.gauge(
+        "txn_oldest_lock_seconds",
+        "On the leader: the age of the oldest lock of a transaction; 0 without one.",
+        of.getOldestLockMillis() / 1e3);
     for (PeerProgress progress : of.getPeersList()) {
       MetricsPage peer = page.with("peer", "n" + progress.getNode());
       long lag = Math.max(0, of.getLastIndex() - progress.getMatchIndex());

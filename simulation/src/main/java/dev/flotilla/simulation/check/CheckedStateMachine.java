@@ -101,6 +101,11 @@ record CheckedStateMachine(
   }
 
   @Override
+  public Unfinished unfinished() {
+    return machine.unfinished();
+  }
+
+  @Override
   public AppliedPosition flushAsync() {
     return machine.flushAsync();
   }
