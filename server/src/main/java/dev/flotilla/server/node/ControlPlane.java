@@ -23,6 +23,7 @@ import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.move.MoveSettings;
+import dev.flotilla.control.resolver.LockResolver;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
@@ -59,8 +60,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a node to {@code meta}: it follows the cluster's state, and gives the {@link NodeAgent}
- * and the {@link ClusterDriver} their connections and their one thread.
+ * Connects a node to {@code meta}: it follows the cluster's state, and gives the {@link NodeAgent},
+ * the {@link LockResolver} and the {@link ClusterDriver} their connections and their one thread.
  */
 final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
@@ -94,6 +95,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private @Nullable Router ownRouter;
 
   private @Nullable GrpcConnections ownConnections;
+  private @Nullable LockResolver resolver;
 
   ControlPlane(
       ClusterConfig file,
@@ -233,6 +235,15 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     resources.add(backups.connect(metaId(), meta, environment, network));
   }
 
+  /** Starts the node's resolver. Its steps are a client's commands, as a coordinator's are. */
+  void resolve(LockResolver.Node locks) {
+    serial.execute(() -> {
+      resolver =
+          new LockResolver(locks, new RouterGroupCalls(router), router::layout, environment, serial);
+      resolver.start();
+    });
+  }
+
   /** Asks another node; empty when it is unknown or does not answer. */
   CompletableFuture<Optional<NodeStatus>> statusOf(int other) {
     return known
@@ -327,6 +338,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   public void close() {
     serial.execute(() -> {
       agent.close();
+      if (resolver != null) {
+        resolver.close();
+      }
       if (ownConnections != null) {
         ownConnections.close();
       }

@@ -151,6 +151,7 @@ public final class NodeInstance {
       SecurityMeters security = new SecurityMeters(config, credentials);
       MoveMeters moves = new MoveMeters();
       PlacementMeters steps = new PlacementMeters(node.handler(), System::currentTimeMillis);
+      NodeLocks locks = new NodeLocks(node.handler(), stateMachines);
       NodeMeters meters =
           new NodeMeters(
               layout::current,
@@ -162,7 +163,8 @@ public final class NodeInstance {
               security,
               health,
               steps,
-              moves);
+              moves,
+              locks);
       ProcessMeters.begin();
       // The probes answer before the control plane has started.
       CompletableFuture<ControlPlane> connected = new CompletableFuture<>();
@@ -197,6 +199,7 @@ public final class NodeInstance {
                   steps));
       var _ = removedLater.thenRun(() -> dismissed().complete(Registration.removal(self.name())));
       control.serve(backups);
+      control.resolve(locks);
       connected.complete(control);
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events().publish(EventKind.EVENT_KIND_STARTED, configuration(config, self, replicas));

@@ -28,13 +28,15 @@ record NodeMeters(
     SecurityMeters security,
     NodeHealthSource health,
     PlacementMeters steps,
-    MoveMeters moves) {
+    MoveMeters moves,
+    NodeLocks locks) {
 
   String scrape() {
     MetricsPage page = MetricsPage.of(self.name());
     node(page, metrics);
     connections(page);
     moves.addTo(page);
+    locks.addTo(page);
     health.addTo(page);
     steps.addTo(page);
     security.bindTo(page.registry());

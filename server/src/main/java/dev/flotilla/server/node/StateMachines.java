@@ -18,8 +18,10 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Tuning;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -104,6 +106,17 @@ final class StateMachines {
       }
     });
     return busiest;
+  }
+
+  /** The groups whose replicas have locks or decisions of transactions. */
+  Set<Integer> unfinishedGroups() {
+    Set<Integer> groups = new TreeSet<>();
+    open.forEach((group, machine) -> {
+      if (!machine.unfinished().isEmpty()) {
+        groups.add(group);
+      }
+    });
+    return groups;
   }
 
   /** The group's replica is deleted. */

@@ -11,6 +11,7 @@ import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.control.resolver.LockResolver;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
@@ -30,9 +31,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The control plane of one node process: the real {@link NodeAgent}, wired as the server wires it.
+ * The control plane of one node process: the real {@link NodeAgent} and {@link LockResolver},
+ * wired as the server wires them.
  */
-final class SimulatedNodeControl implements NodeAgent.Node {
+final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   private static final long REGISTER_AGAIN_NANOS = 200_000_000L;
 
   private final SimulatedControlPlane plane;
@@ -80,6 +82,9 @@ final class SimulatedNodeControl implements NodeAgent.Node {
                 StateKeys.PREFIX,
                 copy -> process.execute(() -> ClusterState.of(copy).ifPresent(this::learn)));
     process.execute(agent::wake);
+    Router router = process.router();
+    new LockResolver(this, new RouterGroupCalls(router), router::layout, process.environment(), process)
+        .start();
   }
 
   Optional<ClusterState> state() {
@@ -141,6 +146,16 @@ final class SimulatedNodeControl implements NodeAgent.Node {
   @Override
   public CompletableFuture<NodeStatus> status() {
     return runtime.status(false);
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> statusOf(Set<Integer> groups) {
+    return runtime.statusOf(groups);
+  }
+
+  @Override
+  public Set<Integer> unfinishedGroups() {
+    return host.replicas().unfinishedGroups();
   }
 
   @Override

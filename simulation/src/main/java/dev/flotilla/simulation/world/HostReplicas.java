@@ -48,6 +48,17 @@ public final class HostReplicas {
     return stateMachines.get(group);
   }
 
+  /** The groups whose replicas have locks or decisions of transactions. */
+  public Set<Integer> unfinishedGroups() {
+    Set<Integer> groups = new TreeSet<>();
+    stateMachines.forEach((group, machine) -> {
+      if (!leaving.contains(group) && !machine.unfinished().isEmpty()) {
+        groups.add(group);
+      }
+    });
+    return groups;
+  }
+
   /** A node that has lost its disk must not found its groups again (H50). */
   void diskLost() {
     origins.replaceAll((_, origin) -> new Origin(origin.founders(), false));

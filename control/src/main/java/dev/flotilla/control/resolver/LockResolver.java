@@ -1,0 +1,252 @@
+package dev.flotilla.control.resolver;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.kv.v1.AbortAttempt;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Forget;
+import dev.flotilla.proto.kv.v1.ListUnfinished;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Unfinished;
+import dev.flotilla.proto.kv.v1.UnfinishedPage;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.task.PeriodicTask;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Finishes the locks and decisions that are two seconds old, in the groups that a node leads. It
+ * has no thread or clock. All methods and callbacks run on the serial executor.
+ *
+ * <p>A round starts what there is room for, and does not wait for it. While the node's replicas
+ * hold nothing of transactions, a round calls nobody and does not wake the node's loop.
+ */
+public final class LockResolver implements AutoCloseable {
+  /** A coordinator that lives has finished long before. */
+  static final long PATIENCE_MILLIS = 2_000;
+
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** The node that the resolver runs on. */
+  public interface Node {
+    /** The groups whose replicas here have a lock or a decision. Must be cheap. */
+    Set<Integer> unfinishedGroups();
+
+    /** Completes in bounded time, on any thread. */
+    CompletableFuture<NodeStatus> statusOf(Set<Integer> groups);
+
+    /** An anchor has answered that an attempt with locks has not committed. */
+    default void aborted() {}
+  }
+
+  /** The locks, or the decision, that an attempt has in a group. */
+  private record Job(int group, Attempt attempt, boolean isDecision) {}
+
+  private final Node node;
+  private final Supplier<Layout> layout;
+  private final RouterEnvironment environment;
+  private final Executor serial;
+  private final ResolverCalls calls;
+  private final PeriodicTask rounds;
+  private final Set<Integer> listing = new HashSet<>();
+  private final Set<Job> jobs = new HashSet<>();
+  private boolean asking;
+  private boolean closed;
+
+  /**
+   * @param layout the newest that the node knows; an old one only delays the work
+   */
+  public LockResolver(
+      Node node,
+      GroupCalls groups,
+      Supplier<Layout> layout,
+      RouterEnvironment environment,
+      Executor serial) {
+    this.node = node;
+    this.layout = layout;
+    this.environment = environment;
+    this.serial = task -> serial.execute(() -> unlessClosed(task));
+    this.calls = new ResolverCalls(groups, this::nameOf, environment.ticker(), this.serial);
+    this.rounds = environment.task("locks");
+  }
+
+  private void unlessClosed(Runnable task) {
+    if (!closed) {
+      task.run();
+    }
+  }
+
+  private String nameOf(int group) {
+    return layout.get().groups().stream()
+        .filter(view -> view.id() == group)
+        .map(GroupView::name)
+        .findFirst()
+        .orElse("group " + group);
+  }
+
+  /** Begins the rounds. Call it once. */
+  public void start() {
+    environment.timer().after(PAUSE_NANOS, () -> serial.execute(this::nextRound));
+  }
+
+  private void nextRound() {
+    start();
+    var _ = rounds.start(this::round);
+  }
+
+  private CompletableFuture<?> round() {
+    Set<Integer> groups = node.unfinishedGroups();
+    if (!groups.isEmpty() && !asking) {
+      CompletableFuture<NodeStatus> answer = node.statusOf(groups);
+      asking = true;
+      var _ =
+          answer.whenComplete((status, failure) ->
+              serial.execute(() -> {
+                asking = false;
+                if (failure == null) {
+                  status.getReplicasList().forEach(this::examine);
+                }
+              }));
+    }
+    return calls
+        .trouble()
+        .map(problem -> CompletableFuture.failedFuture(new IOException(problem)))
+        .orElseGet(() -> CompletableFuture.completedFuture(true));
+  }
+
+  private void examine(ReplicaStatus replica) {
+    boolean mayHaveWork =
+        replica.getDecisions() > 0 || replica.getOldestLockMillis() >= PATIENCE_MILLIS;
+    if (replica.getRole() == Role.ROLE_LEADER && mayHaveWork && listing.add(replica.getGroup())) {
+      list(replica.getGroup(), ByteString.EMPTY);
+    }
+  }
+
+  private void list(int group, ByteString from) {
+    calls.list(
+        group,
+        ListUnfinished.newBuilder()
+            .setFrom(from)
+            .setLimit(TxnLimits.MAX_ATTEMPTS)
+            .setMinAgeMillis(PATIENCE_MILLIS),
+        answer -> {
+          UnfinishedPage page = answer.orElse(UnfinishedPage.getDefaultInstance());
+          if (page.getNext().isEmpty()) {
+            listing.remove(group);
+          } else {
+            list(group, page.getNext());
+          }
+          finish(group, page);
+        });
+  }
+
+  private void finish(int group, UnfinishedPage page) {
+    Map<Attempt, List<SlotLock>> locks = new LinkedHashMap<>();
+    for (Unfinished lock : page.getLocksList()) {
+      locks.computeIfAbsent(lock.getAttempt(), _ -> new ArrayList<>()).addAll(lock.getLocksList());
+    }
+    locks.forEach((attempt, held) -> finishLocks(new Job(group, attempt, false), held));
+    for (Unfinished decision : page.getDecisionsList()) {
+      finishDecision(new Job(group, decision.getAttempt(), true), decision.getLocksList());
+    }
+  }
+
+  private void finishLocks(Job job, List<SlotLock> held) {
+    int anchor = layout.get().slots().groupOf(job.attempt.getAnchorSlot());
+    if (!calls.hasRoom(anchor) || !calls.hasRoom(job.group) || !jobs.add(job)) {
+      return;
+    }
+    calls.step(
+        anchor,
+        Command.newBuilder().setAbort(AbortAttempt.newBuilder().setAttempt(job.attempt)),
+        answer -> {
+          if (answer.isEmpty()) {
+            jobs.remove(job);
+            return;
+          }
+          List<SlotLock> decided = answer.get().getLocksList();
+          if (decided.isEmpty()) {
+            node.aborted();
+          }
+          calls.step(job.group, resolve(job, asDecided(held, decided)), _ -> jobs.remove(job));
+        });
+  }
+
+  /** Each slot with the number that the decision lists for it, or with 0, which drops its lock. */
+  private static List<SlotLock> asDecided(List<SlotLock> held, List<SlotLock> decided) {
+    Map<Integer, Long> numbers = new HashMap<>();
+    decided.forEach(lock -> numbers.put(lock.getSlot(), lock.getNumber()));
+    return held.stream()
+        .map(lock -> lock.toBuilder().setNumber(numbers.getOrDefault(lock.getSlot(), 0L)).build())
+        .toList();
+  }
+
+  private void finishDecision(Job job, List<SlotLock> decided) {
+    SlotTable slots = layout.get().slots();
+    SortedMap<Integer, List<SlotLock>> byOwner = new TreeMap<>();
+    for (SlotLock lock : decided) {
+      byOwner.computeIfAbsent(slots.groupOf(lock.getSlot()), _ -> new ArrayList<>()).add(lock);
+    }
+    if (!byOwner.keySet().stream().allMatch(calls::hasRoom)
+        || !calls.hasRoom(job.group)
+        || !jobs.add(job)) {
+      return;
+    }
+    Set<Integer> unanswered = new HashSet<>(byOwner.keySet());
+    Set<Integer> unconfirmed = new HashSet<>(byOwner.keySet());
+    byOwner.forEach((owner, locks) ->
+        calls.step(
+            owner,
+            resolve(job, locks),
+            answer -> {
+              unanswered.remove(owner);
+              if (answer.isPresent()) {
+                unconfirmed.remove(owner);
+              }
+              if (unconfirmed.isEmpty()) {
+                forget(job);
+              } else if (unanswered.isEmpty()) {
+                jobs.remove(job);
+              }
+            }));
+  }
+
+  private static Command.Builder resolve(Job job, List<SlotLock> locks) {
+    return Command.newBuilder()
+        .setResolve(Resolve.newBuilder().setAttempt(job.attempt).addAllLocks(locks));
+  }
+
+  private void forget(Job job) {
+    calls.step(
+        job.group,
+        Command.newBuilder().setForget(Forget.newBuilder().addAttempts(job.attempt)),
+        _ -> jobs.remove(job));
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    rounds.close();
+  }
+}

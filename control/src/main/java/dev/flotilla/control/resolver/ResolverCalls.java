@@ -1,0 +1,133 @@
+package dev.flotilla.control.resolver;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.ListUnfinished;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.UnfinishedPage;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+
+/**
+ * The resolver's calls, counted by group, so that a group without a leader delays only the
+ * transactions that need it. All methods and callbacks run on the serial executor.
+ */
+final class ResolverCalls {
+  static final int MAX_CALLS_PER_GROUP = 512;
+
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Longer than the pause between rounds: a group that is not asked again is no longer needed. */
+  private static final long FORGET_TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private record Trouble(String problem, long atNanos) {}
+
+  private final GroupCalls groups;
+  private final IntFunction<String> names;
+  private final RouterEnvironment.Ticker ticker;
+  private final Executor serial;
+  private final Map<Integer, Integer> running = new HashMap<>();
+  private final SortedMap<Integer, Trouble> troubles = new TreeMap<>();
+
+  ResolverCalls(
+      GroupCalls groups,
+      IntFunction<String> names,
+      RouterEnvironment.Ticker ticker,
+      Executor serial) {
+    this.groups = groups;
+    this.names = names;
+    this.ticker = ticker;
+    this.serial = serial;
+  }
+
+  /** A group whose last call has failed gets one call at a time. */
+  boolean hasRoom(int group) {
+    return running.getOrDefault(group, 0) < (troubles.containsKey(group) ? 1 : MAX_CALLS_PER_GROUP);
+  }
+
+  /** Why the calls to some group fail at present. */
+  Optional<String> trouble() {
+    long now = ticker.nanoTime();
+    troubles
+        .entrySet()
+        .removeIf(each ->
+            !running.containsKey(each.getKey())
+                && now - each.getValue().atNanos >= FORGET_TROUBLE_NANOS);
+    return troubles.values().stream().map(Trouble::problem).findFirst();
+  }
+
+  /**
+   * @param then gets the result only if the group has confirmed the step
+   */
+  void step(int group, Command.Builder step, Consumer<Optional<CommandResult>> then) {
+    CompletableFuture<ByteString> answer =
+        groups.command(group, step.build().toByteString(), TIMEOUT_NANOS);
+    await(group, answer, CommandResult.parser(), CommandResult::getStatus, then);
+  }
+
+  void list(int group, ListUnfinished.Builder list, Consumer<Optional<UnfinishedPage>> then) {
+    ByteString query = Query.newBuilder().setUnfinished(list).build().toByteString();
+    await(
+        group,
+        groups.query(group, query, TIMEOUT_NANOS),
+        QueryResult.parser(),
+        QueryResult::getStatus,
+        result -> then.accept(result.map(QueryResult::getUnfinished)));
+  }
+
+  private <T> void await(
+      int group,
+      CompletableFuture<ByteString> answer,
+      Parser<T> parser,
+      Function<T, Status> statusOf,
+      Consumer<Optional<T>> then) {
+    running.merge(group, 1, Integer::sum);
+    var _ =
+        answer.whenComplete((bytes, failure) ->
+            serial.execute(() -> {
+              running.computeIfPresent(group, (_, calls) -> calls == 1 ? null : calls - 1);
+              then.accept(
+                  failure == null
+                      ? confirmed(group, bytes, parser, statusOf)
+                      : failed(group, "does not answer"));
+            }));
+  }
+
+  private <T> Optional<T> confirmed(
+      int group, ByteString bytes, Parser<T> parser, Function<T, Status> statusOf) {
+    T result;
+    try {
+      result = parser.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      return failed(group, "gives an answer that cannot be read");
+    }
+    troubles.remove(group);
+    Status status = statusOf.apply(result);
+    return switch (status) {
+      case STATUS_OK -> Optional.of(result);
+      case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> Optional.empty();
+      default -> failed(group, "answers " + status);
+    };
+  }
+
+  private <T> Optional<T> failed(int group, String how) {
+    troubles.put(group, new Trouble(names.apply(group) + " " + how, ticker.nanoTime()));
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,46 @@
+package dev.flotilla.server.node;
+
+import dev.flotilla.control.resolver.LockResolver;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.raft.NodeHandler;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+
+/** A node as its {@link LockResolver} sees it, and that resolver's metrics. Thread-safe. */
+final class NodeLocks implements LockResolver.Node {
+  private static final long ANSWER_SECONDS = 5;
+
+  private final NodeHandler node;
+  private final StateMachines machines;
+  private final LongAdder aborts = new LongAdder();
+
+  NodeLocks(NodeHandler node, StateMachines machines) {
+    this.node = node;
+    this.machines = machines;
+  }
+
+  @Override
+  public Set<Integer> unfinishedGroups() {
+    return machines.unfinishedGroups();
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> statusOf(Set<Integer> groups) {
+    return node.statusOf(groups).orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS);
+  }
+
+  @Override
+  public void aborted() {
+    aborts.increment();
+  }
+
+  void addTo(MetricsPage page) {
+    page.counter(
+        "txn_resolver_aborts",
+        "Attempts of transactions that the node has aborted, because they had kept locks for two"
+            + " seconds without committing; counted once for each locked group.",
+        aborts);
+  }
+}
