@@ -210,7 +210,8 @@ class MembersCommandTest {
     assertThat(run.run("watch-cluster", "--count", "1", "-o", "json", config))
         .isEqualTo(ExitCode.DONE);
     assertThat(run.out())
-        .contains("\"groupsWithoutLeader\":[],\"findings\":[],\"hotSlots\":[],\"locks\":[],\"changes\":[]}");
+        .contains(
+            "\"groupsWithoutLeader\":[],\"findings\":[],\"hotSlots\":[],\"locks\":[],\"changes\":[]}");
     assertThat(run.run("verify", config)).isEqualTo(ExitCode.DONE);
     assertThat(run.out()).contains("All replicas have the same state.");
     assertThat(run.run("verify", "-o", "json", config)).isEqualTo(ExitCode.DONE);

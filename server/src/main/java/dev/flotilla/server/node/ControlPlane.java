@@ -239,7 +239,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   void resolve(LockResolver.Node locks) {
     serial.execute(() -> {
       resolver =
-          new LockResolver(locks, new RouterGroupCalls(router), router::layout, environment, serial);
+          new LockResolver(
+              locks, new RouterGroupCalls(router), router::layout, environment, serial);
       resolver.start();
     });
   }

@@ -31,8 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The control plane of one node process: the real {@link NodeAgent} and {@link LockResolver},
- * wired as the server wires them.
+ * The control plane of one node process: the real {@link NodeAgent} and {@link LockResolver}, wired
+ * as the server wires them.
  */
 final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   private static final long REGISTER_AGAIN_NANOS = 200_000_000L;
@@ -83,7 +83,8 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
                 copy -> process.execute(() -> ClusterState.of(copy).ifPresent(this::learn)));
     process.execute(agent::wake);
     Router router = process.router();
-    new LockResolver(this, new RouterGroupCalls(router), router::layout, process.environment(), process)
+    new LockResolver(
+            this, new RouterGroupCalls(router), router::layout, process.environment(), process)
         .start();
   }
 
