@@ -158,6 +158,8 @@ final class DirectPath implements ClusterPath {
   @Override
   public void close() {
     watches.close();
+    // A program that exits after its transaction should not leave locks behind.
+    router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     follower.ifPresent(MetaFollower::close);
     connections.close();
   }

@@ -57,6 +57,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -129,6 +130,9 @@ public final class BalancerServer implements AutoCloseable {
             environment,
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),
             requests);
+    // Transactions end their locks after their answers, and need the connections for that.
+    closers.push(
+        () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
     LayoutMetrics gauges = new LayoutMetrics(registry, cluster, router::breakers);
     router.onChange(layout -> {
       requests.follow(

@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.Op;
 import dev.flotilla.client.routing.RetryReason;
 import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.TxnPath;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
@@ -36,6 +37,9 @@ public final class RequestMetrics implements RouterEvents {
   private final Map<Integer, GroupMeters> groups = new ConcurrentHashMap<>();
   private final MeterRegistry registry;
   private final Map<Op, Timer> durations;
+  private final Map<TxnPath, Map<OutcomeCode, Counter>> transactions;
+  private final Counter attempts;
+  private final Counter queued;
 
   public RequestMetrics(MeterRegistry registry, Map<Integer, String> groupNames) {
     this.registry = registry;
@@ -47,6 +51,25 @@ public final class RequestMetrics implements RouterEvents {
                 .tag("op", op.text())
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry));
+    transactions =
+        each(
+            TxnPath.values(),
+            path -> each(OutcomeCode.values(), outcome -> transactions(registry, path, outcome)));
+    attempts =
+        Counter.builder("flotilla_balancer_transaction_attempts")
+            .description("Attempts of transactions to lock and commit; a conflict causes another.")
+            .register(registry);
+    queued =
+        Counter.builder("flotilla_balancer_transaction_waits")
+            .description("Attempts that waited for keys of this balancer's other transactions.")
+            .register(registry);
+  }
+
+  private static Counter transactions(MeterRegistry registry, TxnPath path, OutcomeCode outcome) {
+    return Counter.builder("flotilla_balancer_transactions")
+        .description("Transactions answered, by how they were carried out.")
+        .tags("path", path.text(), "outcome", outcome.text())
+        .register(registry);
   }
 
   /** Adds the meters of new groups, and removes those of groups that are gone. */
@@ -143,6 +166,24 @@ public final class RequestMetrics implements RouterEvents {
   }
 
   @Override
+  public void attemptQueued() {
+    queued.increment();
+  }
+
+  @Override
+  public void attemptBegun() {
+    attempts.increment();
+  }
+
+  @Override
+  public void transactionEnded(TxnPath path, KvAnswer answer) {
+    Counter counter = transactions.getOrDefault(path, Map.of()).get(answer.outcome());
+    if (counter != null) {
+      counter.increment();
+    }
+  }
+
+  @Override
   public void finished(Op op, GroupAnswer answer, long durationNanos) {
     count(op, answer);
     Timer duration = durations.get(op);
@@ -157,8 +198,8 @@ public final class RequestMetrics implements RouterEvents {
   }
 
   private void count(Op op, GroupAnswer answer) {
-    if (op == Op.BATCH) {
-      return;
+    if (!durations.containsKey(op)) {
+      return; // a batch or a step, whose writes or transaction are counted
     }
     increment(
         answer.group(),

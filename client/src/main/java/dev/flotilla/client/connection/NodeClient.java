@@ -12,6 +12,7 @@ import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.TxnLimits;
 import io.grpc.Status;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
@@ -76,7 +77,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       if (maxBackoffMillis < 1 || maxUnanswered < 1 || idleMillis < 0) {
         throw new IllegalArgumentException("limits must be positive");
       }
-      if (maxRequestBytes < 1 || maxRequestBytes > Network.MAX_SERVER_INBOUND_BYTES / 2) {
+      if (maxRequestBytes < 1
+          || maxRequestBytes > Network.MAX_SERVER_INBOUND_BYTES - Network.BATCH_BYTES) {
         throw new IllegalArgumentException("maxRequestBytes does not fit into a message");
       }
     }
@@ -92,7 +94,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     }
 
     public static Options of(String clusterId) {
-      return new Options(clusterId, 4 << 20, 200, Integer.MAX_VALUE, 0);
+      return new Options(clusterId, TxnLimits.MAX_STEP_BYTES, 200, Integer.MAX_VALUE, 0);
     }
 
     /** Options for the control plane, whose commands a node proposes as its own. */

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A write is sent again, alone and with a new number, only when its batch has certainly not
  * applied it and never will: the batch has skipped it, or was refused as a whole. Alone it follows
- * its own slot and gets its own error. If the outcome of a batch is unknown, so is that of each
- * write.
+ * its own slot, waits for a lock on its key, and gets its own error. If the outcome of a batch is
+ * unknown, so is that of each write.
  */
 final class BatchCall {
   /** Small enough that replication and the state machine work on different commands at once. */
@@ -39,11 +39,12 @@ final class BatchCall {
   }
 
   List<CompletableFuture<KvAnswer>> start(List<? extends KvRequest> requests) {
-    SlotTable slots = router.slots();
+    Layout layout = router.layout();
+    SlotTable slots = layout.slots();
     Map<Integer, Part> open = new LinkedHashMap<>();
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
     for (KvRequest request : requests) {
-      if (!(request instanceof KvRequest.Write write)) {
+      if (!(request instanceof KvRequest.Write write) || !LevelCheck.allows(layout, write)) {
         answers.add(router.execute(request, remainingTime()));
         continue;
       }

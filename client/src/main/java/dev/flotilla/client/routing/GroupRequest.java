@@ -50,6 +50,15 @@ interface GroupRequest<A extends GroupAnswer> {
    */
   ByteString encode(@Nullable CallerIdentity identity);
 
+  /**
+   * The bytes for the next attempt, after one has met a lock.
+   *
+   * @param sent the bytes of the last attempt
+   */
+  default ByteString afterLock(ByteString sent, Reply reply) {
+    return sent;
+  }
+
   /** Reads a reply whose outcome is APPLIED. */
   A decode(int group, Reply reply) throws IOException;
 

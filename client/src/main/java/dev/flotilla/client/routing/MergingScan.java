@@ -107,7 +107,7 @@ public final class MergingScan implements PagedScan {
           .result()
           .thenCompose(result -> {
             if (result.failure() != null) {
-              return CompletableFuture.completedFuture(result.failure());
+              return CompletableFuture.completedFuture(cutShort(result.failure(), range));
             }
             ByteString next =
                 merge(result.answers().values().stream().map(KvAnswer.Keys.class::cast).toList());
@@ -118,6 +118,15 @@ public final class MergingScan implements PagedScan {
                 : round(
                     range.startingAt(next), Math.min(scan.limit(), 4 * keysEach), roundsLeft - 1);
           });
+    }
+
+    /** The keys before a lock that has not ended in time make a page. The next begins there. */
+    private KvAnswer cutShort(KvAnswer failure, KeyInterval unread) {
+      return failure instanceof KvAnswer.Failed failed
+              && failed.code() == FailureCode.KEY_LOCKED
+              && !keys.isEmpty()
+          ? new KvAnswer.Keys(0, 0, keys, shortened(unread.start()))
+          : failure;
     }
 
     private final class Lists implements EpochRound.Question<KvAnswer> {

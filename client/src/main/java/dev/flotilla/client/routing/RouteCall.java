@@ -47,7 +47,9 @@ final class RouteCall<A extends GroupAnswer> {
 
   private final Router router;
   private final GroupRequest<A> request;
-  private final ByteString body;
+
+  /** Only that of a read ever changes. */
+  private volatile ByteString body;
 
   /** The session that numbered the command; null = the caller did, or it is a query. */
   private final @Nullable ClientSession session;
@@ -248,6 +250,9 @@ final class RouteCall<A extends GroupAnswer> {
     RetryReason toWait = Waiting.reasonIn(result);
     if (toWait == RetryReason.WRONG_SHARD) {
       router.events.redirected(group.id);
+    }
+    if (toWait == RetryReason.KEY_LOCKED) {
+      body = request.afterLock(body, reply);
     }
     if (toWait != null) {
       awaitHandover(sent, toWait);

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
@@ -79,6 +80,11 @@ final class RouteTable implements LiveLayout {
   @Nullable GroupRoute route(GroupRequest<?> request) {
     State now = state;
     return now.routes.get(request.group(now.layout.slots()));
+  }
+
+  GroupRoute ownerOf(int slot) {
+    State now = state;
+    return Objects.requireNonNull(now.routes.get(now.layout.slots().groupOf(slot)));
   }
 
   /** See {@link Router#learn(Layout)}. */

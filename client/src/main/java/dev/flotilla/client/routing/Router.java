@@ -24,6 +24,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   final RouterEvents events;
   private final RouterEnvironment.Ticker ticker;
   private final long defaultTimeoutNanos;
+  private final Coordinator coordinator;
   private volatile Runnable onUnreachable = () -> {};
   private volatile String explanation = "";
 
@@ -50,6 +51,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
             (group, members) ->
                 new GroupRoute(
                     group, members, leaders, nodes, environment, options, this::unreachable));
+    this.coordinator = new Coordinator(this, environment, options);
   }
 
   /** A router whose layout has no cluster id. */
@@ -65,6 +67,18 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions call) {
+    Layout layout = layout();
+    if (!LevelCheck.allows(layout, request)) {
+      // Worth a retry: a router that has just started may not know the level yet.
+      KvAnswer.Failed refusal =
+          KvAnswer.Failed.notApplied(
+              0, 0, FailureCode.UNAVAILABLE, LevelCheck.refusal(layout, request));
+      events.refused(request.op(), refusal);
+      return CompletableFuture.completedFuture(refusal);
+    }
+    if (request instanceof KvRequest.Txn txn) {
+      return coordinator.execute(txn, call.identity(), timeoutNanos(call));
+    }
     SlotRequest toSlot = new SlotRequest(request);
     GroupRoute route = table.route(toSlot);
     return request instanceof KvRequest.Probe && route != null && route.kind == GroupKind.MVCC
@@ -98,7 +112,16 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   /** The steps that end a transaction whose coordinator is gone. */
   public LockSteps lockSteps() {
-    return new RoutedLockSteps(this);
+    return coordinator.steps;
+  }
+
+  /**
+   * Refuses further transactions and attempts. Completes when those under way have ended their
+   * locks, which they do after their answer. If the connections are closed before, those keys stay
+   * locked until the resolver finds them.
+   */
+  public CompletableFuture<Void> closeTransactions() {
+    return coordinator.close();
   }
 
   private CompletableFuture<KvAnswer> probeKeyspace(GroupRoute route, CallOptions call) {

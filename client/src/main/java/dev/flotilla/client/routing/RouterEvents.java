@@ -17,6 +17,15 @@ public interface RouterEvents {
 
   default void retried(int group, RetryReason reason) {}
 
+  /** An attempt of a transaction has to wait for others of this router that have its keys. */
+  default void attemptQueued() {}
+
+  /** A transaction begins to lock or to commit, for the first time or anew. */
+  default void attemptBegun() {}
+
+  /** A transaction was answered. It is also reported to {@link #finished}, as are its steps. */
+  default void transactionEnded(TxnPath path, KvAnswer answer) {}
+
   /** A request was answered, after it was sent or waited for a leader. */
   default void finished(Op op, GroupAnswer answer, long durationNanos) {}
 

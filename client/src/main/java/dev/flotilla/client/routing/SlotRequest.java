@@ -2,6 +2,7 @@ package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
@@ -16,6 +17,7 @@ import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.List;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.slot.Slots;
@@ -61,6 +63,8 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   public ByteString encode(@Nullable CallerIdentity identity) {
     return switch (request) {
       case KvRequest.Write write -> numbered(write.message().toBuilder(), identity);
+      case KvRequest.Read read when read.consistency() == Consistency.STALE ->
+          read.message().toBuilder().setIgnoresLocks(true).build().toByteString();
       case KvRequest.Read read -> read.message().toByteString();
       case KvRequest.Scan scan ->
           Query.newBuilder()
@@ -89,18 +93,41 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     if (identity == null) {
       throw new IllegalArgumentException("a command without an identity could not be retried");
     }
+    return number(command, identity).build().toByteString();
+  }
+
+  static Command.Builder number(Command.Builder command, CallerIdentity identity) {
     return command
         .setClientIdHigh(identity.clientHigh())
         .setClientIdLow(identity.clientLow())
         .setSeq(identity.seq())
-        .setAckedBelow(identity.ackedBelow())
-        .build()
-        .toByteString();
+        .setAckedBelow(identity.ackedBelow());
+  }
+
+  /**
+   * A read names the first lock that it has met in a slot. It then passes later ones, and so cannot
+   * starve: their transactions had not taken effect when it began.
+   */
+  @Override
+  public ByteString afterLock(ByteString sent, Reply reply) {
+    if (command()) {
+      return sent;
+    }
+    try {
+      Query query = Query.parseFrom(sent);
+      SlotLock met = QueryResult.parseFrom(reply.getResult()).getLocked().getLock();
+      return query.hasMetLock() && query.getMetLock().getSlot() == met.getSlot()
+          ? sent
+          : query.toBuilder().setMetLock(met).build().toByteString();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("both were written or read before", e);
+    }
   }
 
   /**
    * {@link FailureCode#WRONG_SHARD} and {@link FailureCode#SLOT_MOVING} mean that the group does
-   * not serve the slot: this attempt had no effect and may be sent again.
+   * not serve the slot, and {@link FailureCode#KEY_LOCKED} that a transaction has the key: this
+   * attempt had no effect and may be sent again.
    */
   @Override
   public KvAnswer decode(int group, Reply reply) throws IOException {
@@ -178,7 +205,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                   + result.getNumber()
                   + " bytes, more than a write returns; read it first");
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
-      case STATUS_SLOT_MOVING -> slotMoving(group, term);
+      case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
       case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
       case STATUS_INVALID -> invalid(group, term, result.getMessage());
       default -> unknownStatus(group, term, true);
@@ -190,7 +217,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_OK ->
           // A scan: found() has already read the answer to a successful read of a key.
           keys(group, term, result);
-      case STATUS_SLOT_MOVING -> slotMoving(group, term);
+      case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
       case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
       case STATUS_INVALID -> invalid(group, term, result.getMessage());
@@ -231,9 +258,10 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return Failed.notApplied(group, term, FailureCode.WRONG_SHARD, "it knows epoch " + epoch);
   }
 
-  private static KvAnswer slotMoving(int group, long term) {
-    return Failed.notApplied(
-        group, term, FailureCode.SLOT_MOVING, RetryReason.SLOT_MOVING.message());
+  /** A lock has the status of a move, for which the clients of earlier releases wait too. */
+  private static KvAnswer paused(int group, long term, boolean locked) {
+    RetryReason reason = locked ? RetryReason.KEY_LOCKED : RetryReason.SLOT_MOVING;
+    return Failed.notApplied(group, term, reason.code(), reason.message());
   }
 
   private static KvAnswer invalid(int group, long term, String message) {

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * ends. Immutable, so a {@link RouteCall} reads it under its monitor and uses it outside.
  *
  * <p>A request waits in one of two ways. After a <i>fault</i> it backs off, and has a limited
- * number of attempts. For a <i>handover</i> of its slot or of the leadership it waits until the
- * deadline, and uses up no attempts.
+ * number of attempts. For a <i>handover</i> of its slot, of a locked key or of the leadership it
+ * waits until the deadline, and uses up no attempts.
  */
 final class Waiting {
   /** Of a request whose first attempt has not ended. */
@@ -25,7 +25,7 @@ final class Waiting {
    * its failure code, is waited for like a handover, and does not count against a circuit breaker.
    */
   private static final Set<RetryReason> OF_A_KEY =
-      EnumSet.of(RetryReason.WRONG_SHARD, RetryReason.SLOT_MOVING);
+      EnumSet.of(RetryReason.WRONG_SHARD, RetryReason.SLOT_MOVING, RetryReason.KEY_LOCKED);
 
   private static final long MIN_HANDOVER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_HANDOVER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);

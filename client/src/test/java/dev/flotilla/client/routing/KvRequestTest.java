@@ -41,6 +41,8 @@ final class KvRequestTest {
             "probe",
             "get",
             "scan",
+            "txn",
+            "snapshot",
             "mvcc_command",
             "mvcc_query",
             "mvcc_watch");

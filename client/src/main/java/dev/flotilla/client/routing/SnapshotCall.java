@@ -1,0 +1,139 @@
+package dev.flotilla.client.routing;
+
+import dev.flotilla.client.routing.KvAnswer.Failed;
+import dev.flotilla.proto.kv.v1.Snapshot;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.TxnLimits;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * Reads keys at one instant without writing to any log. It reads all their groups, and then asks
+ * each for the keys' stamps again. If these are equal and no key had a lock with a write, all
+ * values held between the two rounds. One group needs one round.
+ *
+ * <p>Each round begins when all answers to the one before are there, so its fields need no lock.
+ */
+final class SnapshotCall {
+  private static final int MAX_FAILURES = 2;
+
+  /** A lock usually ends sooner. A busy key may never be free when a read arrives. */
+  static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private final Router router;
+  private final TxnPlan plan;
+  private final TxnDeadline deadline;
+  private final long startNanos;
+  private int failures;
+
+  /** Most snapshots are small, and nodes serve few requests for large answers at a time. */
+  private int valueBytes;
+
+  SnapshotCall(Router router, TxnPlan plan, TxnDeadline deadline) {
+    this.router = router;
+    this.plan = plan;
+    this.deadline = deadline;
+    this.startNanos = router.now();
+    this.valueBytes = Math.min(plan.valueLimit(), KvRequest.INLINE_BYTES);
+  }
+
+  /** Empty when the keys must be read with locks. Fails if an answer does not fit its step. */
+  CompletableFuture<Optional<KvAnswer>> run() {
+    List<TxnPart> parts = plan.parts(router.slots());
+    return round(
+        parts,
+        false,
+        first ->
+            parts.size() == 1
+                ? answer(parts, first)
+                : round(parts, true, second -> compare(parts, first, second)));
+  }
+
+  /** Asks all groups, and goes on with {@code next} if all have read their parts. */
+  private CompletableFuture<Optional<KvAnswer>> round(
+      List<TxnPart> parts,
+      boolean stampsOnly,
+      Function<List<StepAnswer>, CompletableFuture<Optional<KvAnswer>>> next) {
+    List<CompletableFuture<GroupAnswer>> sent =
+        parts.stream().map(part -> send(part, stampsOnly)).toList();
+    return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
+        .thenCompose(unused -> {
+          List<GroupAnswer> answers = sent.stream().map(CompletableFuture::join).toList();
+          for (GroupAnswer answer : answers) {
+            if (answer instanceof Failed failed) {
+              return end(failed);
+            }
+          }
+          List<StepAnswer> read = answers.stream().map(StepAnswer.class::cast).toList();
+          return read.stream()
+              .filter(answer -> !answer.isOk())
+              .min(Comparator.comparing(answer -> answer.obstacle() != null))
+              .map(this::onUnread)
+              .orElseGet(() -> next.apply(read));
+        });
+  }
+
+  private CompletableFuture<GroupAnswer> send(TxnPart part, boolean stampsOnly) {
+    Snapshot.Builder snapshot =
+        Snapshot.newBuilder()
+            .setPart(part.message().setMaxValueBytes(valueBytes))
+            .setStampsOnly(stampsOnly);
+    boolean large =
+        part.positions().size() > TxnLimits.MAX_KEPT_RESULTS
+            || (!stampsOnly && valueBytes > KvRequest.INLINE_BYTES);
+    return deadline.send(StepRequest.of(snapshot, part.firstSlot(), large));
+  }
+
+  private CompletableFuture<Optional<KvAnswer>> onUnread(StepAnswer answer) {
+    RetryReason obstacle = answer.obstacle();
+    if (obstacle != null) {
+      router.events.retried(answer.group(), obstacle);
+      if (obstacle == RetryReason.KEY_LOCKED && router.now() - startNanos >= MAX_LOCK_WAIT_NANOS) {
+        return needsLocks();
+      }
+      return deadline
+          .pause()
+          .thenCompose(hasTime -> hasTime ? run() : end(plan.blocked(answer, obstacle)));
+    }
+    if (answer.result().getStatus() == Status.STATUS_VALUE_TOO_LARGE
+        && valueBytes < plan.valueLimit()) {
+      valueBytes = plan.valueLimit();
+      return run();
+    }
+    // The whole snapshot fails at the instant at which this group was read.
+    return end(new TxnResults(plan).ofFailure(answer));
+  }
+
+  private CompletableFuture<Optional<KvAnswer>> compare(
+      List<TxnPart> parts, List<StepAnswer> first, List<StepAnswer> second) {
+    boolean unchanged =
+        IntStream.range(0, parts.size())
+            .allMatch(i -> first.get(i).stamps().equals(second.get(i).stamps()));
+    if (unchanged) {
+      return answer(parts, first);
+    }
+    failures++;
+    return failures < MAX_FAILURES ? run() : needsLocks();
+  }
+
+  private CompletableFuture<Optional<KvAnswer>> answer(List<TxnPart> parts, List<StepAnswer> read) {
+    TxnResults results = new TxnResults(plan);
+    for (int i = 0; i < parts.size(); i++) {
+      results.add(parts.get(i), read.get(i).result().getResultsList());
+    }
+    return end(results.ofSnapshot(read.getFirst()));
+  }
+
+  private static CompletableFuture<Optional<KvAnswer>> end(KvAnswer answer) {
+    return CompletableFuture.completedFuture(Optional.of(answer));
+  }
+
+  private static CompletableFuture<Optional<KvAnswer>> needsLocks() {
+    return CompletableFuture.completedFuture(Optional.empty());
+  }
+}

@@ -1,0 +1,290 @@
+package dev.flotilla.client.routing;
+
+import dev.flotilla.client.routing.KvAnswer.Failed;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Status;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt of a transaction: Prepare in all groups but the anchor's, Commit there, and then
+ * Resolve. It keeps three rules.
+ *
+ * <ol>
+ *   <li>A failure in Prepare goes through Commit too. An earlier try with the same number may have
+ *       caused it, and then the session has the true answer.
+ *   <li>The session's answer may be another attempt's. Only its own decision applies its locks.
+ *   <li>It drops its locks when it gives up, unless a copy of its Commit may still take effect.
+ *       Then only the resolver can end them.
+ * </ol>
+ *
+ * <p>Each step begins when all answers to the one before are there, so its fields need no lock.
+ */
+final class TxnAttempt {
+  /** How long it keeps its locks while it waits for another key. */
+  static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
+   * @param answer for the caller; if {@code repeatable}, only when no other attempt follows
+   * @param fence the next ballot must be higher
+   */
+  record Ending(KvAnswer answer, boolean repeatable, long fence) {}
+
+  private final Coordinator coordinator;
+  private final Router router;
+  private final TxnPlan plan;
+  private final TxnIdentity identity;
+  private final TxnDeadline deadline;
+  private final Attempt id;
+  private final TxnPart local;
+  private final List<TxnPart> others;
+  private final long startNanos;
+  private final TxnResults results;
+
+  /** The locks that its Prepares have reported. */
+  private final List<SlotLock> locks = new ArrayList<>();
+
+  /** The parts that it has locked, or may have. */
+  private final Set<TxnPart> maybeLocked = new LinkedHashSet<>();
+
+  private @Nullable CommandResult failure;
+
+  /** Whether a Commit may have taken effect, or still may, without its answer being known. */
+  private boolean inDoubt;
+
+  /** The locks of its decision, once the anchor has given the transaction's answer. */
+  private List<SlotLock> decision = List.of();
+
+  /**
+   * @param parts the anchor's first
+   */
+  TxnAttempt(
+      Coordinator coordinator,
+      TxnPlan plan,
+      TxnIdentity identity,
+      TxnDeadline deadline,
+      Attempt id,
+      List<TxnPart> parts) {
+    this.coordinator = coordinator;
+    this.router = coordinator.router;
+    this.plan = plan;
+    this.identity = identity;
+    this.deadline = deadline;
+    this.id = id;
+    this.local = parts.getFirst();
+    this.others = parts.subList(1, parts.size());
+    this.startNanos = router.now();
+    this.results = new TxnResults(plan);
+  }
+
+  /** Call {@link #release} afterwards. Fails if an answer does not fit its step. */
+  CompletableFuture<Ending> run() {
+    router.events.attemptBegun();
+    return others.isEmpty() ? commit() : prepare(others);
+  }
+
+  boolean isInDoubt() {
+    return inDoubt;
+  }
+
+  // ---- Prepare ----
+
+  private CompletableFuture<Ending> prepare(List<TxnPart> parts) {
+    List<CompletableFuture<GroupAnswer>> sent = parts.stream().map(this::sendPrepare).toList();
+    return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
+        .thenCompose(
+            unused -> onPrepared(parts, sent.stream().map(CompletableFuture::join).toList()));
+  }
+
+  private CompletableFuture<GroupAnswer> sendPrepare(TxnPart part) {
+    Prepare.Builder prepare =
+        Prepare.newBuilder().setAttempt(id).setPart(plan.message(part)).setKeep(plan.keep());
+    return deadline.send(
+        StepRequest.of(
+            Command.newBuilder().setPrepare(prepare), part.firstSlot(), plan.largeAnswer()));
+  }
+
+  private CompletableFuture<Ending> onPrepared(List<TxnPart> parts, List<GroupAnswer> answers) {
+    List<TxnPart> refused = new ArrayList<>();
+    KvAnswer fault = null;
+    Failed blocked = null;
+    boolean waits = true;
+    for (int i = 0; i < parts.size(); i++) {
+      TxnPart part = parts.get(i);
+      if (mayHaveLocked(answers.get(i))) {
+        maybeLocked.add(part);
+      }
+      if (!(answers.get(i) instanceof StepAnswer answer)) {
+        fault = (Failed) answers.get(i);
+        continue;
+      }
+      RetryReason obstacle = answer.obstacle();
+      if (answer.isOk()) {
+        results.add(part, answer.result().getResultsList());
+        locks.addAll(answer.result().getLocksList());
+      } else if (answer.result().hasFailedOp()) {
+        noteFailure(answer.result());
+      } else if (obstacle != null) {
+        refused.add(part);
+        blocked = meet(answer, obstacle);
+        waits &= mayWait(part, answer);
+      } else {
+        fault = results.ofFailure(answer);
+      }
+    }
+    noteFailure(results.excess());
+    if (failure != null) {
+      return commit(); // rule 1
+    }
+    if (fault != null) {
+      return end(fault);
+    }
+    return blocked == null ? commit() : waitOrGiveUp(waits, blocked, () -> prepare(refused));
+  }
+
+  private boolean mayHaveLocked(GroupAnswer answer) {
+    return answer instanceof StepAnswer step
+        ? step.isOk() || step.inDoubt() || step.result().getLocked().getAttempt().equals(id)
+        : answer.outcome().isUnknown();
+  }
+
+  private void noteFailure(@Nullable CommandResult next) {
+    if (next != null && (failure == null || next.getFailedOp() < failure.getFailedOp())) {
+      failure = next;
+    }
+  }
+
+  // ---- Commit ----
+
+  private CompletableFuture<Ending> commit() {
+    Command.Builder command = Command.newBuilder().setCommit(commitMessage());
+    if (!identity.addTo(command)) {
+      return end(
+          plan.failed(
+              router, FailureCode.OVERLOADED, "too many commands to the group are in flight"));
+    }
+    boolean doubtBefore = inDoubt;
+    inDoubt = plan.writes(); // until the answer says otherwise
+    return deadline
+        .send(StepRequest.of(command, plan.anchorSlot(), plan.largeAnswer()))
+        .thenCompose(answer -> {
+          inDoubt = plan.writes() && (doubtBefore || leavesDoubt(answer));
+          return answer instanceof StepAnswer step ? onCommitted(step) : end((Failed) answer);
+        });
+  }
+
+  private Commit.Builder commitMessage() {
+    Commit.Builder commit = Commit.newBuilder().setAttempt(id).setKeep(plan.keep());
+    if (failure != null) {
+      return commit.setFailure(failure);
+    }
+    commit.setPart(plan.message(local)).addAllLocks(locks);
+    return plan.keepsResults() ? commit.addAllPrepared(results.soFar()) : commit;
+  }
+
+  /** Whether some copy of the Commit is not known to have been refused. */
+  private static boolean leavesDoubt(GroupAnswer answer) {
+    if (!(answer instanceof StepAnswer step)) {
+      return answer.outcome().isUnknown();
+    }
+    boolean refused =
+        switch (step.result().getStatus()) {
+          case STATUS_FENCED, STATUS_SESSION_EXPIRED, STATUS_INVALID -> true;
+          default -> step.obstacle() != null;
+        };
+    return step.inDoubt() || !refused;
+  }
+
+  private CompletableFuture<Ending> onCommitted(StepAnswer answer) {
+    CommandResult result = answer.result();
+    RetryReason obstacle = answer.obstacle();
+    if (obstacle != null) {
+      return waitOrGiveUp(mayWait(local, answer), meet(answer, obstacle), this::commit);
+    }
+    if (result.getStatus() == Status.STATUS_FENCED) {
+      coordinator.ballots.follow(result.getFence());
+      String message = "the transaction was too slow to keep its locks";
+      Failed late = Failed.notApplied(answer.group(), answer.term(), FailureCode.TIMEOUT, message);
+      return CompletableFuture.completedFuture(new Ending(late, true, result.getFence()));
+    }
+    KvAnswer ofCommit = results.ofCommit(local, answer);
+    if (!(ofCommit instanceof Failed)) {
+      // The session has the answer now, so no copy of any Commit can change it.
+      inDoubt = false;
+      decision = result.getLocksList(); // rule 2
+    }
+    return end(ofCommit);
+  }
+
+  // ---- meeting a lock or a move ----
+
+  private Failed meet(StepAnswer refused, RetryReason obstacle) {
+    coordinator.ballots.follow(refused.result().getLocked().getAttempt().getBallot());
+    router.events.retried(refused.group(), obstacle);
+    return plan.blocked(refused, obstacle);
+  }
+
+  /** Whether it keeps its locks and asks again. Only the older of two does, so none deadlocks. */
+  private boolean mayWait(TxnPart part, StepAnswer refused) {
+    if (part.isSplit(router.slots())) {
+      return false;
+    }
+    if (inDoubt) {
+      return true; // it could not drop them, and the next attempt would meet them
+    }
+    CommandResult result = refused.result();
+    boolean isOlder = id.getBallot() < result.getLocked().getAttempt().getBallot();
+    return (result.hasLocked() ? isOlder : result.getStatus() != Status.STATUS_TOO_MANY_LOCKS)
+        && router.now() - startNanos < MAX_WAIT_NANOS;
+  }
+
+  private CompletableFuture<Ending> waitOrGiveUp(
+      boolean waits, Failed blocked, Supplier<CompletableFuture<Ending>> askAgain) {
+    return waits
+        ? deadline.pause().thenCompose(hasTime -> hasTime ? askAgain.get() : end(blocked))
+        : CompletableFuture.completedFuture(new Ending(blocked, true, 0));
+  }
+
+  private static CompletableFuture<Ending> end(KvAnswer answer) {
+    return CompletableFuture.completedFuture(new Ending(answer, false, 0));
+  }
+
+  // ---- Resolve ----
+
+  /** Ends its locks. Completes normally, when they are gone or left to the resolver. */
+  CompletableFuture<?> release() {
+    if (inDoubt) {
+      return CompletableFuture.completedFuture(false); // rule 3
+    }
+    if (decision.isEmpty()) {
+      return coordinator.steps.resolve(id, drops(), Coordinator.CLEAN_UP_NANOS);
+    }
+    return coordinator
+        .steps
+        .resolve(id, decision, Coordinator.CLEAN_UP_NANOS)
+        .thenAccept(allConfirmed -> {
+          if (allConfirmed) {
+            coordinator.decisions.add(id);
+          }
+        });
+  }
+
+  private List<SlotLock> drops() {
+    return maybeLocked.stream()
+        .flatMap(part -> part.slots().stream())
+        .map(slot -> SlotLock.newBuilder().setSlot(slot).build())
+        .toList();
+  }
+}

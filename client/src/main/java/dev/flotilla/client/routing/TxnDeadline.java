@@ -1,0 +1,59 @@
+package dev.flotilla.client.routing;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** The time that a transaction has, and its pauses. One thread at a time may use it. */
+final class TxnDeadline {
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long MAX_RESERVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private final Coordinator coordinator;
+  private final Router router;
+  private final long deadlineNanos;
+
+  /** A try just before the deadline would only turn a certain outcome into an unknown one. */
+  private final long lastTryNanos;
+
+  private long pausedNanos;
+
+  TxnDeadline(Coordinator coordinator, long timeoutNanos) {
+    this.coordinator = coordinator;
+    this.router = coordinator.router;
+    this.deadlineNanos = router.now() + timeoutNanos;
+    this.lastTryNanos = deadlineNanos - Math.min(timeoutNanos / 8, MAX_RESERVE_NANOS);
+  }
+
+  CompletableFuture<GroupAnswer> send(StepRequest step) {
+    if (deadlineNanos - router.now() > 0) {
+      return router.execute(step, deadlineNanos);
+    }
+    int group = step.group(router.slots());
+    return CompletableFuture.completedFuture(
+        KvAnswer.Failed.notApplied(
+            group, 0, KvAnswer.FailureCode.TIMEOUT, "no time was left for the next step"));
+  }
+
+  /** How long it may still wait for a key. */
+  long patienceNanos() {
+    return Math.max(0, lastTryNanos - router.now());
+  }
+
+  /**
+   * Pauses before another try, and tells whether there may be one. The pause grows with those so
+   * far. It varies, so that two transactions that are in each other's way do not meet again.
+   */
+  CompletableFuture<Boolean> pause() {
+    if (coordinator.isClosed()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    long usual = Math.clamp(pausedNanos / 4, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
+    long wanted = usual / 2 + coordinator.random.nextLong(usual);
+    long patience = patienceNanos();
+    pausedNanos += wanted;
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    router.timer.after(Math.min(wanted, patience), () -> over.complete(wanted < patience));
+    return over;
+  }
+}

@@ -1,0 +1,54 @@
+package dev.flotilla.client.routing;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import dev.flotilla.proto.kv.v1.Command;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * A 32-bit hash of a whole transaction, by which its session tells a retry from another request
+ * with the same number. All routers must compute the same hash, so this is a fixed format: the
+ * CRC-32C of each operation's kind and encoded fields, in the order of their numbers. An empty
+ * field counts as absent, because callers differ in whether they send an empty condition.
+ */
+final class TxnFingerprint {
+  private TxnFingerprint() {}
+
+  static int of(List<Command> ops) {
+    CRC32C hash = new CRC32C();
+    for (Command op : ops) {
+      try {
+        add(op, hash);
+      } catch (IOException e) {
+        throw new IllegalStateException("a message cannot be read from its own bytes", e);
+      }
+    }
+    return (int) hash.getValue();
+  }
+
+  private static void add(Command op, CRC32C hash) throws IOException {
+    int kind = op.getOpCase().getNumber();
+    // The zero, which no field begins with, separates two operations.
+    hash.update(ByteBuffer.allocate(1 + Integer.BYTES).put((byte) 0).putInt(kind).flip());
+    byte[] bytes = op.toByteArray();
+    CodedInputStream in = CodedInputStream.newInstance(bytes);
+    for (int tag = in.readTag(); WireFormat.getTagFieldNumber(tag) != kind; tag = in.readTag()) {
+      in.skipField(tag);
+    }
+    in.pushLimit(in.readRawVarint32());
+    while (!in.isAtEnd()) {
+      int start = in.getTotalBytesRead();
+      int tag = in.readTag();
+      boolean isEmpty =
+          WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
+              && bytes[in.getTotalBytesRead()] == 0;
+      in.skipField(tag);
+      if (!isEmpty) {
+        hash.update(bytes, start, in.getTotalBytesRead() - start);
+      }
+    }
+  }
+}

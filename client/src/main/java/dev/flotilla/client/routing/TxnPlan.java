@@ -1,0 +1,111 @@
+package dev.flotilla.client.routing;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.KvAnswer.Failed;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.slot.Slots;
+import java.util.List;
+
+/** What all attempts of a transaction have in common, whatever the layout. */
+final class TxnPlan {
+  private final List<Command> ops;
+  private final int[] slots;
+  private final Keep keep;
+  private final int valueLimit;
+  private final boolean largeAnswer;
+
+  /**
+   * @param txn valid, and not empty
+   */
+  TxnPlan(KvRequest.Txn txn) {
+    ops = txn.ops();
+    slots = new int[ops.size()];
+    for (int i = 0; i < slots.length; i++) {
+      slots[i] = Slots.of(key(i));
+    }
+    if (txn.writes()) {
+      keep = txn.outcomeOnly() ? Keep.KEEP_OUTCOME : Keep.KEEP_RESULTS;
+    } else {
+      keep = Keep.KEEP_NOTHING;
+    }
+    valueLimit = txn.valueLimit();
+    largeAnswer = txn.largeAnswer() || ops.size() > TxnLimits.MAX_KEPT_RESULTS;
+  }
+
+  private ByteString key(int op) {
+    return CommandOperation.of(ops.get(op)).key(ops.get(op));
+  }
+
+  /** It must not depend on the layout, because its session answers a retry at any router. */
+  int anchorSlot() {
+    return slots[0];
+  }
+
+  /** The first part is the anchor's. */
+  List<TxnPart> parts(SlotTable table) {
+    return TxnPart.divide(ops, slots, table);
+  }
+
+  List<Command> ops() {
+    return ops;
+  }
+
+  Keep keep() {
+    return keep;
+  }
+
+  boolean writes() {
+    return keep != Keep.KEEP_NOTHING;
+  }
+
+  boolean keepsResults() {
+    return keep == Keep.KEEP_RESULTS;
+  }
+
+  /** A part as Prepare and Commit carry it. */
+  Part.Builder message(TxnPart part) {
+    return writes() ? part.message() : part.message().setMaxValueBytes(valueLimit);
+  }
+
+  /** The limit of the values in its answer. */
+  int valueLimit() {
+    return valueLimit;
+  }
+
+  boolean largeAnswer() {
+    return largeAnswer;
+  }
+
+  /** What to answer if the obstacle that a step has met stays until the deadline. */
+  Failed blocked(StepAnswer refused, RetryReason obstacle) {
+    String message =
+        switch (obstacle) {
+          case KEY_LOCKED ->
+              "another transaction has locked the key of operation "
+                  + indexOf(refused.result().getLocked().getKey());
+          case OVERLOADED -> "too many keys of the group are locked";
+          default -> obstacle.message();
+        };
+    return Failed.notApplied(refused.group(), refused.term(), obstacle.code(), message);
+  }
+
+  private int indexOf(ByteString key) {
+    int op = 0;
+    while (op < ops.size() - 1 && !key(op).equals(key)) {
+      op++;
+    }
+    return op;
+  }
+
+  /** A failure that no group has reported. */
+  Failed failed(Router router, FailureCode code, String message) {
+    int group = router.slots().groupOf(anchorSlot());
+    return Failed.notApplied(group, router.leaders.term(group), code, message);
+  }
+}
