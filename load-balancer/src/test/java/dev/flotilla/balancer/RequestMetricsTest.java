@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.Op;
+import dev.flotilla.client.routing.TxnPath;
 import dev.flotilla.proto.operation.CommandOperation;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -52,6 +53,27 @@ class RequestMetricsTest {
         new KvAnswer.Failed(GROUP, 3, FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED, "no leader"));
     assertThat(requests(OutcomeCode.NOT_APPLIED)).isOne();
     assertThat(timed()).isZero();
+  }
+
+  @Test
+  void aTransactionIsCountedOnceAndItsStepsAreNot() {
+    KvAnswer locked =
+        new KvAnswer.Failed(GROUP, 3, FailureCode.KEY_LOCKED, OutcomeCode.NOT_APPLIED, "locked");
+    metrics.attemptQueued();
+    metrics.attemptBegun();
+    metrics.attemptBegun();
+    metrics.finished(Op.of(CommandOperation.PREPARE), locked, 1);
+    metrics.finished(Op.TXN, locked, 1);
+    metrics.transactionEnded(TxnPath.SEVERAL_GROUPS, locked);
+
+    assertThat(count("transactions", "path", "several_groups", "outcome", "not_applied")).isOne();
+    assertThat(count("failures", "code", "key_locked")).isOne();
+    assertThat(count("transaction_attempts")).isEqualTo(2);
+    assertThat(count("transaction_waits")).isOne();
+  }
+
+  private double count(String name, String... tags) {
+    return registry.get("flotilla_balancer_" + name).tags(tags).counter().count();
   }
 
   @Test

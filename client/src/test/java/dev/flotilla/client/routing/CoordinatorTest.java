@@ -1,0 +1,180 @@
+package dev.flotilla.client.routing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.proto.operation.TxnLimits;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+
+/** Which transactions a router admits, in which order they start, and how it closes. */
+class CoordinatorTest extends TxnScene {
+  private static Command put(String key, int valueBytes) {
+    Put.Builder put = Put.newBuilder().setKey(bytes(key));
+    return Command.newBuilder()
+        .setPut(put.setValue(ByteString.copyFrom(new byte[valueBytes])))
+        .build();
+  }
+
+  private void commitWithALockOnY() {
+    take("prepare", 2).answer(ok(1).addLocks(lock(Y, 5)));
+    take("commit", 1).answer(ok(1, 1).addLocks(lock(Y, 5)));
+  }
+
+  private void assertRefused(List<Command> ops, int op, FailureCode code, String cause) {
+    KvAnswer.OpFailed refusal = opFailed(txn(ops.toArray(Command[]::new)));
+
+    assertThat(refusal.op()).isEqualTo(op);
+    assertThat(((KvAnswer.Failed) refusal.cause()).code()).isEqualTo(code);
+    assertThat(((KvAnswer.Failed) refusal.cause()).message()).contains(cause);
+    assertThat(sent()).isEmpty();
+  }
+
+  @Test
+  void whatNoClusterWouldTakeIsRefusedWithItsOperationAndCause() {
+    Command tick = Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
+    Command.Builder restored = put(Y, 1).toBuilder();
+    restored.getPutBuilder().setRestoredRevision(5);
+
+    assertRefused(Collections.nCopies(1_001, add(X)), 1_000, FailureCode.TOO_LARGE, "1001");
+    assertRefused(Collections.nCopies(5, put(X, 1 << 20)), 3, FailureCode.TOO_LARGE, "4194304");
+    assertRefused(List.of(add(X), tick), 1, FailureCode.BAD_REQUEST, "probe");
+    assertRefused(List.of(add(X), add("")), 1, FailureCode.BAD_REQUEST, "the key is empty");
+    assertRefused(List.of(restored.build()), 0, FailureCode.BAD_REQUEST, "revision");
+  }
+
+  @Test
+  void theLimitsThemselvesAreAllowed() {
+    assertThat(new KvRequest.Txn(Collections.nCopies(1_000, add(X))).refusal()).isNull();
+    assertThat(new KvRequest.Txn(Collections.nCopies(16_384, add(X)), 1, true).refusal()).isNull();
+    assertThat(new KvRequest.Txn(List.of(put("k", TxnLimits.MAX_BYTES - 1))).refusal()).isNull();
+    assertThat(numbers(txn())).isEmpty();
+  }
+
+  @Test
+  void belowItsLevelNothingIsSentAndTheAnswerSaysWhatToRun() {
+    router = router(RouterOptions.defaults(), Levels.V0_3);
+    Command.Builder keepsTtl = put(X, 1).toBuilder();
+    keepsTtl.getPutBuilder().setKeepTtl(true);
+    KvRequest old = new KvRequest.Write(put(X, 1));
+    List<CompletableFuture<KvAnswer>> batch =
+        router.executeAll(List.of(old, new KvRequest.Write(keepsTtl), old), CallOptions.DEFAULT);
+
+    assertThat(take("batch", 1).command().getBatch().getCommandsCount()).isEqualTo(2);
+    for (CompletableFuture<KvAnswer> answer : List.of(txn(add(X)), txn(get(X)), batch.get(1))) {
+      assertThat(failure(answer)).isEqualTo("UNAVAILABLE not_applied");
+      assertThat(RouterScene.failed(answer).message())
+          .contains("needs level 5", "at level 4", "flotilla upgrade finalize");
+    }
+    assertThat(sent()).isEmpty();
+  }
+
+  @Test
+  void theFingerprintCoversEveryFieldAndTheOrderButNoEmptyCondition() {
+    Command.Builder empty = put(X, 1).toBuilder();
+    empty.getPutBuilder().setCondition(Condition.getDefaultInstance());
+    Command.Builder ifAbsent = put(X, 1).toBuilder();
+    ifAbsent.getPutBuilder().setCondition(Conditions.changeRevisionIs(0));
+
+    assertThat(TxnFingerprint.of(List.of(empty.setSeq(3).build())))
+        .isEqualTo(TxnFingerprint.of(List.of(put(X, 1))));
+    assertThat(
+            Stream.of(
+                    List.of(put(X, 1)),
+                    List.of(put(X, 2)),
+                    List.of(put(X, 0)),
+                    List.of(get(X)),
+                    List.of(ifAbsent.build()),
+                    List.of(add(X), add(Y)),
+                    List.of(add(Y), add(X)))
+                .map(TxnFingerprint::of))
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void theFingerprintIsAFixedFormat() {
+    CRC32C expected = new CRC32C();
+    expected.update(new byte[] {0, 0, 0, 0, 5, 0x0a, 1, 'k', 0x10, 2});
+
+    assertThat(TxnFingerprint.of(List.of(add("k")))).isEqualTo((int) expected.getValue());
+  }
+
+  @Test
+  void theNextAttemptOnALockedKeyStartsWhenResolveIsAnswered() {
+    var unused = txn(add(X), add(Y));
+    unused = txn(add(Z), add(Y));
+    unused = txn(add(Y), add(Y2));
+    commitWithALockOnY();
+    pass(100);
+    assertThat(sent()).containsExactly("resolve 2");
+    take("resolve", 2).answer(ok());
+
+    assertThat(sent()).containsExactly("prepare 2");
+    assertThat(events).filteredOn("queued"::equals).hasSize(2);
+  }
+
+  @Test
+  void transactionsThatShareOnlyTheirFirstKeyRunTogether() {
+    var unused = txn(add(X), add(Y));
+    unused = txn(add(X), add(Z));
+    unused = txn(add(X), add(X2));
+
+    assertThat(sent()).containsExactly("prepare 2", "prepare 3", "commit 1");
+  }
+
+  @Test
+  void aTransactionCountsAgainstTheLimitUntilItsLocksAreEnded() {
+    router = router(RouterOptions.defaults().withMaxInFlightPerGroup(1), Levels.V0_4);
+    for (int i = 0; i < 4; i++) {
+      assertThat(txn(add(X), add(Y))).isNotDone();
+    }
+    commitWithALockOnY();
+    assertThat(failure(txn(add(X), add(Y)))).isEqualTo("OVERLOADED not_applied");
+    take("resolve", 2).answer(ok());
+
+    assertThat(txn(add(X), add(Y))).isNotDone();
+  }
+
+  @Test
+  void theBytesOfWaitingTransactionsAreLimited() {
+    Command large = put(X, TxnLimits.MAX_BYTES - 1_000);
+    List<CompletableFuture<KvAnswer>> answers =
+        Stream.generate(() -> txn(large, add(Y))).limit(65).toList();
+
+    assertThat(answers.subList(0, 63)).noneMatch(CompletableFuture::isDone);
+    assertThat(failure(answers.getLast())).isEqualTo("OVERLOADED not_applied");
+  }
+
+  @Test
+  void closingEndsTheLocksAndDecisionsOfWhatIsUnderWayAndStartsNothing() {
+    CompletableFuture<KvAnswer> running = txn(add(X), add(Y));
+    CompletableFuture<KvAnswer> queued = txn(add(X), add(Y));
+    CompletableFuture<Void> closed = router.closeTransactions();
+    assertThat(failure(txn(add(Z)))).isEqualTo("UNAVAILABLE not_applied");
+    commitWithALockOnY();
+    take("resolve", 2).answer(ok());
+
+    assertThat(numbers(running)).hasSize(2);
+    assertThat(failure(queued)).isEqualTo("UNAVAILABLE not_applied");
+    assertThat(sent()).containsExactly("forget 1");
+    assertThat(closed).isNotDone();
+    take("forget", 1).answer(ok());
+    assertThat(closed).isCompleted();
+  }
+
+  @Test
+  void aRouterWithoutTransactionsClosesAtOnce() {
+    assertThat(router.closeTransactions()).isCompleted();
+  }
+}
