@@ -3,7 +3,6 @@ package dev.flotilla.kv;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.mvcc.v1.Event;
@@ -76,10 +75,7 @@ final class ChangeHistory {
   }
 
   void put(byte[] recordKey, long revision, @Nullable ByteString value) {
-    ByteString key =
-        UnsafeByteOperations.unsafeWrap(
-            recordKey, KeyCodec.HEAD_BYTES, KeyCodec.userKeyBytes(recordKey));
-    add(key, revision, value);
+    add(KeyCodec.userKey(recordKey), revision, value);
   }
 
   private void add(ByteString key, long revision, @Nullable ByteString value) {

@@ -9,16 +9,19 @@ import dev.flotilla.kv.operation.CommandFingerprint;
 import dev.flotilla.kv.operation.KeyOperation;
 import dev.flotilla.kv.operation.KeyOperations;
 import dev.flotilla.kv.operation.KeyResult;
+import dev.flotilla.kv.operation.TxnAnswer;
 import dev.flotilla.kv.record.KeyCodec;
-import dev.flotilla.kv.record.RecordFormat;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.kv.txn.AnchorSteps;
+import dev.flotilla.kv.txn.LockSteps;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.Status;
@@ -35,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * (H30).
  *
  * <p>Checks run in this order: valid command; slot served now, when the command is applied, not
- * when it was sent; size limits; duplicate; condition. Answers of the checks before the duplicate
- * check are not stored in the session: a retry fails again, or goes to the slot's owner.
+ * when it was sent; size limits; duplicate; lock; condition. Only the answer of the last check is
+ * stored in the session. After the others, a retry fails again, or goes to the slot's owner.
  */
 final class CommandExecutor {
   /** Limits the answer that a session stores for a batch. */
@@ -47,6 +50,8 @@ final class CommandExecutor {
   private final Runnable reclaimSpace;
   private final SessionTable sessions;
   private final KeyValues keyValues;
+  private final LockSteps lockSteps;
+  private final AnchorSteps anchorSteps;
   private final MoveExecutor moves;
 
   /** False while commands of format 1 are executed. */
@@ -55,7 +60,7 @@ final class CommandExecutor {
   CommandExecutor(
       KvEngine engine,
       KvState state,
-      SessionTable sessions,
+      RecordStore records,
       KeyValues keyValues,
       MoveExecutor moves,
       Runnable reclaimSpace) {
@@ -63,8 +68,10 @@ final class CommandExecutor {
     this.engine = engine;
     this.moves = moves;
     this.state = state;
-    this.sessions = sessions;
+    this.sessions = records.sessions();
     this.keyValues = keyValues;
+    lockSteps = new LockSteps(keyValues, records);
+    anchorSteps = new AnchorSteps(keyValues, records);
   }
 
   /**
@@ -99,6 +106,14 @@ final class CommandExecutor {
     }
     return switch (command.getOpCase()) {
       case BATCH -> batch(command, command.getBatch());
+      case PREPARE -> lockSteps.prepare(command.getPrepare());
+      case COMMIT ->
+          anchorSteps.commit(
+              command.getCommit(), hasSession(command) ? new AnchorSession(command) : null);
+      case RESOLVE -> lockSteps.resolve(command.getResolve());
+      case FORGET -> anchorSteps.forget(command.getForget());
+      case ABORT -> anchorSteps.abort(command.getAbort().getAttempt());
+      case CHECK, READ -> invalid("this operation exists only in a transaction");
       case ASSIGN_SLOTS ->
           fromClient ? invalid("clients may not assign slots") : assign(command.getAssignSlots());
       case TICK -> {
@@ -112,7 +127,11 @@ final class CommandExecutor {
     };
   }
 
-  /** Deletes free disk space, and so do ticks, which remove expired keys, and moves to others. */
+  /**
+   * Deletes free disk space, and so do ticks, which remove expired keys, and moves to others. The
+   * steps that end a transaction count too: until they apply, its keys can be neither read nor
+   * deleted.
+   */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
     if (command == null) {
@@ -122,12 +141,16 @@ final class CommandExecutor {
     return operation != null
         ? operation.freesSpace()
         : command.hasTick()
+            || command.hasResolve()
+            || command.hasForget()
+            || command.hasAbort()
             || (command.getOpCase() == Command.OpCase.OP_NOT_SET && MoveExecutor.freesSpace(bytes));
   }
 
   private CommandResult write(KeyOperation operation, Command command) {
     return switch (check(operation, command)) {
       case Refused refused -> refused.answer();
+      case Locked locked -> meet(locked.lock(), command);
       case Accepted accepted ->
           hasSession(command)
               ? once(
@@ -145,7 +168,7 @@ final class CommandExecutor {
       return invalid("the batch's slot or size is out of range");
     }
     if (!state.serves(batch.getSessionSlot())) {
-      return withEpoch(state.refusal(slot));
+      return keyValues.refusal(slot);
     }
     return hasSession(command)
         ? once(command, slot, () -> applyAll(batch))
@@ -173,6 +196,8 @@ final class CommandExecutor {
 
   private record Accepted(int slot, ByteString key) implements Write {}
 
+  private record Locked(KeyLock lock) implements Write {}
+
   private record Refused(CommandResult answer) implements Write {
     Refused(String reason) {
       this(invalid(reason));
@@ -180,34 +205,50 @@ final class CommandExecutor {
   }
 
   private Write check(KeyOperation operation, Command command) {
-    String problem = operation.problem(command);
+    ByteString key = operation.description().key(command);
+    String problem = OperationChecks.ofForm(operation, command, key);
     if (problem != null) {
       return new Refused(problem);
-    }
-    long ttlMillis = operation.ttlMillis(command);
-    if (ttlMillis < 0 || ttlMillis > RecordFormat.MAX_TTL_MILLIS) {
-      return new Refused("the time to live is out of range");
-    }
-    ByteString key = operation.description().key(command);
-    if (key.isEmpty()) {
-      return new Refused("the key is empty");
     }
     int slot = Slots.of(key.toByteArray());
     state.countRequest(slot);
     if (!state.serves(slot)) {
-      return new Refused(withEpoch(state.refusal(slot)));
+      return new Refused(keyValues.refusal(slot));
     }
-    KvSettings settings = state.slotTable().settings();
-    if (key.size() > settings.maxKeyBytes()) {
-      return new Refused("the key is too long");
+    problem = OperationChecks.ofLimits(operation, command, key, state.slotTable().settings());
+    if (problem != null) {
+      return new Refused(problem);
     }
-    if (operation.maxValueBytes(command) > settings.maxValueBytes()) {
-      return new Refused("the value is too long");
+    KeyLock lock = state.locks().on(slot, key);
+    return lock == null ? new Accepted(slot, key) : new Locked(lock);
+  }
+
+  /** A write that has taken effect before the lock was taken need not wait. */
+  private CommandResult meet(KeyLock lock, Command command) {
+    CommandResult earlier = hasSession(command) ? earlier(command, lock.lock().getSlot()) : null;
+    return earlier != null
+        ? earlier
+        : withEpoch(Status.STATUS_SLOT_MOVING).toBuilder().setLocked(lock.toProto()).build();
+  }
+
+  private final class AnchorSession implements AnchorSteps.Answers {
+    private final Command command;
+    private final int anchor;
+
+    AnchorSession(Command command) {
+      this.command = command;
+      anchor = command.getCommit().getAttempt().getAnchorSlot();
     }
-    if (isSetToFalse(operation.description().condition(command))) {
-      return new Refused("the condition is set to false");
+
+    @Override
+    public @Nullable CommandResult earlier() {
+      return CommandExecutor.this.earlier(command, anchor);
     }
-    return new Accepted(slot, key);
+
+    @Override
+    public void remember(CommandResult answer) {
+      sessions.once(numbered(command, anchor), () -> TxnAnswer.encode(answer));
+    }
   }
 
   private static boolean hasSession(Command command) {
@@ -215,23 +256,32 @@ final class CommandExecutor {
   }
 
   private CommandResult once(Command command, int slot, Supplier<byte[]> effect) {
-    SessionTable.Answer answer =
-        sessions.once(
-            new SessionTable.NumberedCommand(
-                KeyCodec.session(slot, command.getClientIdHigh(), command.getClientIdLow()),
-                command.getSeq(),
-                command.getAckedBelow(),
-                fingerprints ? CommandFingerprint.of(command) : ExecutedCommand.NO_FINGERPRINT),
-            effect);
+    return result(command, sessions.once(numbered(command, slot), effect));
+  }
+
+  private @Nullable CommandResult earlier(Command command, int slot) {
+    SessionTable.Answer answer = sessions.earlier(numbered(command, slot));
+    return answer == null ? null : result(command, answer);
+  }
+
+  private SessionTable.NumberedCommand numbered(Command command, int slot) {
+    return new SessionTable.NumberedCommand(
+        KeyCodec.session(slot, command.getClientIdHigh(), command.getClientIdLow()),
+        command.getSeq(),
+        command.getAckedBelow(),
+        fingerprints ? CommandFingerprint.of(command) : ExecutedCommand.NO_FINGERPRINT);
+  }
+
+  private static CommandResult result(Command command, SessionTable.Answer answer) {
     return switch (answer) {
       // Fingerprints can collide, and those of format 1 match every command.
       case SessionTable.Given given
-          when BatchResult.isOfBatch(given.bytes()) != command.hasBatch() ->
+          when BatchResult.isOfBatch(given.bytes()) != command.hasBatch()
+              || TxnAnswer.isOfTransaction(given.bytes()) != command.hasCommit() ->
           invalid("this client has sent another command with the number " + command.getSeq());
-      case SessionTable.Given given ->
-          command.hasBatch()
-              ? BatchResult.toProto(given.bytes())
-              : KeyResult.decode(given.bytes()).toProto();
+      case SessionTable.Given given when command.hasCommit() -> TxnAnswer.decode(given.bytes());
+      case SessionTable.Given given when command.hasBatch() -> BatchResult.toProto(given.bytes());
+      case SessionTable.Given given -> KeyResult.decode(given.bytes()).toProto();
       case SessionTable.Expired _ ->
           CommandResult.newBuilder().setStatus(Status.STATUS_SESSION_EXPIRED).build();
       case SessionTable.Invalid invalid -> invalid(invalid.reason());
@@ -277,13 +327,5 @@ final class CommandExecutor {
     } catch (IllegalArgumentException e) {
       return null;
     }
-  }
-
-  private static boolean isSetToFalse(Condition condition) {
-    return switch (condition.getTestCase()) {
-      case ABSENT -> !condition.getAbsent();
-      case PRESENT -> !condition.getPresent();
-      case REVISION_IS, CHANGE_REVISION_IS, TEST_NOT_SET -> false;
-    };
   }
 }

@@ -4,14 +4,18 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.List;
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.range.RangeOrder;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lists one page of keys from the ordered key index. The page limits bound the work, so a listing
@@ -30,6 +34,7 @@ final class KeyListing {
   private final KvEngine engine;
   private final KvState state;
   private final long nowMillis;
+  private final Query query;
   private final List list;
   private final KeyInterval range;
   private final QueryResult.Builder result;
@@ -42,11 +47,12 @@ final class KeyListing {
   private long pageBytes;
   private long readBytes;
 
-  KeyListing(KvEngine engine, KvState state, List list, long nowMillis) {
+  KeyListing(KvEngine engine, KvState state, Query query, long nowMillis) {
     this.engine = engine;
     this.state = state;
     this.nowMillis = nowMillis;
-    this.list = list;
+    this.query = query;
+    this.list = query.getList();
     this.range = new KeyInterval(list.getFrom(), list.getTo().isEmpty() ? null : list.getTo());
     this.result =
         QueryExecutor.result(state, Status.STATUS_OK, nowMillis)
@@ -66,7 +72,11 @@ final class KeyListing {
         end == null ? RecordKeys.afterArea(KeyCodec.ORDERED) : KeyCodec.ordered(end),
         (key, _) -> collect(key));
     int count = truncated ? names.size() - 1 : names.size();
+    KeyLock lock = firstLock(truncated ? names.getLast() : end);
     for (int i = 0; i < count; i++) {
+      if (lock != null && RangeOrder.BYTES.compare(names.get(i), lock.key()) >= 0) {
+        break;
+      }
       if (i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
         engine.willRead(() -> likelyReads(count));
       }
@@ -74,7 +84,29 @@ final class KeyListing {
         return result.setNextKey(names.get(i)).build();
       }
     }
+    if (lock != null) {
+      return result.getKeysCount() > 0
+          ? result.setNextKey(lock.key()).build()
+          : result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
+    }
     return truncated ? result.setNextKey(names.getLast()).build() : result.build();
+  }
+
+  /**
+   * The first lock that the page must not pass. Its key may be absent, and so in no index.
+   *
+   * @param end of the page, exclusive; null = none
+   */
+  private @Nullable KeyLock firstLock(@Nullable ByteString end) {
+    for (KeyLock lock : state.locks().from(range.start())) {
+      if (end != null && RangeOrder.BYTES.compare(lock.key(), end) >= 0) {
+        break;
+      }
+      if (state.serves(lock.lock().getSlot()) && QueryExecutor.waitsFor(lock, query, nowMillis)) {
+        return lock;
+      }
+    }
+    return null;
   }
 
   private java.util.List<byte[]> likelyReads(int count) {

@@ -1,17 +1,23 @@
 package dev.flotilla.kv;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.operation.Evaluation;
 import dev.flotilla.kv.operation.KeyOperation;
+import dev.flotilla.kv.operation.KeyOperations;
 import dev.flotilla.kv.operation.KeyResult;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.txn.TxnGroup;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.operation.CommandOperation;
+import org.jspecify.annotations.Nullable;
 
 /** Evaluates operations on the keys of a group, and stores their writes. */
-final class KeyValues {
+final class KeyValues implements TxnGroup {
   private final KvState state;
   private final RecordStore records;
 
@@ -30,18 +36,19 @@ final class KeyValues {
             isNew ? null : records.data(key), state.revision(slot) + 1, state.clockMillis());
     Evaluation evaluation = operation.evaluate(command, before);
     if (evaluation.write() != null) {
+      state.raiseRevision(slot, evaluation.write().slotRevision());
       store(key, before, evaluation.write());
     }
     return evaluation.result();
   }
 
-  private void store(byte[] key, KeyState before, KeyWrite write) {
+  @Override
+  public void store(byte[] key, KeyState before, KeyWrite write) {
     DataRecord stored = before.stored();
     DataRecord record = write.record();
     if (stored != null && before.live() == null) {
       state.history().remove(key, stored.revision()); // it has expired and was not swept yet
     }
-    state.raiseRevision(KeyCodec.slotOf(key), write.slotRevision());
     records.replace(key, stored, record);
     if (!write.isEvent()) {
       return;
@@ -51,5 +58,48 @@ final class KeyValues {
     } else {
       state.history().put(key, record.revision(), record.value());
     }
+  }
+
+  @Override
+  public long clockMillis() {
+    return state.clockMillis();
+  }
+
+  @Override
+  public boolean serves(int slot) {
+    return state.serves(slot);
+  }
+
+  @Override
+  public CommandResult refusal(int slot) {
+    return CommandResult.newBuilder()
+        .setStatus(state.refusal(slot))
+        .setEpoch(state.slotTable().epoch())
+        .build();
+  }
+
+  @Override
+  public long revision(int slot) {
+    return state.revision(slot);
+  }
+
+  @Override
+  public void raiseRevision(int slot) {
+    state.raiseRevision(slot, 0);
+  }
+
+  @Override
+  public void countRequest(int slot) {
+    state.countRequest(slot);
+  }
+
+  @Override
+  public @Nullable String problem(Command command) {
+    KeyOperation write = KeyOperations.of(command);
+    ByteString key = CommandOperation.of(command).key(command);
+    String problem = OperationChecks.ofForm(write, command, key);
+    return problem != null
+        ? problem
+        : OperationChecks.ofLimits(write, command, key, state.slotTable().settings());
   }
 }

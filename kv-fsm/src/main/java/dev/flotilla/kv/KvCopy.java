@@ -5,7 +5,6 @@ import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.move.Transfer.Phase;
 import dev.flotilla.kv.move.Transfers;
-import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
@@ -110,6 +109,16 @@ public final class KvCopy {
     return state.keyBytes();
   }
 
+  /** Includes those of slots that are not served. */
+  public int lockedKeys() {
+    return state.locks().lockedKeys();
+  }
+
+  /** Includes those of slots that are not served. */
+  public int decisions() {
+    return state.locks().decisions().size();
+  }
+
   /** Sizes of a key and of a value, in bytes. */
   public record Sizes(long key, long value) {
     public Sizes max(Sizes other) {
@@ -124,8 +133,9 @@ public final class KvCopy {
         0,
         Slots.COUNT,
         (key, value) -> {
-          if (RecordKind.of(key) == RecordKind.DATA) {
-            Sizes own = new Sizes(KeyCodec.userKeyBytes(key), DataRecord.parse(value).valueBytes());
+          RecordKind kind = RecordKind.of(key);
+          if (kind.countedKeys() > 0) {
+            Sizes own = new Sizes(KeyCodec.userKeyBytes(key), kind.parse(value).valueBytes());
             largest[0] = largest[0].max(own);
           }
           return true;
@@ -166,6 +176,11 @@ public final class KvCopy {
               });
         });
     writer.finish();
+  }
+
+  /** It needs no index, so it works on the copies of {@link #save} too. */
+  void scanDecisions(int slot, KvEngine.Visitor visitor) {
+    engine.scan(KeyCodec.firstDecision(slot), KeyCodec.fence(slot), visitor);
   }
 
   /** Visits the records of the slots from one (inclusive) to another (exclusive). */

@@ -3,20 +3,29 @@ package dev.flotilla.kv;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.record.FenceRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.record.RecordValue;
+import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.StateDigest;
+import dev.flotilla.kv.txn.LockSteps;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.slot.SlotRange;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 
 /**
  * Makes the first state of a group from the slots of old ones. Keys keep their revisions, and
- * sessions are kept. No move is under way.
+ * sessions are kept. No move is under way. Locks and decisions stay until {@link #endTransactions}.
  *
  * @param origin the position of the state. Its index also becomes the revision of every slot, so it
  *     must be above every revision that the slots ever had
@@ -31,6 +40,9 @@ public record KvRestore(
     List<SlotRange> slots,
     long ttlShiftMillis,
     long lastMoveId) {
+
+  /** How many locked keys belonged to transactions that had committed, and how many did not. */
+  public record Ended(int applied, int dropped) {}
 
   /** Whether the old group has these slots and no others, so that its files can stay. */
   public boolean canReuse(KvCopy old) {
@@ -75,6 +87,34 @@ public record KvRestore(
     }
     writer.finish();
     finish(state);
+  }
+
+  /**
+   * Applies the locks that the cut has decided, drops all other locks and all decisions, and bars
+   * the attempts that began before it. Call it after {@link #build} or {@link #reuse}, and only for
+   * a cluster of level 5 or more.
+   */
+  public Ended endTransactions(KvEngine engine, CutDecisions cut) {
+    KvState state = new KvState(engine, 0);
+    RecordStore records = state.openRecords(new ExpiryIndex(state.staged()));
+    LockSteps steps = new LockSteps(new KeyValues(state, records), records);
+    int all = state.locks().lockedKeys();
+    int applied = 0;
+    for (LockTable.Locks held : List.copyOf(state.locks().locks().values())) {
+      LockRecord locks = Objects.requireNonNull(records.lockRecord(held.recordKey()));
+      boolean commits = cut.commits(KeyCodec.attemptOf(held.recordKey()), held.lock());
+      steps.end(held.recordKey(), locks, commits);
+      applied += commits ? locks.entries().size() : 0;
+      state.commit(origin);
+    }
+    new TreeMap<>(state.locks().decisions())
+        .forEach((key, decision) -> records.replace(key, decision, null));
+    state
+        .slotTable()
+        .forEachOwned(slot ->
+            records.setFence(slot, new FenceRecord(records.fence(slot).ballot(), origin.index())));
+    state.commit(origin);
+    return new Ended(applied, all - applied);
   }
 
   private void copy(

@@ -3,8 +3,12 @@ package dev.flotilla.kv;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordFormat;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.MovedIn;
 import dev.flotilla.slot.Slots;
@@ -19,6 +23,7 @@ final class KvState extends MovableState {
   private final long[] slotRevisions = new long[Slots.COUNT];
   private final ChangeHistory history;
   private final SessionFilter sessions = new SessionFilter(this);
+  private final LockTable locks = new LockTable();
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private long requests;
@@ -35,6 +40,7 @@ final class KvState extends MovableState {
     Arrays.fill(slotRevisions, NOT_LOADED);
     super.load();
     sessions.reset();
+    locks.load(this);
     history.reset(applied().index());
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
@@ -70,6 +76,16 @@ final class KvState extends MovableState {
         current == 0 ? null : RecordFormat.slotRecord(current),
         RecordFormat.slotRecord(next));
     slotRevisions[slot] = next;
+  }
+
+  LockTable locks() {
+    return locks;
+  }
+
+  /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
+  RecordStore openRecords(ExpiryIndex expiry) {
+    SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
+    return new RecordStore(this, expiry, table, locks, history::remove);
   }
 
   ChangeHistory history() {
@@ -157,6 +173,14 @@ final class KvState extends MovableState {
 
   KvStats stats() {
     return new KvStats(
-        applied(), keys(), keyBytes(), clockMillis(), slotTable.epoch(), slotTable.ownedCount());
+        applied(),
+        keys(),
+        keyBytes(),
+        clockMillis(),
+        slotTable.epoch(),
+        slotTable.ownedCount(),
+        locks.lockedKeys(),
+        locks.decisions().size(),
+        locks.oldestMillis(slotTable::owns));
   }
 }

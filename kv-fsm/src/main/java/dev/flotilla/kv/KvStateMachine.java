@@ -8,12 +8,14 @@ import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.Messages;
-import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.slot.SlotRange;
@@ -54,19 +56,18 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     super(engine, opened -> new KvState(opened, Math.min(historyBytes, MAX_HISTORY_BYTES)));
     this.options = options;
     sampler = state().sampler();
-    SessionTable sessions =
-        new SessionTable(state(), expiry(), () -> state().slotTable().settings());
-    records = new RecordStore(state(), expiry(), sessions, state().history()::remove);
+    records = state().openRecords(expiry());
+    KeyValues keyValues = new KeyValues(state(), records);
     commands =
         new CommandExecutor(
             engine,
             state(),
-            sessions,
-            new KeyValues(state(), records),
-            new MoveExecutor(state(), sessions, records),
+            records,
+            keyValues,
+            new MoveExecutor(state(), records.sessions(), records),
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
-    queries = new QueryExecutor(engine, state());
+    queries = new QueryExecutor(engine, state(), new TxnQueries(keyValues, records));
     stats = state().stats();
   }
 
@@ -93,6 +94,20 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   public boolean freesSpace(byte[] command) {
     return CommandExecutor.freesSpace(command);
+  }
+
+  /** Only a transaction's operations may exceed the size of one key and its value. */
+  @Override
+  public boolean acceptsLarge(byte[] request, boolean isCommand) {
+    if (request.length > TxnLimits.MAX_STEP_BYTES) {
+      return false;
+    }
+    if (isCommand) {
+      Command command = Messages.parse(Command.parser(), request);
+      return command != null && (command.hasPrepare() || command.hasCommit());
+    }
+    Query query = Messages.parse(Query.parser(), request);
+    return query != null && query.hasSnapshot();
   }
 
   @Override

@@ -8,6 +8,10 @@ import dev.flotilla.raft.fsm.AppliedPosition;
  * @param keys stored keys, including expired ones that are not yet swept
  * @param keyBytes size of keys and values, without overhead
  * @param epoch of the slot table, 0 before the first assignment
+ * @param lockedKeys like {@code keys} and {@code decisions}, it includes the copies that a move
+ *     holds
+ * @param oldestLockMillis the replicated clock when the oldest lock of an owned slot was taken; 0
+ *     if there is none
  */
 public record KvStats(
     AppliedPosition applied,
@@ -15,4 +19,7 @@ public record KvStats(
     long keyBytes,
     long clockMillis,
     long epoch,
-    int ownedSlots) {}
+    int ownedSlots,
+    int lockedKeys,
+    int decisions,
+    long oldestLockMillis) {}

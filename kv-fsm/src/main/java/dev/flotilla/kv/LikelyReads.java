@@ -25,13 +25,22 @@ final class LikelyReads {
     for (CommittedEntry entry : entries) {
       for (byte[] bytes : entry.commands()) {
         Command command = bytes.length > MAX_BYTES ? null : Messages.parse(Command.parser(), bytes);
-        ByteString key = command == null ? ByteString.EMPTY : keyOf(command);
-        if (!key.isEmpty()) {
-          keys.add(KeyCodec.data(key));
+        if (command != null && !command.hasBatch()) {
+          add(command, keys);
+          for (Command inner : CommandOperation.of(command).inner(command)) {
+            add(inner, keys);
+          }
         }
       }
     }
     return keys;
+  }
+
+  private static void add(Command command, List<byte[]> keys) {
+    ByteString key = keyOf(command);
+    if (!key.isEmpty()) {
+      keys.add(KeyCodec.data(key));
+    }
   }
 
   static List<byte[]> of(Batch batch, Set<ByteString> newKeys) {

@@ -6,8 +6,9 @@ import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.Get;
-import dev.flotilla.proto.kv.v1.List;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
@@ -26,8 +27,10 @@ final class QueryExecutor {
 
   private final KvEngine engine;
   private final KvState state;
+  private final TxnQueries transactions;
 
-  QueryExecutor(KvEngine engine, KvState state) {
+  QueryExecutor(KvEngine engine, KvState state, TxnQueries transactions) {
+    this.transactions = transactions;
     this.engine = engine;
     this.state = state;
   }
@@ -44,8 +47,8 @@ final class QueryExecutor {
       return invalid(nowMillis, "not a query");
     }
     return switch (query.getOpCase()) {
-      case GET -> get(query.getGet(), nowMillis);
-      case LIST -> list(query.getList(), nowMillis);
+      case GET -> get(query, nowMillis);
+      case LIST -> list(query, nowMillis);
       case EVENTS ->
           history(
               query.getEvents().getFollowsMoves(), () -> state.history().read(query.getEvents()));
@@ -58,15 +61,21 @@ final class QueryExecutor {
                       .state()
                       .setState(
                           StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
-      case SNAPSHOT, UNFINISHED, OP_NOT_SET -> invalid(nowMillis, "no query this version knows");
+      case SNAPSHOT ->
+          transactions.snapshot(
+              query.getSnapshot(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      case UNFINISHED ->
+          transactions.unfinished(
+              query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      case OP_NOT_SET -> invalid(nowMillis, "no query this version knows");
     };
   }
 
-  private QueryResult list(List list, long nowMillis) {
+  private QueryResult list(Query query, long nowMillis) {
     state.countRequest();
-    return state.transfers().any() && !list.getFollowsMoves()
+    return state.transfers().any() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, UPDATE_CLIENT)
-        : new KeyListing(engine, state, list, nowMillis).run();
+        : new KeyListing(engine, state, query, nowMillis).run();
   }
 
   private MessageLite history(
@@ -83,7 +92,8 @@ final class QueryExecutor {
         .build();
   }
 
-  private QueryResult get(Get get, long nowMillis) {
+  private QueryResult get(Query query, long nowMillis) {
+    Get get = query.getGet();
     ByteString key = get.getKey();
     if (key.isEmpty()) {
       return invalid(nowMillis, "the key is empty");
@@ -93,6 +103,10 @@ final class QueryExecutor {
     state.countRequest(slot);
     if (!state.serves(slot)) {
       return result.setStatus(state.refusal(slot)).build();
+    }
+    KeyLock lock = state.locks().on(slot, key);
+    if (lock != null && waitsFor(lock, query, nowMillis)) {
+      return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
     }
     byte[] stored = engine.get(KeyCodec.data(slot, key));
     DataRecord record = stored == null ? null : DataRecord.parse(stored);
@@ -110,6 +124,10 @@ final class QueryExecutor {
         .setChangeRevision(record.changeRevision())
         .setExpiresAtMillis(record.expiresAtMillis())
         .build();
+  }
+
+  static boolean waitsFor(KeyLock lock, Query query, long nowMillis) {
+    return !query.getIgnoresLocks() && lock.blocksRead(query.getMetLock(), nowMillis);
   }
 
   static QueryResult.Builder result(KvState state, Status status, long nowMillis) {

@@ -1,7 +1,12 @@
 package dev.flotilla.kv;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DecisionRecord;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.RecordValue;
 import dev.flotilla.kv.state.ExpiryIndex;
@@ -16,7 +21,7 @@ import java.util.TreeSet;
  * Recomputes the incrementally updated hash and counts from all records. For tests and the
  * simulator: both must agree at every position.
  *
- * @param indexed hash of the existing entries of both indexes, by expiry and by key
+ * @param indexed hash of the existing entries of all indexes, and of the table of locks
  * @param expected hash of the entries that the records require
  */
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
@@ -31,13 +36,32 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
     for (ExpiryIndex.Due due : state.deferred().read(0, Slots.COUNT, Integer.MAX_VALUE)) {
       sums.deferred.add(ByteBuffer.wrap(RecordKeys.expiry(due.atMillis(), due.recordKey())));
     }
+    for (KeyLock lock : state.locks().from(ByteString.EMPTY)) {
+      if (lock.isDue(state.clockMillis())) {
+        sums.deferred.add(
+            ByteBuffer.wrap(RecordKeys.expiry(lock.expiresAtMillis(), KeyCodec.data(lock.key()))));
+      }
+      sums.indexed += hashOf(lock.key(), lock.lock().getNumber());
+    }
+    state
+        .locks()
+        .decisions()
+        .forEach(
+            (key, decision) -> sums.indexed += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
     return new StateAudit(
         state.stateHash(sums.digest), sums.keys, sums.keyBytes, sums.indexed, sums.expected);
   }
 
+  private static long hashOf(ByteString lockedKey, long number) {
+    return StateDigest.change(lockedKey.toByteArray(), null, RecordFormat.slotRecord(number));
+  }
+
   private static final class Sums {
-    /** Entries of the expiry index that wait for the end of a move. They count on neither side. */
+    /**
+     * Entries of the expiry index that wait for the end of a move or a lock. They count on neither
+     * side.
+     */
     private final Set<ByteBuffer> deferred = new TreeSet<>();
 
     private long digest;
@@ -54,7 +78,7 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
       if (slot == KeyCodec.DEFERRED || deferred.contains(ByteBuffer.wrap(key))) {
         return true;
       }
-      if (slot == RecordKeys.EXPIRY || slot == KeyCodec.ORDERED) {
+      if (slot == RecordKeys.EXPIRY || slot == KeyCodec.ORDERED || slot == KeyCodec.UNFINISHED) {
         indexed += StateDigest.change(key, null, value);
         return true;
       }
@@ -64,6 +88,11 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
       keys += kind.countedKeys();
       keyBytes += kind.countedBytes(key, stored);
       kind.forEachIndexKey(key, stored, this::expect);
+      if (stored instanceof LockRecord locks) {
+        locks.entries().forEach(entry -> expected += hashOf(entry.key(), locks.number()));
+      } else if (stored instanceof DecisionRecord) {
+        expected += StateDigest.change(key, null, value);
+      }
       return true;
     }
 

@@ -4,7 +4,8 @@
  *
  * <p>This package checks commands, keeps them exactly-once, stores their writes and answers
  * queries. Below it, {@link dev.flotilla.kv.operation} says what each write does, {@link
- * dev.flotilla.kv.record} how records are stored, and {@link dev.flotilla.kv.move} how slots move.
+ * dev.flotilla.kv.record} how records are stored, {@link dev.flotilla.kv.txn} what the steps of
+ * transactions do, and {@link dev.flotilla.kv.move} how slots move.
  *
  * <p>A replica stops at a node's own command that it does not know. A client's unknown command is
  * refused, so a client cannot stop a replica. Clients therefore send a new command, such as {@code

@@ -25,6 +25,7 @@ class KvArchitectureTest {
   private static final String MOVE = "dev.flotilla.kv.move";
   private static final String OPERATION = "dev.flotilla.kv.operation";
   private static final String RECORD = "dev.flotilla.kv.record";
+  private static final String TXN = "dev.flotilla.kv.txn";
 
   private static final String[] STATE_MACHINE = {
     "java.lang..",
@@ -91,6 +92,7 @@ class KvArchitectureTest {
             MOVE,
             OPERATION,
             RECORD,
+            TXN,
             "dev.flotilla.kv.state",
             "dev.flotilla.mvcc",
             "dev.flotilla.proto..",
@@ -110,6 +112,7 @@ class KvArchitectureTest {
             MOVE,
             OPERATION,
             RECORD,
+            TXN,
             "dev.flotilla.proto.kv.v1..",
             "dev.flotilla.proto.operation..")
         .check(classes);
@@ -136,7 +139,7 @@ class KvArchitectureTest {
         .resideInAnyPackage(RECORD, MOVE)
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("dev.flotilla.kv", OPERATION, "dev.flotilla.proto.operation..")
+        .resideInAnyPackage("dev.flotilla.kv", OPERATION, TXN, "dev.flotilla.proto.operation..")
         .check(classes);
   }
 

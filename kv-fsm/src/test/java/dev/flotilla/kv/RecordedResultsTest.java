@@ -8,6 +8,7 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -92,7 +93,12 @@ final class RecordedResultsTest {
     hashes.forEach((name, hash) -> found.put(name, Long.toHexString(hash.getAsLong())));
     assertThat(statuses)
         .isEqualTo(
-            EnumSet.complementOf(EnumSet.of(Status.STATUS_UNSPECIFIED, Status.UNRECOGNIZED)));
+            EnumSet.complementOf(
+                EnumSet.of(
+                    Status.STATUS_UNSPECIFIED,
+                    Status.UNRECOGNIZED,
+                    Status.STATUS_FENCED,
+                    Status.STATUS_TOO_MANY_LOCKS)));
     assertThat(found).isEqualTo(HASHES_OF_0_3_0);
   }
 
@@ -112,7 +118,6 @@ final class RecordedResultsTest {
       for (KvReplica replica : List.of(first, second)) {
         replica.waitMillis(millis);
         apply(replica, !migrated, bytes);
-        statuses.add(replica.query(get).getStatus());
         note("queries", answerAsOf030(replica, get));
         note("queries", replica.machine.query(list.build().toByteArray(), 0));
       }
@@ -121,15 +126,19 @@ final class RecordedResultsTest {
 
   /**
    * One answer differs on purpose: 0.3.0 refused to read a key that is too long, which is absent
-   * now. No replica stores the answer of a read.
+   * now, as MalformedInputTest shows. No replica stores the answer of a read. Such a read is left
+   * out, because it would count as load of its slot. And a read has gained the change revision.
    */
-  private static byte[] answerAsOf030(KvReplica replica, Query get) {
+  private byte[] answerAsOf030(KvReplica replica, Query get) {
     long millis = replica.nowMillis + 300;
     if (get.getGet().getKey().size() <= SETTINGS.maxKeyBytes()) {
-      return replica.machine.query(get.toByteArray(), millis);
+      statuses.add(replica.query(get).getStatus());
+      byte[] answer = replica.machine.query(get.toByteArray(), millis);
+      return Messages.parse(QueryResult.parser(), answer).toBuilder()
+          .clearChangeRevision()
+          .build()
+          .toByteArray();
     }
-    assertThat(replica.query(get).getStatus())
-        .isIn(Status.STATUS_NOT_FOUND, Status.STATUS_WRONG_SHARD, Status.STATUS_SLOT_MOVING);
     try {
       byte[] refusal = replica.machine.query(Commands.get("", 0).toByteArray(), millis);
       return QueryResult.parseFrom(refusal).toBuilder()

@@ -90,7 +90,7 @@ public final class DeferredExpiry {
     state.scanArea(
         KeyCodec.deferred(KeyCodec.slot(from)),
         (key, value) -> {
-          byte[] recordKey = KeyCodec.deferredRecord(key);
+          byte[] recordKey = KeyCodec.recordOf(key);
           return KeyCodec.slotOf(recordKey) < to
               && entries.add(new ExpiryIndex.Due(RecordKeys.getLong(value, 0), recordKey))
               && entries.size() < limit;

@@ -19,13 +19,17 @@ public final class CommandFingerprint {
   private CommandFingerprint() {}
 
   /**
-   * @param command with an operation on a key, or a batch
+   * @param command with an operation on a key, a batch or a Commit
    */
   public static int of(Command command) {
     CommandFingerprint fingerprint = new CommandFingerprint();
     fingerprint.addOperation(command);
     for (Command write : command.getBatch().getCommandsList()) {
       fingerprint.addOperation(write);
+    }
+    if (command.hasCommit()) {
+      // Its operations are those of one group, which differ between the attempts.
+      fingerprint.add(command.getCommit().getFingerprint()).add(command.getCommit().getKeepValue());
     }
     return (int) fingerprint.hash.getAsLong();
   }

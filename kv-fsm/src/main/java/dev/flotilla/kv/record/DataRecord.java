@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import java.util.function.LongUnaryOperator;
 
 /**
  * A stored key-value record.
@@ -36,6 +37,12 @@ public record DataRecord(
   /** The same value with another expiry. */
   public DataRecord withExpiry(long changeRevision, long expiresAtMillis) {
     return of(revision, createRevision, changeRevision, expiresAtMillis, value());
+  }
+
+  /** The same record with its deadline moved by a restore. */
+  DataRecord withDeadline(LongUnaryOperator shift) {
+    long shifted = shift.applyAsLong(expiresAtMillis);
+    return shifted == expiresAtMillis ? this : withExpiry(changeRevision, shifted);
   }
 
   public static DataRecord of(

@@ -3,7 +3,9 @@ package dev.flotilla.kv.record;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.slot.Slots;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /** Encodes and decodes engine keys; see {@link RecordFormat}. */
@@ -13,6 +15,9 @@ public final class KeyCodec {
 
   /** Key prefix of the entries of the expiry index that wait for the end of a move. */
   public static final int DEFERRED = 0xFFFC;
+
+  /** Key prefix of the index of locks and decisions. */
+  public static final int UNFINISHED = 0xFFFB;
 
   private static final int AREA_BYTES = 2;
 
@@ -46,6 +51,43 @@ public final class KeyCodec {
     return data(Slots.of(userKey.toByteArray()), userKey);
   }
 
+  /** The key of an attempt's locks in a slot. */
+  public static byte[] locks(int slot, Attempt attempt) {
+    return ofAttempt(slot, RecordKind.LOCKS, attempt);
+  }
+
+  public static byte[] decision(Attempt attempt) {
+    return ofAttempt(attempt.getAnchorSlot(), RecordKind.DECISION, attempt);
+  }
+
+  /** The slot's decisions lie from this key up to that of its {@link #fence}. */
+  public static byte[] firstDecision(int slot) {
+    return head(slot, RecordKind.DECISION, HEAD_BYTES);
+  }
+
+  public static byte[] fence(int slot) {
+    return head(slot, RecordKind.FENCE, HEAD_BYTES);
+  }
+
+  private static byte[] ofAttempt(int slot, RecordKind kind, Attempt attempt) {
+    byte[] key = head(slot, kind, HEAD_BYTES + 18);
+    ByteBuffer.wrap(key, HEAD_BYTES, 18)
+        .putLong(attempt.getBallot())
+        .putLong(attempt.getRandom())
+        .putShort((short) attempt.getAnchorSlot());
+    return key;
+  }
+
+  /** The attempt in the key of a record of locks or of a decision. */
+  public static Attempt attemptOf(byte[] key) {
+    ByteBuffer fields = ByteBuffer.wrap(key).position(HEAD_BYTES);
+    return Attempt.newBuilder()
+        .setBallot(fields.getLong())
+        .setRandom(fields.getLong())
+        .setAnchorSlot(fields.getShort())
+        .build();
+  }
+
   /** The ordered-index key for a user key; also the start of a scan from that key. */
   public static byte[] ordered(ByteString userKey) {
     byte[] key = RecordKeys.allocate(ORDERED, userKey.size());
@@ -55,7 +97,11 @@ public final class KeyCodec {
 
   /** The ordered-index key for a data record. */
   static byte[] ordered(byte[] dataKey) {
-    return ordered(UnsafeByteOperations.unsafeWrap(dataKey, HEAD_BYTES, userKeyBytes(dataKey)));
+    return ordered(userKey(dataKey));
+  }
+
+  public static ByteString userKey(byte[] dataKey) {
+    return UnsafeByteOperations.unsafeWrap(dataKey, HEAD_BYTES, userKeyBytes(dataKey));
   }
 
   /** Extracts the user key from an ordered-index key. */
@@ -65,13 +111,23 @@ public final class KeyCodec {
 
   /** The key under which a record's entry of the expiry index waits. */
   public static byte[] deferred(byte[] recordKey) {
-    byte[] key = RecordKeys.allocate(DEFERRED, recordKey.length);
+    return inArea(DEFERRED, recordKey);
+  }
+
+  /** The key of a record's entry in the index of locks and decisions. */
+  static byte[] unfinished(byte[] recordKey) {
+    return inArea(UNFINISHED, recordKey);
+  }
+
+  private static byte[] inArea(int area, byte[] recordKey) {
+    byte[] key = RecordKeys.allocate(area, recordKey.length);
     System.arraycopy(recordKey, 0, key, AREA_BYTES, recordKey.length);
     return key;
   }
 
-  public static byte[] deferredRecord(byte[] deferredKey) {
-    return Arrays.copyOfRange(deferredKey, AREA_BYTES, deferredKey.length);
+  /** The record that a key of {@link #deferred} or {@link #unfinished} names. */
+  public static byte[] recordOf(byte[] indexKey) {
+    return Arrays.copyOfRange(indexKey, AREA_BYTES, indexKey.length);
   }
 
   public static int slotOf(byte[] key) {

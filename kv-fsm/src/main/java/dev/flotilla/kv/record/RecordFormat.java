@@ -14,6 +14,11 @@ import dev.flotilla.kv.state.StateDigest;
  * slot(2) 0x10 clientHigh(8) clientLow(8)        session         lastActive indexedAt floor count
  *                                                                { seqDelta  length  answer }*
  * slot(2) 0x20 key                               data            revision createRevision changes expiresAt value…
+ * slot(2) 0x30 attempt                           locks           number preparedAt
+ *                                                                { length key  expiresAt  write }*
+ * slot(2) 0x40 attempt                           decision        decidedAt { slot number }*
+ * slot(2) 0x41                                   fence           ballot floor
+ * 0xFFFB  key of locks or of a decision          unfinished      empty
  * 0xFFFC  key of a record                        deferred expiry millis(8)
  * 0xFFFD  key                                    key order      empty
  * 0xFFFF  0x01                                   slot table      epoch settings(5) runs { from length state epoch }*
@@ -23,20 +28,25 @@ import dev.flotilla.kv.state.StateDigest;
  *
  * {@link RecordKeys} describes the expiry index and the header. An answer in a session is {@code
  * fingerprint code&lt;&lt;1|existed (1) revision [number (8)] [value]}; that of a batch has a
- * {@code BatchResult} after the fingerprint. Numbers in keys are big endian, so that keys sort by
+ * {@code BatchResult} after the fingerprint, and that of a transaction a {@code TxnAnswer}. An
+ * attempt is {@code ballot(8) random(8) anchorSlot(2)}. A lock's write is 0 for none, {@code 1
+ * length data} for a value, {@code 2 expiresAt} for a new expiry, and 3 for a removal. Locks,
+ * decisions and fences exist from level 5 on. Numbers in keys are big endian, so that keys sort by
  * number. Numbers in values are varints (7 bits per byte, low first) unless a width is given. Times
  * are milliseconds of the replicated clock, 0 = never.
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a
- * slot can be moved or dropped as one range. Types 0x30 to 0x4F are reserved for locks and
- * transaction records. The slot table is not part of a slot, and both indexes, of expiry and of
- * keys in their order, are derived from the slots' records: the receiving group rebuilds them. So a
- * move transfers exactly the records that {@link StateDigest} counts per slot.
+ * slot can be moved or dropped as one range. The slot table is not part of a slot, and the indexes,
+ * of expiry, of keys in their order and of unfinished transactions, are derived from the slots'
+ * records: the receiving group rebuilds them. So a move transfers exactly the records that {@link
+ * StateDigest} counts per slot.
  *
  * <p><b>Revisions.</b> slotRev counts the effective writes of a slot; a key's revision is slotRev
  * at its last write. A new time to live counts as a write of the slot but leaves the key's revision
- * as it is; {@code changes} is the distance from the revision to the last change of either kind.
- * All are independent of the Raft index and stay comparable when the slot moves.
+ * as it is; {@code changes} is the distance from the revision to the last change of either kind. A
+ * step of a transaction raises slotRev once if it changes a key, a lock, a decision or the fence,
+ * so the keys that it writes in one slot share a revision. All are independent of the Raft index
+ * and stay comparable when the slot moves.
  */
 public final class RecordFormat {
   public static final int VERSION = 2;

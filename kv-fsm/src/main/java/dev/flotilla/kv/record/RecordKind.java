@@ -4,6 +4,7 @@ import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.Session;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The kinds of record in a slot, and how each is counted, indexed and expired. */
@@ -60,21 +61,70 @@ public enum RecordKind {
 
     @Override
     public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
-      DataRecord record = DataRecord.parse(bytes);
-      return ttlShiftMillis != 0 && record.expiresAtMillis() > oldClockMillis
-          ? record.withExpiry(record.changeRevision(), record.expiresAtMillis() + ttlShiftMillis)
-          : record;
+      return DataRecord.parse(bytes).withDeadline(shift(oldClockMillis, ttlShiftMillis));
     }
 
     /** Reads already treat an expired key as absent, so no revision changes. */
     @Override
     void expire(ExpiryIndex.Due due, RecordStore store) {
+      if (store.locks().isLocked(due.recordKey())) {
+        store.expiry().remove(due.atMillis(), due.recordKey()); // the lock's end puts it back
+        return;
+      }
       DataRecord stored = store.data(due.recordKey());
       if (stored == null || stored.expiresAtMillis() != due.atMillis()) {
         throw new IllegalStateException("the expiry index names a key that does not expire then");
       }
       store.replace(due.recordKey(), stored, null);
       store.reportExpired(due.recordKey(), stored.revision());
+    }
+  },
+
+  LOCKS(0x30) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return LockRecord.parse(bytes);
+    }
+
+    @Override
+    byte[] indexKey(byte[] key) {
+      return KeyCodec.unfinished(key);
+    }
+
+    @Override
+    void track(
+        byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
+      table.replaceLocks(key, (LockRecord) before, (LockRecord) after);
+    }
+
+    @Override
+    public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
+      return LockRecord.parse(bytes).withDeadlines(shift(oldClockMillis, ttlShiftMillis));
+    }
+  },
+
+  DECISION(0x40) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return DecisionRecord.parse(bytes);
+    }
+
+    @Override
+    byte[] indexKey(byte[] key) {
+      return KeyCodec.unfinished(key);
+    }
+
+    @Override
+    void track(
+        byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
+      table.replaceDecision(key, (DecisionRecord) after);
+    }
+  },
+
+  FENCE(0x41) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return FenceRecord.parse(bytes);
     }
   };
 
@@ -133,6 +183,10 @@ public enum RecordKind {
     }
   }
 
+  /** Keeps the table in step with a record that is replaced; null = absent. */
+  void track(
+      byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {}
+
   /** Whether a replica remembers such records, and so must learn when a move replaces one. */
   public boolean isCached() {
     return false;
@@ -147,16 +201,15 @@ public enum RecordKind {
     return parse(bytes);
   }
 
+  private static LongUnaryOperator shift(long oldClockMillis, long ttlShiftMillis) {
+    return atMillis -> atMillis > oldClockMillis ? atMillis + ttlShiftMillis : atMillis;
+  }
+
   /** Handles a record whose entry in the expiry index is due, and removes or moves that entry. */
   void expire(ExpiryIndex.Due due, RecordStore store) {
     throw new IllegalStateException("the expiry index names an unknown record");
   }
 
   /** A value that holds nothing of a user's. */
-  private record Bookkeeping(byte[] bytes, long expiresAtMillis) implements RecordValue {
-    @Override
-    public int valueBytes() {
-      return 0;
-    }
-  }
+  private record Bookkeeping(byte[] bytes, long expiresAtMillis) implements RecordValue {}
 }

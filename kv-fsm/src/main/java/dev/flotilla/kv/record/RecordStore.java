@@ -3,6 +3,7 @@ package dev.flotilla.kv.record;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SessionTable;
+import java.util.Objects;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,7 @@ public final class RecordStore {
   private final ReplicatedState state;
   private final ExpiryIndex expiry;
   private final SessionTable sessions;
+  private final LockTable locks;
   private final ObjLongConsumer<byte[]> onExpired;
 
   /**
@@ -22,10 +24,12 @@ public final class RecordStore {
       ReplicatedState state,
       ExpiryIndex expiry,
       SessionTable sessions,
+      LockTable locks,
       ObjLongConsumer<byte[]> onExpired) {
     this.state = state;
     this.expiry = expiry;
     this.sessions = sessions;
+    this.locks = locks;
     this.onExpired = onExpired;
   }
 
@@ -33,6 +37,24 @@ public final class RecordStore {
   public @Nullable DataRecord data(byte[] key) {
     byte[] bytes = state.get(key);
     return bytes == null ? null : DataRecord.parse(bytes);
+  }
+
+  /** An attempt's locks in a slot, with their writes; null if it has none. */
+  public @Nullable LockRecord lockRecord(byte[] key) {
+    return locks.locks().containsKey(key)
+        ? LockRecord.parse(Objects.requireNonNull(state.get(key)))
+        : null;
+  }
+
+  public FenceRecord fence(int slot) {
+    byte[] bytes = state.get(KeyCodec.fence(slot));
+    return bytes == null ? FenceRecord.NONE : FenceRecord.parse(bytes);
+  }
+
+  public void setFence(int slot, FenceRecord fence) {
+    byte[] key = KeyCodec.fence(slot);
+    byte[] before = state.get(key);
+    replace(key, before == null ? null : FenceRecord.parse(before), fence);
   }
 
   /**
@@ -62,6 +84,7 @@ public final class RecordStore {
     } else if (indexKey != null) {
       state.staged().delete(indexKey);
     }
+    kind.track(key, before, after, locks);
     return state.replace(
         key, before == null ? null : before.bytes(), after == null ? null : after.bytes());
   }
@@ -71,7 +94,15 @@ public final class RecordStore {
     RecordKind.of(due.recordKey()).expire(due, this);
   }
 
-  SessionTable sessions() {
+  public LockTable locks() {
+    return locks;
+  }
+
+  public ExpiryIndex expiry() {
+    return expiry;
+  }
+
+  public SessionTable sessions() {
     return sessions;
   }
 

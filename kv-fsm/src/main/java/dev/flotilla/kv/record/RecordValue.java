@@ -6,8 +6,12 @@ public interface RecordValue {
   byte[] bytes();
 
   /** The time of its entry in the expiry index; 0 = it has none. */
-  long expiresAtMillis();
+  default long expiresAtMillis() {
+    return 0;
+  }
 
   /** The size of the user's value in it. */
-  int valueBytes();
+  default int valueBytes() {
+    return 0;
+  }
 }

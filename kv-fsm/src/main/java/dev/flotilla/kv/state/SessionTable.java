@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The sweep only reclaims space and changes no answer.
  */
 public final class SessionTable {
+  private static final Answer OUT_OF_RANGE = new Invalid("the sequence number is out of range");
+
   private final ReplicatedState state;
   private final ExpiryIndex expiry;
   private final Supplier<? extends SessionLimits> limits;
@@ -58,7 +60,11 @@ public final class SessionTable {
    * @param ackedBelow the client has the answers of all commands below this number
    * @param fingerprint see {@link ExecutedCommand}
    */
-  public record NumberedCommand(byte[] session, long seq, long ackedBelow, int fingerprint) {}
+  public record NumberedCommand(byte[] session, long seq, long ackedBelow, int fingerprint) {
+    private boolean isInRange() {
+      return seq > 0 && seq != Long.MAX_VALUE && ackedBelow >= 0;
+    }
+  }
 
   public sealed interface Answer {}
 
@@ -73,11 +79,26 @@ public final class SessionTable {
 
   /** Executes the command, or returns the stored answer for a duplicate. */
   public Answer once(NumberedCommand command, Supplier<byte[]> effect) {
-    long seq = command.seq();
-    if (seq <= 0 || seq == Long.MAX_VALUE || command.ackedBelow() < 0) {
-      return new Invalid("the sequence number is out of range");
+    if (!command.isInRange()) {
+      return OUT_OF_RANGE;
     }
     CachedSession found = find(command.session());
+    Answer earlier = earlier(command, found);
+    if (earlier != null) {
+      return earlier;
+    }
+    byte[] answer = effect.get();
+    remember(found, command, new ExecutedCommand(command.fingerprint(), answer).encode());
+    return new Given(answer);
+  }
+
+  /** What {@link #once} would answer without executing the command; null if the command is new. */
+  public @Nullable Answer earlier(NumberedCommand command) {
+    return command.isInRange() ? earlier(command, find(command.session())) : OUT_OF_RANGE;
+  }
+
+  private static @Nullable Answer earlier(NumberedCommand command, CachedSession found) {
+    long seq = command.seq();
     if (seq < command.ackedBelow() || found.session.isOver(seq)) {
       return new Expired();
     }
@@ -91,9 +112,7 @@ public final class SessionTable {
                   + seq
                   + "; a new command needs a new number");
     }
-    byte[] answer = effect.get();
-    remember(found, command, new ExecutedCommand(command.fingerprint(), answer).encode());
-    return new Given(answer);
+    return null;
   }
 
   private static final class CachedSession {

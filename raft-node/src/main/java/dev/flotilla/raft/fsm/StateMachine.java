@@ -123,6 +123,15 @@ public interface StateMachine extends AutoCloseable {
     return false;
   }
 
+  /**
+   * Whether a command or query is accepted although it exceeds the group's limit on their size. It
+   * must fit into a message between nodes. Depends on nothing but the request; called from any
+   * thread.
+   */
+  default boolean acceptsLarge(byte[] request, boolean isCommand) {
+    return false;
+  }
+
   /** The next command that this state machine wants the leader to propose, if any. */
   Optional<Wake> wake();
 

@@ -15,6 +15,7 @@ import dev.flotilla.raft.request.ReplyOutbox;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 
 /**
  * Accepts client requests on the transport's threads. Without involving the loop, it refuses
@@ -35,8 +36,24 @@ final class ClientIngress {
    */
   private static final int OWN_EXTRA_BYTES = 5 << 20;
 
-  /** What a hosted group accepts. */
-  record Group(int maxCommandBytes, InflightLimit.Share inflight) {}
+  /**
+   * What a hosted group accepts.
+   *
+   * @param acceptsLarge see {@link dev.flotilla.raft.fsm.StateMachine#acceptsLarge}
+   */
+  record Group(
+      int maxCommandBytes,
+      BiPredicate<byte[], Boolean> acceptsLarge,
+      InflightLimit.Share inflight) {
+    Group(int maxCommandBytes, InflightLimit.Share inflight) {
+      this(maxCommandBytes, (_, _) -> false, inflight);
+    }
+
+    boolean hasRoomFor(ClientCall call, boolean own) {
+      return call.bytes() - (own ? OWN_EXTRA_BYTES : 0) <= maxCommandBytes
+          || acceptsLarge.test(call.body().toByteArray(), call.kind() == ClientCall.Kind.COMMAND);
+    }
+  }
 
   private final NodeOptions.Limits limits;
   private final Map<Integer, Group> groups;
@@ -83,7 +100,7 @@ final class ClientIngress {
             "the request holds neither a command nor a query");
       } else if (group == null) {
         refuse(call, ErrorCode.ERROR_CODE_UNKNOWN_GROUP, NOT_HOSTED);
-      } else if (call.bytes() - (own ? OWN_EXTRA_BYTES : 0) > group.maxCommandBytes()) {
+      } else if (!group.hasRoomFor(call, own)) {
         refuse(
             call,
             ErrorCode.ERROR_CODE_TOO_LARGE,

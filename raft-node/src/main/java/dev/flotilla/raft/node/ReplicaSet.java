@@ -111,7 +111,12 @@ final class ReplicaSet {
     context.applier.submit(new ApplierWork.Open(replica.stateMachine()));
     context.snapshots.exchange().register(group, replica.snapshots());
     context.metrics.add(group, replica.stateMachine().metrics);
-    accepting.put(group, new ClientIngress.Group(spec.maxCommandBytes(), replica.inflight()));
+    accepting.put(
+        group,
+        new ClientIngress.Group(
+            spec.maxCommandBytes(),
+            replica.stateMachine().machine::acceptsLarge,
+            replica.inflight()));
   }
 
   void open(ReplicaSpec spec, CompletableFuture<Boolean> done) {

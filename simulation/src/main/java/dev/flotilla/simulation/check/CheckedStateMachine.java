@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.check;
 
+import dev.flotilla.proto.kv.v1.Unfinished;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
@@ -142,6 +143,11 @@ record CheckedStateMachine(
   @Override
   public boolean freesSpace(byte[] command) {
     return machine.freesSpace(command);
+  }
+
+  @Override
+  public boolean acceptsLarge(byte[] request, boolean isCommand) {
+    return machine.acceptsLarge(request, isCommand);
   }
 
   @Override

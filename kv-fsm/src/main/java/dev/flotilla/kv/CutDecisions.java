@@ -1,0 +1,44 @@
+package dev.flotilla.kv;
+
+import dev.flotilla.kv.record.DecisionRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.slot.Slots;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntFunction;
+
+/** The decisions of all groups at a cut, which tell a restore what to do with each lock. */
+public final class CutDecisions {
+  private final Map<Attempt, Set<SlotLock>> committed = new HashMap<>();
+
+  private CutDecisions() {}
+
+  /**
+   * Call it before {@link KvRestore#endTransactions} has changed any of the sources.
+   *
+   * @param source where the records of a slot are
+   */
+  public static CutDecisions of(IntFunction<Optional<KvCopy>> source) {
+    CutDecisions cut = new CutDecisions();
+    for (int slot = 0; slot < Slots.COUNT; slot++) {
+      Optional<KvCopy> copy = source.apply(slot);
+      if (copy.isPresent()) {
+        copy.get().scanDecisions(slot, cut::add);
+      }
+    }
+    return cut;
+  }
+
+  private boolean add(byte[] key, byte[] value) {
+    committed.put(KeyCodec.attemptOf(key), Set.copyOf(DecisionRecord.parse(value).locks()));
+    return true;
+  }
+
+  boolean commits(Attempt attempt, SlotLock lock) {
+    return committed.getOrDefault(attempt, Set.of()).contains(lock);
+  }
+}

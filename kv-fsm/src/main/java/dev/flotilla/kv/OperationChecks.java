@@ -1,0 +1,55 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.operation.KeyOperation;
+import dev.flotilla.kv.record.RecordFormat;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.CommandOperation;
+import org.jspecify.annotations.Nullable;
+
+/** Finds what is wrong with an operation on one key. Each method returns null if nothing is. */
+final class OperationChecks {
+  private OperationChecks() {}
+
+  /**
+   * What is wrong with it in every group.
+   *
+   * @param write null for an operation that only reads
+   */
+  static @Nullable String ofForm(@Nullable KeyOperation write, Command command, ByteString key) {
+    if (write != null) {
+      String problem = write.problem(command);
+      if (problem != null) {
+        return problem;
+      }
+      long ttlMillis = write.ttlMillis(command);
+      if (ttlMillis < 0 || ttlMillis > RecordFormat.MAX_TTL_MILLIS) {
+        return "the time to live is out of range";
+      }
+    }
+    return key.isEmpty() ? "the key is empty" : null;
+  }
+
+  /** What else is wrong with it in the group that serves its key. */
+  static @Nullable String ofLimits(
+      @Nullable KeyOperation write, Command command, ByteString key, KvSettings settings) {
+    if (key.size() > settings.maxKeyBytes()) {
+      return "the key is too long";
+    }
+    if (write != null && write.maxValueBytes(command) > settings.maxValueBytes()) {
+      return "the value is too long";
+    }
+    return isSetToFalse(CommandOperation.of(command).condition(command))
+        ? "the condition is set to false"
+        : null;
+  }
+
+  private static boolean isSetToFalse(Condition condition) {
+    return switch (condition.getTestCase()) {
+      case ABSENT -> !condition.getAbsent();
+      case PRESENT -> !condition.getPresent();
+      case REVISION_IS, CHANGE_REVISION_IS, TEST_NOT_SET -> false;
+    };
+  }
+}

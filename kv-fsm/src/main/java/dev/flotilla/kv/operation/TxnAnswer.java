@@ -1,0 +1,123 @@
+package dev.flotilla.kv.operation;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.kv.v1.CommandResult;
+
+/**
+ * The answer of a transaction as its session stores it. Protobuf's bytes would not do, because
+ * replicas of two releases need not encode a message alike.
+ *
+ * <pre>
+ * answer   0xFE result { result }*
+ * result   status flags revision [number(8)] [failedOp] [changeRevision expiresIn] [length value]
+ *          [length message]
+ * </pre>
+ */
+public final class TxnAnswer {
+  /** Neither a {@link KeyResult} nor a {@link BatchResult} begins with it. */
+  private static final int MARKER = 0xFE;
+
+  private static final int EXISTED = 1;
+  private static final int NUMBER = 2;
+  private static final int FAILED_OP = 4;
+  private static final int CHANGE = 8;
+  private static final int VALUE = 16;
+  private static final int RESULTS_OMITTED = 32;
+  private static final int MESSAGE = 64;
+
+  private static final int MAX_MESSAGE_CHARS = 200;
+
+  private TxnAnswer() {}
+
+  /** Whether a stored answer is that of a transaction. */
+  public static boolean isOfTransaction(byte[] answer) {
+    return (answer[0] & 0xFF) == MARKER;
+  }
+
+  /** Whether a result that a coordinator has sent can be stored. */
+  public static boolean isStorable(CommandResult result) {
+    return result.getStatusValue() > 0
+        && result.getRevision() >= 0
+        && result.getFailedOp() >= 0
+        && result.getChangeRevision() >= 0
+        && result.getExpiresInMillis() >= 0
+        && result.getMessage().length() <= MAX_MESSAGE_CHARS
+        && result.getResultsCount() == 0
+        && result.getLocksCount() == 0;
+  }
+
+  public static byte[] encode(CommandResult answer) {
+    RecordWriter writer = new RecordWriter(8 + 8 * answer.getResultsCount()).writeByte(MARKER);
+    write(answer, writer);
+    answer.getResultsList().forEach(result -> write(result, writer));
+    return writer.toArray();
+  }
+
+  public static CommandResult decode(byte[] stored) {
+    RecordReader reader = new RecordReader(stored);
+    reader.readByte();
+    CommandResult.Builder answer = read(reader);
+    while (!reader.atEnd()) {
+      answer.addResults(read(reader));
+    }
+    return answer.build();
+  }
+
+  private static void write(CommandResult result, RecordWriter writer) {
+    boolean hasChange = result.getChangeRevision() != 0;
+    int flags =
+        (result.getExisted() ? EXISTED : 0)
+            | (result.getNumber() != 0 ? NUMBER : 0)
+            | (result.hasFailedOp() ? FAILED_OP : 0)
+            | (hasChange ? CHANGE : 0)
+            | (result.hasValue() ? VALUE : 0)
+            | (result.getResultsOmitted() ? RESULTS_OMITTED : 0)
+            | (result.getMessage().isEmpty() ? 0 : MESSAGE);
+    writer
+        .writeNumber(result.getStatusValue())
+        .writeNumber(flags)
+        .writeNumber(result.getRevision());
+    if (result.getNumber() != 0) {
+      writer.writeFixedLong(result.getNumber());
+    }
+    if (result.hasFailedOp()) {
+      writer.writeNumber(result.getFailedOp());
+    }
+    if (hasChange) {
+      writer.writeNumber(result.getChangeRevision()).writeNumber(result.getExpiresInMillis());
+    }
+    if (result.hasValue()) {
+      writer.writeNumber(result.getValue().size()).writeBytes(result.getValue());
+    }
+    if (!result.getMessage().isEmpty()) {
+      writer.writeNumber(result.getMessageBytes().size()).writeBytes(result.getMessageBytes());
+    }
+  }
+
+  private static CommandResult.Builder read(RecordReader reader) {
+    CommandResult.Builder result = CommandResult.newBuilder().setStatusValue(reader.readInt());
+    int flags = reader.readInt();
+    result
+        .setRevision(reader.readNumber())
+        .setExisted((flags & EXISTED) != 0)
+        .setResultsOmitted((flags & RESULTS_OMITTED) != 0);
+    if ((flags & NUMBER) != 0) {
+      result.setNumber(reader.readFixedLong());
+    }
+    if ((flags & FAILED_OP) != 0) {
+      result.setFailedOp(reader.readInt());
+    }
+    if ((flags & CHANGE) != 0) {
+      result.setChangeRevision(reader.readNumber()).setExpiresInMillis(reader.readNumber());
+    }
+    if ((flags & VALUE) != 0) {
+      result.setValue(ByteString.copyFrom(reader.readBytes()));
+    }
+    if ((flags & MESSAGE) != 0) {
+      result.setMessageBytes(ByteString.copyFrom(reader.readBytes()));
+    }
+    return result;
+  }
+}

@@ -1,0 +1,30 @@
+package dev.flotilla.kv.record;
+
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Says that an attempt has committed, and with which locks. */
+public record DecisionRecord(long decidedAtMillis, List<SlotLock> locks, byte[] bytes)
+    implements RecordValue {
+
+  public static DecisionRecord of(long decidedAtMillis, List<SlotLock> locks) {
+    RecordWriter writer = new RecordWriter(32).writeByte(RecordFormat.VERSION);
+    writer.writeNumber(decidedAtMillis);
+    locks.forEach(lock -> writer.writeNumber(lock.getSlot()).writeNumber(lock.getNumber()));
+    return parse(writer.toArray());
+  }
+
+  public static DecisionRecord parse(byte[] bytes) {
+    RecordReader reader = new RecordReader(bytes, RecordFormat.VERSION);
+    long decidedAtMillis = reader.readNumber();
+    List<SlotLock> locks = new ArrayList<>();
+    while (!reader.atEnd()) {
+      locks.add(
+          SlotLock.newBuilder().setSlot(reader.readInt()).setNumber(reader.readNumber()).build());
+    }
+    return new DecisionRecord(decidedAtMillis, locks, bytes);
+  }
+}

@@ -1,0 +1,87 @@
+package dev.flotilla.kv.record;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * The locks that one attempt of a transaction has in one slot.
+ *
+ * @param number the slot's revision after the Prepare, and that of the writes
+ */
+public record LockRecord(long number, long preparedAtMillis, List<Entry> entries, byte[] bytes)
+    implements RecordValue {
+  private static final int NONE = 0;
+  private static final int VALUE = 1;
+  private static final int EXPIRY = 2;
+  private static final int REMOVAL = 3;
+
+  /**
+   * @param expiresAtMillis of the key's stored record, which cannot change under the lock; 0 =
+   *     never
+   */
+  public record Entry(ByteString key, long expiresAtMillis, PendingWrite write) {
+    public boolean writes() {
+      return !(write instanceof PendingWrite.None);
+    }
+  }
+
+  public static LockRecord of(long number, long preparedAtMillis, List<Entry> entries) {
+    RecordWriter writer = new RecordWriter(128).writeByte(RecordFormat.VERSION);
+    writer.writeNumber(number).writeNumber(preparedAtMillis);
+    for (Entry entry : entries) {
+      writer.writeNumber(entry.key.size()).writeBytes(entry.key).writeNumber(entry.expiresAtMillis);
+      switch (entry.write) {
+        case PendingWrite.None _ -> writer.writeByte(NONE);
+        case PendingWrite.Value(DataRecord record) ->
+            writer.writeByte(VALUE).writeNumber(record.bytes().length).writeBytes(record.bytes());
+        case PendingWrite.Expiry(long atMillis) -> writer.writeByte(EXPIRY).writeNumber(atMillis);
+        case PendingWrite.Removal _ -> writer.writeByte(REMOVAL);
+      }
+    }
+    return new LockRecord(number, preparedAtMillis, entries, writer.toArray());
+  }
+
+  public static LockRecord parse(byte[] bytes) {
+    RecordReader reader = new RecordReader(bytes, RecordFormat.VERSION);
+    long number = reader.readNumber();
+    long preparedAtMillis = reader.readNumber();
+    List<Entry> entries = new ArrayList<>();
+    while (!reader.atEnd()) {
+      ByteString key = ByteString.copyFrom(reader.readBytes());
+      entries.add(new Entry(key, reader.readNumber(), readWrite(reader)));
+    }
+    return new LockRecord(number, preparedAtMillis, entries, bytes);
+  }
+
+  private static PendingWrite readWrite(RecordReader reader) {
+    int kind = reader.readByte();
+    return switch (kind) {
+      case NONE -> PendingWrite.NONE;
+      case VALUE -> new PendingWrite.Value(DataRecord.parse(reader.readBytes()));
+      case EXPIRY -> new PendingWrite.Expiry(reader.readNumber());
+      case REMOVAL -> PendingWrite.REMOVAL;
+      default -> throw new IllegalStateException("a lock has a write of the unknown kind " + kind);
+    };
+  }
+
+  /** The same locks with other deadlines, of the stored records and of the writes. */
+  LockRecord withDeadlines(LongUnaryOperator shift) {
+    List<Entry> shifted = new ArrayList<>(entries.size());
+    for (Entry entry : entries) {
+      PendingWrite write =
+          switch (entry.write) {
+            case PendingWrite.Value(DataRecord record) ->
+                new PendingWrite.Value(record.withDeadline(shift));
+            case PendingWrite.Expiry(long atMillis) ->
+                new PendingWrite.Expiry(shift.applyAsLong(atMillis));
+            case PendingWrite.None _, PendingWrite.Removal _ -> entry.write;
+          };
+      shifted.add(new Entry(entry.key, shift.applyAsLong(entry.expiresAtMillis), write));
+    }
+    return of(number, preparedAtMillis, shifted);
+  }
+}

@@ -1,0 +1,157 @@
+package dev.flotilla.kv.record;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.range.RangeOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The locks and decisions of a group in memory, without the values of their writes. It is a
+ * function of the stored records, so it also has those of slots that are moving in or out.
+ */
+public final class LockTable {
+  /** The pages of a move may bring a key's new lock before they delete its old one. */
+  private static final Comparator<KeyLock> BY_KEY =
+      Comparator.comparing(KeyLock::key, RangeOrder.BYTES)
+          .thenComparingLong(lock -> lock.lock().getNumber());
+
+  private static final Comparator<Locks> BY_AGE =
+      Comparator.comparingLong(Locks::preparedAtMillis)
+          .thenComparing(Locks::recordKey, Arrays::compareUnsigned);
+
+  /** What is left of one {@link LockRecord}. */
+  public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {}
+
+  private final BitSet lockedSlots = new BitSet();
+  private final NavigableSet<KeyLock> keys = new TreeSet<>(BY_KEY);
+  private final NavigableSet<Locks> byAge = new TreeSet<>(BY_AGE);
+  private final NavigableMap<byte[], Locks> locks = new TreeMap<>(Arrays::compareUnsigned);
+  private final NavigableMap<byte[], DecisionRecord> decisions =
+      new TreeMap<>(Arrays::compareUnsigned);
+  private long keyBytes;
+
+  /** Reads the records that their index names. */
+  public void load(ReplicatedState state) {
+    lockedSlots.clear();
+    keys.clear();
+    byAge.clear();
+    locks.clear();
+    decisions.clear();
+    keyBytes = 0;
+    List<byte[]> recordKeys = new ArrayList<>();
+    state.scanArea(
+        RecordKeys.allocate(KeyCodec.UNFINISHED, 0),
+        (indexKey, _) -> recordKeys.add(KeyCodec.recordOf(indexKey)));
+    for (byte[] key : recordKeys) {
+      byte[] stored = state.get(key);
+      if (stored == null) {
+        throw new IllegalStateException("the index names a lock or a decision that is not there");
+      }
+      RecordKind kind = RecordKind.of(key);
+      kind.track(key, null, kind.parse(stored), this);
+    }
+  }
+
+  void replaceLocks(byte[] recordKey, @Nullable LockRecord before, @Nullable LockRecord after) {
+    int slot = KeyCodec.slotOf(recordKey);
+    Attempt attempt = KeyCodec.attemptOf(recordKey);
+    if (before != null) {
+      Locks old = Objects.requireNonNull(locks.remove(recordKey));
+      byAge.remove(old);
+      for (LockRecord.Entry entry : before.entries()) {
+        keys.remove(keyLock(entry, attempt, old.lock));
+        keyBytes -= entry.key().size();
+      }
+    }
+    if (after != null) {
+      SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(after.number()).build();
+      Locks added = new Locks(recordKey, lock, after.preparedAtMillis());
+      locks.put(recordKey, added);
+      byAge.add(added);
+      for (LockRecord.Entry entry : after.entries()) {
+        keys.add(keyLock(entry, attempt, lock));
+        keyBytes += entry.key().size();
+      }
+    }
+    byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
+    lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
+  }
+
+  private static KeyLock keyLock(LockRecord.Entry entry, Attempt attempt, SlotLock lock) {
+    return new KeyLock(entry.key(), attempt, lock, entry.writes(), entry.expiresAtMillis());
+  }
+
+  void replaceDecision(byte[] recordKey, @Nullable DecisionRecord after) {
+    if (after == null) {
+      decisions.remove(recordKey);
+    } else {
+      decisions.put(recordKey, after);
+    }
+  }
+
+  /** The key's lock, or null. In a slot without locks it only tests a bit. */
+  public @Nullable KeyLock on(int slot, ByteString key) {
+    if (!lockedSlots.get(slot)) {
+      return null;
+    }
+    KeyLock next = keys.ceiling(before(key));
+    return next != null && next.key().equals(key) ? next : null;
+  }
+
+  boolean isLocked(byte[] dataKey) {
+    int slot = KeyCodec.slotOf(dataKey);
+    return lockedSlots.get(slot) && on(slot, KeyCodec.userKey(dataKey)) != null;
+  }
+
+  /** The locks on this key and all later ones, in the order of their keys. */
+  public Collection<KeyLock> from(ByteString key) {
+    return keys.isEmpty() ? List.of() : keys.tailSet(before(key), true);
+  }
+
+  private static KeyLock before(ByteString key) {
+    return new KeyLock(key, Attempt.getDefaultInstance(), SlotLock.getDefaultInstance(), false, 0);
+  }
+
+  /** By the keys of their records. Do not change it. */
+  public NavigableMap<byte[], Locks> locks() {
+    return locks;
+  }
+
+  /** By the keys of their records. Do not change it. */
+  public NavigableMap<byte[], DecisionRecord> decisions() {
+    return decisions;
+  }
+
+  public int lockedKeys() {
+    return keys.size();
+  }
+
+  public long lockedKeyBytes() {
+    return keyBytes;
+  }
+
+  /** When the oldest lock in these slots was taken; 0 if they have none. */
+  public long oldestMillis(IntPredicate slots) {
+    for (Locks held : byAge) {
+      if (slots.test(held.lock.getSlot())) {
+        return held.preparedAtMillis;
+      }
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,256 @@
+package dev.flotilla.kv.txn;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.operation.Evaluation;
+import dev.flotilla.kv.operation.KeyOperation;
+import dev.flotilla.kv.operation.KeyOperations;
+import dev.flotilla.kv.operation.KeyReads;
+import dev.flotilla.kv.operation.KeyState;
+import dev.flotilla.kv.operation.KeyWrite;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.PendingWrite;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One group's part of a transaction while it is evaluated. It stores nothing until it is told to.
+ */
+final class Draft {
+  /** Further records are read again when they are needed, so that large values do not add up. */
+  private static final int MAX_HELD_BYTES = TxnLimits.MAX_BYTES;
+
+  private final TxnGroup group;
+  private final RecordStore records;
+  private final Part part;
+  private final Keep keep;
+  private final long nowMillis;
+  private final Map<ByteString, Key> keys = new LinkedHashMap<>();
+
+  /** The key of each operation. */
+  private final List<Key> named = new ArrayList<>();
+
+  private long heldBytes;
+
+  private final class Key {
+    final ByteString name;
+    final int slot;
+    final byte[] recordKey;
+    PendingWrite write = PendingWrite.NONE;
+    private boolean isHeld;
+    private @Nullable DataRecord held;
+
+    Key(ByteString name) {
+      this.name = name;
+      slot = Slots.of(name);
+      recordKey = KeyCodec.data(slot, name);
+    }
+
+    @Nullable DataRecord stored() {
+      if (isHeld) {
+        return held;
+      }
+      DataRecord record = records.data(recordKey);
+      int bytes = record == null ? 0 : record.bytes().length;
+      if (heldBytes + bytes <= MAX_HELD_BYTES) {
+        heldBytes += bytes;
+        held = record;
+        isHeld = true;
+      }
+      return record;
+    }
+
+    /** As the next operation sees it. */
+    KeyState state() {
+      long revision = group.revision(slot) + 1;
+      return new KeyState(write.applyTo(stored(), revision), revision, nowMillis);
+    }
+
+    void add(KeyWrite next) {
+      DataRecord record = next.record();
+      if (record == null) {
+        write = PendingWrite.REMOVAL;
+      } else if (next.isEvent() || write instanceof PendingWrite.Value) {
+        write = new PendingWrite.Value(record);
+      } else {
+        write = new PendingWrite.Expiry(record.expiresAtMillis());
+      }
+    }
+  }
+
+  /**
+   * @param part has passed {@link StepChecks}
+   */
+  Draft(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
+    this.group = group;
+    this.records = records;
+    this.part = part;
+    this.keep = keep;
+    this.nowMillis = nowMillis;
+  }
+
+  /**
+   * Finds the keys; call it first. Returns the answer if an operation is invalid or its slot is not
+   * served, and otherwise null.
+   */
+  @Nullable CommandResult admit() {
+    for (int i = 0; i < part.getOpsCount(); i++) {
+      Command command = part.getOps(i);
+      String problem = StepChecks.of(command, keep);
+      problem = problem != null ? problem : group.problem(command);
+      if (problem != null) {
+        return failure(i, StepChecks.invalid(problem));
+      }
+      named.add(keys.computeIfAbsent(CommandOperation.of(command).key(command), Key::new));
+    }
+    for (Key key : keys.values()) {
+      group.countRequest(key.slot);
+      if (!group.serves(key.slot)) {
+        return group.refusal(key.slot);
+      }
+    }
+    return null;
+  }
+
+  /**
+   * The refusal for the oldest transaction whose lock is in the way; null if none is. A coordinator
+   * may wait with its own locks only if it is older than all of them.
+   */
+  @Nullable CommandResult blocked(Predicate<KeyLock> blocks) {
+    KeyLock oldest = null;
+    for (Key key : keys.values()) {
+      KeyLock lock = records.locks().on(key.slot, key.name);
+      if (lock != null
+          && blocks.test(lock)
+          && (oldest == null || lock.attempt().getBallot() < oldest.attempt().getBallot())) {
+        oldest = lock;
+      }
+    }
+    return oldest == null
+        ? null
+        : CommandResult.newBuilder()
+            .setStatus(Status.STATUS_SLOT_MOVING)
+            .setLocked(oldest.toProto())
+            .build();
+  }
+
+  /** Runs the operations in their order. Returns their results, or the failure of the first. */
+  CommandResult evaluate() {
+    CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
+    int maxValueBytes =
+        keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_KEPT_VALUE_BYTES : TxnLimits.MAX_BYTES;
+    if (part.getMaxValueBytes() > 0) {
+      maxValueBytes = Math.min(maxValueBytes, part.getMaxValueBytes());
+    }
+    long valueBytes = 0;
+    for (int i = 0; i < named.size(); i++) {
+      CommandResult result = evaluate(part.getOps(i), named.get(i));
+      if (result.getStatus() != Status.STATUS_OK && result.getStatus() != Status.STATUS_NOT_FOUND) {
+        return failure(i, result);
+      }
+      valueBytes += result.getValue().size();
+      if (valueBytes > maxValueBytes) {
+        return tooLarge(StepChecks.position(part, i), valueBytes);
+      }
+      all.addResults(result);
+    }
+    return all.build();
+  }
+
+  private static CommandResult evaluate(Command command, Key key) {
+    KeyOperation operation = KeyOperations.of(command);
+    if (operation == null) {
+      return KeyReads.evaluate(command, key.state());
+    }
+    Evaluation evaluation = operation.evaluate(command, key.state());
+    if (evaluation.write() != null) {
+      key.add(evaluation.write());
+    }
+    return evaluation.result().toProto();
+  }
+
+  private CommandResult failure(int index, CommandResult result) {
+    return result.toBuilder().setFailedOp(StepChecks.position(part, index)).build();
+  }
+
+  static CommandResult tooLarge(int position, long valueBytes) {
+    return CommandResult.newBuilder()
+        .setStatus(Status.STATUS_VALUE_TOO_LARGE)
+        .setFailedOp(position)
+        .setNumber(valueBytes)
+        .build();
+  }
+
+  /** For each operation, a number that every change of its key changes. */
+  List<Long> stamps() {
+    List<Long> stamps = new ArrayList<>(named.size());
+    for (Key key : named) {
+      DataRecord record = key.state().live();
+      // An absent key may have come and gone, which only its slot's revision shows.
+      stamps.add(record == null ? group.revision(key.slot) << 1 : record.changeRevision() << 1 | 1);
+    }
+    return stamps;
+  }
+
+  int keyCount() {
+    return keys.size();
+  }
+
+  long keyBytes() {
+    return keys.keySet().stream().mapToLong(ByteString::size).sum();
+  }
+
+  /** A lock for every key that the part names, whether it is written or only read, by slot. */
+  Map<Integer, List<LockRecord.Entry>> locks() {
+    Map<Integer, List<LockRecord.Entry>> bySlot = new TreeMap<>();
+    for (Key key : keys.values()) {
+      DataRecord stored = key.stored();
+      long expiresAtMillis = stored == null ? 0 : stored.expiresAtMillis();
+      bySlot
+          .computeIfAbsent(key.slot, _ -> new ArrayList<>())
+          .add(new LockRecord.Entry(key.name, expiresAtMillis, key.write));
+    }
+    return bySlot;
+  }
+
+  /** Stores the writes, and returns their slots. The caller must raise the revision of each. */
+  Set<Integer> store() {
+    Set<Integer> slots = new TreeSet<>();
+    for (Key key : keys.values()) {
+      if (!(key.write instanceof PendingWrite.None)) {
+        KeyState before = new KeyState(key.stored(), group.revision(key.slot) + 1, nowMillis);
+        store(group, key.recordKey, before, key.write);
+        slots.add(key.slot);
+      }
+    }
+    return slots;
+  }
+
+  /** Stores what a transaction does to one key, with one revision and at most one event. */
+  static void store(TxnGroup group, byte[] recordKey, KeyState before, PendingWrite write) {
+    DataRecord after = write.applyTo(before.stored(), before.nextRevision());
+    // Nobody has seen a key that the transaction created and deleted again.
+    boolean isEvent = after == null ? before.live() != null : write instanceof PendingWrite.Value;
+    if (after != null || before.stored() != null) {
+      group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));
+    }
+  }
+}

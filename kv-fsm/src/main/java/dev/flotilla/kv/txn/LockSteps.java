@@ -1,0 +1,109 @@
+package dev.flotilla.kv.txn;
+
+import dev.flotilla.kv.operation.KeyState;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.LockTable;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.TxnLimits;
+import java.util.List;
+import java.util.Map;
+
+/** The steps in a group that holds a transaction's locks: Prepare takes them, Resolve ends them. */
+public final class LockSteps {
+  /** Limits the memory of the table of locks if keys are long. */
+  private static final long MAX_LOCKED_KEY_BYTES = 16 << 20;
+
+  private final TxnGroup group;
+  private final RecordStore records;
+
+  public LockSteps(TxnGroup group, RecordStore records) {
+    this.group = group;
+    this.records = records;
+  }
+
+  public CommandResult prepare(Prepare prepare) {
+    String problem = StepChecks.of(prepare);
+    if (problem != null) {
+      return StepChecks.invalid(problem);
+    }
+    Draft draft =
+        new Draft(group, records, prepare.getPart(), prepare.getKeep(), group.clockMillis());
+    CommandResult refusal = draft.admit();
+    refusal = refusal != null ? refusal : draft.blocked(_ -> true);
+    if (refusal != null) {
+      return refusal;
+    }
+    LockTable table = records.locks();
+    if (table.lockedKeys() + draft.keyCount() > TxnLimits.MAX_LOCKED_KEYS
+        || table.lockedKeyBytes() + draft.keyBytes() > MAX_LOCKED_KEY_BYTES) {
+      return CommandResult.newBuilder().setStatus(Status.STATUS_TOO_MANY_LOCKS).build();
+    }
+    CommandResult evaluated = draft.evaluate();
+    return evaluated.hasFailedOp()
+        ? evaluated
+        : lock(prepare.getAttempt(), draft.locks(), evaluated);
+  }
+
+  private CommandResult lock(
+      Attempt attempt, Map<Integer, List<LockRecord.Entry>> bySlot, CommandResult evaluated) {
+    for (int slot : bySlot.keySet()) {
+      if (records.locks().locks().containsKey(KeyCodec.locks(slot, attempt))) {
+        return StepChecks.invalid("this attempt has locked other keys of the slot " + slot);
+      }
+    }
+    CommandResult.Builder result = evaluated.toBuilder();
+    bySlot.forEach((slot, entries) -> {
+      group.raiseRevision(slot);
+      long number = group.revision(slot);
+      records.replace(
+          KeyCodec.locks(slot, attempt), null, LockRecord.of(number, group.clockMillis(), entries));
+      result.addLocks(SlotLock.newBuilder().setSlot(slot).setNumber(number));
+    });
+    return result.build();
+  }
+
+  public CommandResult resolve(Resolve resolve) {
+    String problem = StepChecks.of(resolve.getAttempt(), resolve.getLocksList());
+    if (problem != null) {
+      return StepChecks.invalid(problem);
+    }
+    for (SlotLock listed : resolve.getLocksList()) {
+      if (!group.serves(listed.getSlot())) {
+        return group.refusal(listed.getSlot());
+      }
+    }
+    for (SlotLock listed : resolve.getLocksList()) {
+      byte[] key = KeyCodec.locks(listed.getSlot(), resolve.getAttempt());
+      LockRecord locks = records.lockRecord(key);
+      if (locks != null) {
+        // A late copy of the Prepare has taken a lock with another number.
+        boolean commits = listed.getNumber() == locks.number();
+        end(key, locks, commits);
+        group.raiseRevision(listed.getSlot());
+      }
+    }
+    return CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
+  }
+
+  /** Deletes a record of locks. If it commits, its writes take effect as of its Prepare. */
+  public void end(byte[] key, LockRecord locks, boolean commits) {
+    records.replace(key, locks, null);
+    for (LockRecord.Entry entry : locks.entries()) {
+      byte[] recordKey = KeyCodec.data(KeyCodec.slotOf(key), entry.key());
+      if (commits && entry.writes()) {
+        KeyState before =
+            new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
+        Draft.store(group, recordKey, before, entry.write());
+      } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
+        records.expiry().add(entry.expiresAtMillis(), recordKey); // the sweep may have dropped it
+      }
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package dev.flotilla.kv.txn;
+
+import dev.flotilla.kv.operation.TxnAnswer;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.slot.Slots;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds what is wrong with a step whatever the state is. Each method returns null if nothing is.
+ */
+final class StepChecks {
+  private static final Set<Status> FAILURES =
+      Set.of(
+          Status.STATUS_CONDITION_FAILED,
+          Status.STATUS_OUT_OF_BOUNDS,
+          Status.STATUS_NOT_A_NUMBER,
+          Status.STATUS_VALUE_TOO_LARGE,
+          Status.STATUS_INVALID);
+
+  private StepChecks() {}
+
+  static CommandResult invalid(String problem) {
+    return CommandResult.newBuilder().setStatus(Status.STATUS_INVALID).setMessage(problem).build();
+  }
+
+  static @Nullable String of(Prepare prepare) {
+    String problem = of(prepare.getAttempt());
+    return problem != null ? problem : of(prepare.getPart(), prepare.getKeep());
+  }
+
+  static @Nullable String of(Commit commit, boolean hasSession) {
+    if (!isSlot(commit.getAttempt().getAnchorSlot())) {
+      return "the anchor is no slot";
+    }
+    if (commit.hasFailure()) {
+      CommandResult failure = commit.getFailure();
+      return failure.hasFailedOp()
+              && FAILURES.contains(failure.getStatus())
+              && !failure.hasValue()
+              && TxnAnswer.isStorable(failure)
+          ? null
+          : "the failure is not that of an operation";
+    }
+    String problem = of(commit.getPart(), commit.getKeep());
+    if (problem == null && commit.getLocksCount() > 0) {
+      problem =
+          hasSession || commit.getKeep() == Keep.KEEP_NOTHING
+              ? of(commit.getAttempt(), commit.getLocksList())
+              : "a transaction over several groups needs a session";
+    }
+    return problem != null ? problem : ofPrepared(commit);
+  }
+
+  private static @Nullable String ofPrepared(Commit commit) {
+    if (commit.getKeep() != Keep.KEEP_RESULTS) {
+      return commit.getPreparedCount() == 0 ? null : "these results would not be kept";
+    }
+    Part part = commit.getPart();
+    int all = part.getOpsCount() + commit.getPreparedCount();
+    if (all > TxnLimits.MAX_KEPT_RESULTS) {
+      return tooMany(TxnLimits.MAX_KEPT_RESULTS);
+    }
+    for (CommandResult result : commit.getPreparedList()) {
+      if (!TxnAnswer.isStorable(result) || !result.getMessage().isEmpty()) {
+        return "a prepared result is out of range";
+      }
+    }
+    return position(part, part.getOpsCount() - 1) < all ? null : "a prepared result is missing";
+  }
+
+  static @Nullable String of(Attempt attempt, List<SlotLock> locks) {
+    if (locks.size() > Slots.COUNT) {
+      return "there are more locks than slots";
+    }
+    for (SlotLock lock : locks) {
+      if (!isSlot(lock.getSlot()) || lock.getNumber() < 0) {
+        return "a lock's slot or number is out of range";
+      }
+    }
+    return of(attempt);
+  }
+
+  static @Nullable String of(Attempt attempt) {
+    return attempt.getBallot() > 0
+            && attempt.getBallot() <= TxnLimits.MAX_BALLOT
+            && isSlot(attempt.getAnchorSlot())
+        ? null
+        : "the attempt's ballot or anchor is out of range";
+  }
+
+  static @Nullable String of(Part part, Keep keep) {
+    if (keep == Keep.UNRECOGNIZED) {
+      return "this version does not know what the session is to keep";
+    }
+    int maxOps = keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_KEPT_RESULTS : TxnLimits.MAX_OPS;
+    if (part.getOpsCount() == 0 || part.getOpsCount() > maxOps) {
+      return tooMany(maxOps);
+    }
+    if (part.getPositionsCount() != 0 && part.getPositionsCount() != part.getOpsCount()) {
+      return "each operation needs one position";
+    }
+    int last = -1;
+    for (int i = 0; i < part.getOpsCount(); i++) {
+      if (position(part, i) <= last || position(part, i) >= maxOps) {
+        return "the positions do not ascend, or are out of range";
+      }
+      last = position(part, i);
+    }
+    return CommandOperation.bytesOfAll(part.getOpsList()) > TxnLimits.MAX_BYTES
+        ? "a transaction has up to " + TxnLimits.MAX_BYTES + " bytes of keys and values"
+        : null;
+  }
+
+  /** What transactions demand of an operation, beyond what the group demands of each. */
+  static @Nullable String of(Command command, Keep keep) {
+    CommandOperation operation = CommandOperation.of(command);
+    if (!operation.fitsTransaction()) {
+      return "a transaction cannot hold this operation";
+    }
+    if (keep == Keep.KEEP_NOTHING && !operation.onlyReads()) {
+      return "a snapshot cannot write";
+    }
+    return command.getPut().getRestoredRevision() != 0
+        ? "a transaction cannot choose a revision"
+        : null;
+  }
+
+  /** The position in the whole transaction of a part's operation. */
+  static int position(Part part, int index) {
+    return part.getPositionsCount() == 0 ? index : part.getPositions(index);
+  }
+
+  private static String tooMany(int maxOps) {
+    return "a transaction has 1 to " + maxOps + " operations";
+  }
+
+  private static boolean isSlot(int slot) {
+    return slot >= 0 && slot < Slots.COUNT;
+  }
+}

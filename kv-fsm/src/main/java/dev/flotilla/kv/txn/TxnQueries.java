@@ -1,0 +1,110 @@
+package dev.flotilla.kv.txn;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.DecisionRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.LockTable;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.ListUnfinished;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Snapshot;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.Unfinished;
+import dev.flotilla.proto.kv.v1.UnfinishedPage;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.slot.Slots;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Answers the queries of snapshots and of the resolver. Each method completes the given result. */
+public final class TxnQueries {
+  /** A decision may list every slot, so a page also ends after this many locks. */
+  private static final int MAX_PAGE_LOCKS = 2 * Slots.COUNT;
+
+  private final TxnGroup group;
+  private final RecordStore records;
+
+  public TxnQueries(TxnGroup group, RecordStore records) {
+    this.group = group;
+    this.records = records;
+  }
+
+  public QueryResult snapshot(Snapshot snapshot, long nowMillis, QueryResult.Builder result) {
+    String problem = StepChecks.of(snapshot.getPart(), Keep.KEEP_NOTHING);
+    if (problem != null) {
+      return invalid(problem, result);
+    }
+    Draft draft = new Draft(group, records, snapshot.getPart(), Keep.KEEP_NOTHING, nowMillis);
+    CommandResult refusal = draft.admit();
+    if (refusal != null) {
+      return refusal.hasFailedOp()
+          ? result.setEvaluated(refusal).build()
+          : result.setStatus(refusal.getStatus()).build();
+    }
+    CommandResult blocked =
+        draft.blocked(lock -> lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis));
+    if (blocked != null) {
+      return result.setStatus(blocked.getStatus()).setLocked(blocked.getLocked()).build();
+    }
+    if (!snapshot.getStampsOnly()) {
+      result.setEvaluated(draft.evaluate());
+    }
+    return result.addAllStamps(draft.stamps()).build();
+  }
+
+  public QueryResult unfinished(ListUnfinished list, long nowMillis, QueryResult.Builder result) {
+    if (list.getLimit() < 1 || list.getLimit() > TxnLimits.MAX_ATTEMPTS) {
+      return invalid("the limit must be 1 to " + TxnLimits.MAX_ATTEMPTS, result);
+    }
+    LockTable table = records.locks();
+    UnfinishedPage.Builder page = UnfinishedPage.newBuilder();
+    int listedLocks = 0;
+    for (byte[] key = next(list.getFrom().toByteArray(), true);
+        key != null;
+        key = next(key, false)) {
+      LockTable.Locks locks = table.locks().get(key);
+      DecisionRecord decision = table.decisions().get(key);
+      long sinceMillis =
+          decision != null
+              ? decision.decidedAtMillis()
+              : Objects.requireNonNull(locks).preparedAtMillis();
+      long ageMillis = Math.max(0, nowMillis - sinceMillis);
+      if (ageMillis < list.getMinAgeMillis() || !group.serves(KeyCodec.slotOf(key))) {
+        continue;
+      }
+      if (page.getLocksCount() + page.getDecisionsCount() == list.getLimit()
+          || listedLocks >= MAX_PAGE_LOCKS) {
+        page.setNext(ByteString.copyFrom(key));
+        break;
+      }
+      Unfinished.Builder entry =
+          Unfinished.newBuilder().setAttempt(KeyCodec.attemptOf(key)).setAgeMillis(ageMillis);
+      if (decision != null) {
+        page.addDecisions(entry.addAllLocks(decision.locks()));
+      } else {
+        page.addLocks(entry.addLocks(Objects.requireNonNull(locks).lock()));
+      }
+      listedLocks += entry.getLocksCount();
+    }
+    return result.setUnfinished(page).build();
+  }
+
+  /** The key of the next record of locks or decision; null if there is none. */
+  private byte @Nullable [] next(byte[] key, boolean inclusive) {
+    LockTable table = records.locks();
+    byte[] lock = inclusive ? table.locks().ceilingKey(key) : table.locks().higherKey(key);
+    byte[] decision =
+        inclusive ? table.decisions().ceilingKey(key) : table.decisions().higherKey(key);
+    return lock == null || (decision != null && Arrays.compareUnsigned(decision, lock) < 0)
+        ? decision
+        : lock;
+  }
+
+  private static QueryResult invalid(String problem, QueryResult.Builder result) {
+    return result.setStatus(Status.STATUS_INVALID).setMessage(problem).build();
+  }
+}
