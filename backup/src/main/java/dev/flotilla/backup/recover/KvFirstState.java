@@ -10,6 +10,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
@@ -23,9 +24,17 @@ import org.jspecify.annotations.Nullable;
  * The state of a group of the kind {@code kv}: the slots that {@code meta} gives it, because its
  * own log may have missed a move. Slots that its log lacks come from the source of a committed
  * move, which deletes them only after the target has served them.
+ *
+ * <p>Locks, decisions and fences stay. The other groups go on, so only the resolvers can tell how
+ * those transactions end.
  */
 final class KvFirstState implements FirstState {
   private static final int MAX_RANGES_NAMED = 100;
+
+  private static final String HALF_TRANSACTIONS =
+      "A transaction over several groups may be left in part, if a lost write was one of its steps,"
+          + " and its retry may repeat the other parts. Only flotilla restore keeps each transaction"
+          + " whole.";
 
   private final ClusterState state;
   private final GroupSpec group;
@@ -70,6 +79,9 @@ final class KvFirstState implements FirstState {
       }
     }
     first.accept(acceptEmpty);
+    if (survey.state().level() >= Levels.V0_4) {
+      first.notes.add(HALF_TRANSACTIONS);
+    }
     return first;
   }
 

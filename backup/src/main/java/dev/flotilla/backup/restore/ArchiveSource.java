@@ -14,10 +14,16 @@ import dev.flotilla.proto.client.v1.GroupKind;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One point of a backup target. */
 public final class ArchiveSource implements RestoreSource {
+  private static final String NO_CUT =
+      "The end of the log is not one instant of all groups. A transaction over several groups may"
+          + " be restored in part, and a write without an earlier one in another group. Without"
+          + " --to end, each transaction is whole.";
+
   private final Archive archive;
   private final Runnable release;
   private final Detour detour;
@@ -74,7 +80,9 @@ public final class ArchiveSource implements RestoreSource {
 
   @Override
   public List<String> notices() {
-    return point.notices();
+    return point.consistent()
+        ? point.notices()
+        : Stream.concat(point.notices().stream(), Stream.of(NO_CUT)).toList();
   }
 
   @Override

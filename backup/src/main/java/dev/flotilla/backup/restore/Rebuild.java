@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.kv.CutDecisions;
 import dev.flotilla.kv.KvCopy;
 import dev.flotilla.kv.KvRestore;
 import dev.flotilla.kv.KvSettings;
@@ -15,8 +16,10 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.mvcc.MvccRestore;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.slot.Slots;
@@ -31,7 +34,8 @@ import java.util.stream.IntStream;
 
 /**
  * Builds the states of a new cluster from replayed groups. Slots go to their owners on the new
- * ring. Keyspaces are restored whole, by name; one that the backup lacks starts empty.
+ * ring. Keyspaces are restored whole, by name; one that the backup lacks starts empty. Transactions
+ * that had committed are completed, and all others are dropped.
  */
 public final class Rebuild {
   private static final long MICROS_PER_MILLI = 1_000;
@@ -51,6 +55,7 @@ public final class Rebuild {
   private final Workspace workspace;
   private final ProgressMeter progress;
   private final SlotSources slots;
+  private final CutDecisions decisions;
   private final AppliedPosition origin;
   private final KvSettings settings;
   private final List<RestoredCluster.Group> built = new ArrayList<>();
@@ -69,6 +74,8 @@ public final class Rebuild {
     this.workspace = workspace;
     this.progress = progress;
     slots = new SlotSources(old);
+    // Before any group is built, because one that keeps its files loses its decisions.
+    decisions = CutDecisions.of(slots::of);
     origin = origin();
     settings = settings();
   }
@@ -141,6 +148,7 @@ public final class Rebuild {
 
   private RestoredCluster build() throws IOException {
     requireAllSlots();
+    requireLevel();
     AccessTable access =
         AccessTable.parseFrom(inOldMeta(StateKeys.ACCESS).orElse(ByteString.EMPTY));
     progress.begin(
@@ -202,6 +210,18 @@ public final class Rebuild {
     }
   }
 
+  /** Nodes that know no transactions would misread their records and the answers in sessions. */
+  private void requireLevel() throws IOException {
+    int level =
+        ClusterLevel.parseFrom(inOldMeta(StateKeys.LEVEL).orElse(ByteString.EMPTY)).getLevel();
+    if (level >= Levels.V0_4 && founded.level() < level) {
+      throw new RestoreRefusedException(
+          "the backup is of level %s, so it needs nodes of release %s or later"
+              .formatted(level, Levels.release(level)),
+          "Start every node with that release, and repeat the restore.");
+    }
+  }
+
   private void buildKv(GroupLayout group) throws IOException {
     long nowMillis = options.nowMicros() / MICROS_PER_MILLI;
     long shiftMillis = options.shiftTtl() ? Math.max(0, nowMillis - options.stateMillis()) : 0;
@@ -225,6 +245,9 @@ public final class Rebuild {
     if (engine == null) {
       engine = newEngine(group);
       restore.build(engine, slots::of, progress::advance);
+    }
+    if (founded.level() >= Levels.V0_4) {
+      restore.endTransactions(engine, decisions);
     }
     KvCopy result = new KvCopy(engine);
     expiredKeys += result.expiredBy(Math.max(nowMillis, result.clockMillis()));

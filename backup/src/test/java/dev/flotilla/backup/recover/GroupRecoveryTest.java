@@ -17,6 +17,13 @@ import dev.flotilla.proto.recovery.v1.LogPosition;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.raft.replica.ReplicaCopies;
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.SlotLock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -73,6 +80,38 @@ final class GroupRecoveryTest {
     assertThat(removedNodes()).containsExactly("n2", "n3");
     assertThat(cluster.state().members(SOURCE)).extracting(Member::getNode).hasSize(3).contains(1);
     assertThat(nodes.disk(1).list("copies")).isEmpty();
+  }
+
+  private CommandResult execute(Command.Builder command) throws IOException {
+    byte[] bytes = command.build().toByteArray();
+    return CommandResult.parseFrom(cluster.group(SOURCE).apply(bytes, true, cluster.millis()));
+  }
+
+  @Test
+  void keepsLocksAndDecisionsAndWarnsOfHalfTransactions() throws IOException {
+    Attempt locking = Attempt.newBuilder().setBallot(1).setAnchorSlot(5).build();
+    Command.Builder prepare = Command.newBuilder();
+    Part.Builder part = prepare.getPrepareBuilder().setAttempt(locking).getPartBuilder();
+    part.addOpsBuilder().getAddBuilder().setKey(ByteString.copyFromUtf8("a")).setDelta(7);
+    List<SlotLock> locks = execute(prepare).getLocksList();
+    Command.Builder commit = Command.newBuilder().setClientIdLow(1).setSeq(1);
+    commit.getCommitBuilder().setAttempt(locking).setKeep(Keep.KEEP_OUTCOME).addAllLocks(locks);
+    part = commit.getCommitBuilder().getPartBuilder();
+    part.addOpsBuilder().getAddBuilder().setKey(ByteString.copyFromUtf8("b")).setDelta(1);
+    assertThat(execute(commit).getLocksList()).isEqualTo(locks).hasSize(1);
+    nodes.loseMajority(SOURCE, 0);
+
+    assertThat(nodes.recover("g1", false))
+        .contains("may be left in part", "Only flotilla restore keeps each transaction whole.");
+
+    Command.Builder abort = Command.newBuilder();
+    abort.getAbortBuilder().setAttempt(locking);
+    assertThat(execute(abort).getLocksList()).isEqualTo(locks);
+    Command.Builder resolve = Command.newBuilder();
+    resolve.getResolveBuilder().setAttempt(locking).addAllLocks(locks);
+    assertThat(cluster.group(SOURCE).machine.unfinished().locks()).isEqualTo(1);
+    execute(resolve);
+    assertThat(cluster.get("a")).isEqualTo("7");
   }
 
   @Test

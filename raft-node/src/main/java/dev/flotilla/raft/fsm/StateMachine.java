@@ -105,7 +105,8 @@ public interface StateMachine extends AutoCloseable {
   /**
    * @param locks number of locked keys
    * @param decisions number of committed transactions whose locks may not be resolved yet
-   * @param lockedSinceMillis the group's time when the oldest lock was taken; 0 without locks
+   * @param lockedSinceMillis the group's time when the oldest lock was taken; 0 if there is none,
+   *     or only the copy of another group's
    */
   record Unfinished(long locks, long decisions, long lockedSinceMillis) {
     public static final Unfinished NONE = new Unfinished(0, 0, 0);

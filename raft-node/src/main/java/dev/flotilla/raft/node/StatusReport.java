@@ -98,7 +98,7 @@ final class StatusReport {
     StateMachine.Unfinished unfinished = replica.unfinished();
     status.setLocks(unfinished.locks()).setDecisions(unfinished.decisions());
     // A follower may still have a lock that its leader has resolved long ago.
-    if (unfinished.locks() > 0 && status.getRole() == Role.ROLE_LEADER) {
+    if (unfinished.lockedSinceMillis() > 0 && status.getRole() == Role.ROLE_LEADER) {
       status.setOldestLockMillis(
           Math.max(0, replica.cuts.groupMillis() - unfinished.lockedSinceMillis()));
     }
