@@ -177,6 +177,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return new Size(stats().keys(), stats().keyBytes());
   }
 
+  @Override
+  public Unfinished unfinished() {
+    KvStats now = stats;
+    return new Unfinished(now.lockedKeys(), now.decisions(), now.oldestLockMillis());
+  }
+
   /** Metrics as of the last apply; may be called from any thread. */
   public KvStats stats() {
     return stats;
