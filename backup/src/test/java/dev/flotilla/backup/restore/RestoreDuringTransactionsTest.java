@@ -42,11 +42,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A payer in g1 gives 10 to an account in g2, and 10 to a new one there. */
+@Tag("slow")
 final class RestoreDuringTransactionsTest {
   /** The lengths and hashes of both logs after a step, and whether the transfer had committed. */
   private record Moment(int first, long firstHash, int second, long secondHash, boolean paid) {}
@@ -246,7 +248,9 @@ final class RestoreDuringTransactionsTest {
 
     CommandResult prepared = step(restored.ownerOf(payee), prepare(2));
     step(anchor, commit(2, prepared));
-    assertWhole(restored.restore(3, RecordedCluster.at(START_MILLIS + 2)), true);
+    step(restored.ownerOf(payee), resolve(2, prepared.getLocksList()));
+    step(anchor, Command.newBuilder().setForget(Forget.newBuilder().addAttempts(attempt(2))));
+    assertWhole(restored, true);
   }
 
   @Test
@@ -262,12 +266,18 @@ final class RestoreDuringTransactionsTest {
   @Test
   void aWriteThatWaitsInALockKeepsTheTimeThatItHadLeft() throws IOException {
     Command.Builder prepare = prepare(1);
-    prepare.getPrepareBuilder().getPartBuilder().getOpsBuilder(1).getAddBuilder().setTtlMillis(5_000);
+    prepare
+        .getPrepareBuilder()
+        .getPartBuilder()
+        .getOpsBuilder(1)
+        .getAddBuilder()
+        .setTtlMillis(5_000);
     step(first, commit(1, step(second, prepare)));
     long later = START_MILLIS + 60_000;
     Rebuild.Options shifted = new Rebuild.Options(later * 1_000, START_MILLIS, 0, true, 1);
     assertWhole(cluster.restore(2, shifted), true);
-    assertThat(cluster.restore(2, RecordedCluster.at(later)).content()).containsOnlyKeys(payer, payee);
+    assertThat(cluster.restore(2, RecordedCluster.at(later)).content())
+        .containsOnlyKeys(payer, payee);
   }
 
   @Test

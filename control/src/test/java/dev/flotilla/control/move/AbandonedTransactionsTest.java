@@ -27,11 +27,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real resolver, mover and state machines. The test is the coordinator that dies. */
+@Tag("slow")
 final class AbandonedTransactionsTest implements LockResolver.Node {
   private MoveScene scene = new MoveScene(1);
   private Role role = Role.ROLE_LEADER;

@@ -11,9 +11,9 @@ import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
+import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.HttpApi;
-import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
@@ -116,7 +116,8 @@ final class AbandonedLocksTest {
   /** Locks the key, and returns the Commit that would end the transaction. */
   private Command.Builder prepare(String key) throws IOException {
     String first = keyIn(ANCHORS);
-    Attempt.Builder attempt = Attempt.newBuilder().setBallot(++ballots).setAnchorSlot(slotOf(first));
+    Attempt.Builder attempt =
+        Attempt.newBuilder().setBallot(++ballots).setAnchorSlot(slotOf(first));
     Command.Builder prepare = Command.newBuilder();
     prepare.getPrepareBuilder().setAttempt(attempt).setPart(put(key)).setKeep(Keep.KEEP_OUTCOME);
     CommandResult prepared = send(LOCKED, prepare);
@@ -175,9 +176,12 @@ final class AbandonedLocksTest {
 
     assertThat(send(ANCHORS, late).getStatus()).isEqualTo(Status.STATUS_FENCED);
     assertThat(balancer.send("GET", HttpApi.keyPath(dropped)).isAbsent()).isTrue();
-    assertThat(balancer.send("GET", HttpApi.keyPath(applied)).body()).asString(UTF_8).isEqualTo("written");
+    assertThat(balancer.send("GET", HttpApi.keyPath(applied)).body())
+        .asString(UTF_8)
+        .isEqualTo("written");
     assertThat(status("text")).doesNotContain("Transactions");
-    assertThat(http(cluster.config().node(2).http().advertise()).send("GET", "/metrics").body()).asString(UTF_8)
+    assertThat(http(cluster.config().node(2).http().advertise()).send("GET", "/metrics").body())
+        .asString(UTF_8)
         .containsPattern("flotilla_txn_resolver_aborts_total\\{node=\"n2\"} [1-9]")
         .contains("flotilla_txn_locks{group=\"g2\",node=\"n2\"} 0");
   }
