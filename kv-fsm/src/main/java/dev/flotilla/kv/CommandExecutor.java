@@ -17,7 +17,7 @@ import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.kv.txn.AnchorSteps;
-import dev.flotilla.kv.txn.LockSteps;
+import dev.flotilla.kv.txn.ParticipantSteps;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
@@ -50,7 +50,7 @@ final class CommandExecutor {
   private final Runnable reclaimSpace;
   private final SessionTable sessions;
   private final KeyValues keyValues;
-  private final LockSteps lockSteps;
+  private final ParticipantSteps participantSteps;
   private final AnchorSteps anchorSteps;
   private final MoveExecutor moves;
 
@@ -70,7 +70,7 @@ final class CommandExecutor {
     this.state = state;
     this.sessions = records.sessions();
     this.keyValues = keyValues;
-    lockSteps = new LockSteps(keyValues, records);
+    participantSteps = new ParticipantSteps(keyValues, records);
     anchorSteps = new AnchorSteps(keyValues, records);
   }
 
@@ -106,11 +106,11 @@ final class CommandExecutor {
     }
     return switch (command.getOpCase()) {
       case BATCH -> batch(command, command.getBatch());
-      case PREPARE -> lockSteps.prepare(command.getPrepare());
+      case PREPARE -> participantSteps.prepare(command.getPrepare());
       case COMMIT ->
           anchorSteps.commit(
               command.getCommit(), hasSession(command) ? new AnchorSession(command) : null);
-      case RESOLVE -> lockSteps.resolve(command.getResolve());
+      case RESOLVE -> participantSteps.resolve(command.getResolve());
       case FORGET -> anchorSteps.forget(command.getForget());
       case ABORT -> anchorSteps.abort(command.getAbort().getAttempt());
       case CHECK, READ -> invalid("this operation exists only in a transaction");

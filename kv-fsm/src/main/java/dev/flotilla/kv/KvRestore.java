@@ -12,7 +12,7 @@ import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.record.RecordValue;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.StateDigest;
-import dev.flotilla.kv.txn.LockSteps;
+import dev.flotilla.kv.txn.ParticipantSteps;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.slot.SlotRange;
 import java.util.BitSet;
@@ -97,7 +97,7 @@ public record KvRestore(
   public Ended endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);
     RecordStore records = state.openRecords(new ExpiryIndex(state.staged()));
-    LockSteps steps = new LockSteps(new KeyValues(state, records), records);
+    ParticipantSteps steps = new ParticipantSteps(new KeyValues(state, records), records);
     int all = state.locks().lockedKeys();
     int applied = 0;
     for (LockTable.Locks held : List.copyOf(state.locks().locks().values())) {

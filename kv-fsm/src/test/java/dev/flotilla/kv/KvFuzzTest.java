@@ -4,9 +4,12 @@ import static dev.flotilla.kv.FuzzedMessages.parsed;
 import static dev.flotilla.kv.FuzzedMessages.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.SlotRange;
@@ -19,6 +22,12 @@ import org.junit.jupiter.api.Test;
  * text format makes messages that parse and have strange contents.
  */
 class KvFuzzTest {
+  private static final Attempt ATTEMPT = TxnSteps.attempt(5, "t");
+  private static final CommandResult PREPARED =
+      CommandResult.newBuilder()
+          .addLocks(SlotLock.newBuilder().setSlot(TxnSteps.slotOf("a")).setNumber(1))
+          .addResults(CommandResult.newBuilder().setStatus(Status.STATUS_OK).setRevision(1))
+          .build();
   private static final List<Command> COMMANDS =
       List.of(
           Commands.put("a", "1", Commands.ifRevision(5), 1_000),
@@ -27,11 +36,27 @@ class KvFuzzTest {
           Commands.from(3, 5, 2, Commands.add("n", 7)),
           Commands.delete("a", Commands.IF_PRESENT),
           Commands.from(3, 6, 2, Commands.batch(9, Commands.put("a", "1"), Commands.add("n", 7))),
+          Commands.from(3, 7, 2, TxnSteps.txn(Commands.add("n", 7), TxnSteps.read("a"))),
+          TxnSteps.prepare(ATTEMPT, Commands.putFor("a", "1", 5), TxnSteps.read("n")),
+          TxnSteps.commit(8, ATTEMPT, PREPARED, TxnSteps.check("t", Commands.IF_ABSENT)),
+          TxnSteps.commit(
+              9,
+              ATTEMPT,
+              CommandResult.newBuilder()
+                  .setStatus(Status.STATUS_OUT_OF_BOUNDS)
+                  .setFailedOp(1)
+                  .build()),
+          TxnSteps.resolve(ATTEMPT, PREPARED),
+          TxnSteps.drop(ATTEMPT, "n"),
+          TxnSteps.forget(ATTEMPT),
+          TxnSteps.abort(TxnSteps.attempt(4, "t")),
           Commands.tick(),
           Commands.assign(2, new SlotRange(0, 16_384)));
   private static final List<Query> QUERIES =
       List.of(
           Commands.get("a"),
+          TxnSteps.snapshot(TxnSteps.read("a"), TxnSteps.check("b", Commands.IF_ABSENT)),
+          Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(5)).build(),
           Commands.list("a", 10),
           Commands.list(KeyInterval.ofPrefix(Commands.utf8("a")), 3, 9, 7));
 
@@ -75,7 +100,8 @@ class KvFuzzTest {
     CommandResult result = one.applyBytes(command).getFirst();
     assertThat(other.applyBytes(command).getFirst()).isEqualTo(result);
     assertThat(other.machine.stateHash()).isEqualTo(one.machine.stateHash());
-    if (result.getStatus() == Status.STATUS_INVALID) {
+    // A session stores the failure of a transaction's operation, whatever it is.
+    if (result.getStatus() == Status.STATUS_INVALID && !result.hasFailedOp()) {
       assertThat(one.machine.stateHash()).isEqualTo(before);
     }
   }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.kv.state.ReplayedLog;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import java.io.IOException;
@@ -92,6 +94,38 @@ class ReplayTest {
     assertThat(target.wake()).isPresent(); // the session's expiry came along
     assertThat(target.apply(List.of(entry(3, command))).getFirst().getFirst()).isEqualTo(answer);
     target.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void everyLifeOfALogWithTransactionsComesToTheSameState(long seed) {
+    replayed(new RandomTxnLog(seed, OPTIONS).entries(400)).liveThrough(seed, root, resources);
+  }
+
+  @Test
+  void locksAndDecisionsAreBackAfterARestartAndAnInstall() throws IOException {
+    Attempt attempt = TxnSteps.attempt(1, "a");
+    KvReplica source = new KvReplica(rocks("source"), OPTIONS);
+    source.applyBytes(source.machine.wake().orElseThrow().command());
+    CommandResult prepared = source.apply(TxnSteps.prepare(attempt, Commands.put("b", "v")));
+    source.apply(TxnSteps.commit(1, attempt, prepared, Commands.put("a", "v")));
+    source.machine.flush();
+    Files.createDirectories(root.resolve("snapshot"));
+    source.machine.checkpoint("snapshot");
+    source.close();
+
+    try (KvReplica restarted = new KvReplica(rocks("source"), OPTIONS);
+        KvReplica installed = new KvReplica(rocks("target"), OPTIONS)) {
+      installed.applyBytes(installed.machine.wake().orElseThrow().command());
+      installed.apply(TxnSteps.prepare(attempt, Commands.put("c", "v")));
+      installed.machine.install("snapshot");
+      for (KvReplica replica : List.of(restarted, installed)) {
+        assertThat(replica.get("b").getLocked().getAttempt()).isEqualTo(attempt);
+        replica.apply(TxnSteps.resolve(attempt, replica.apply(TxnSteps.abort(attempt))));
+        assertThat(replica.value("b")).isEqualTo("v");
+        assertThat(replica.machine.stats().lockedKeys()).isZero();
+      }
+    }
   }
 
   private RocksDbEngine rocks(String directory) {

@@ -72,8 +72,8 @@ public final class AnchorSteps {
     if (commit.hasFailure()) {
       return commit.getFailure();
     }
-    Draft draft =
-        new Draft(group, records, commit.getPart(), commit.getKeep(), group.clockMillis());
+    PartDraft draft =
+        new PartDraft(group, records, commit.getPart(), commit.getKeep(), group.clockMillis());
     CommandResult refusal = commit.getLocksCount() == 0 ? null : fenced(commit);
     refusal = refusal != null ? refusal : draft.admit();
     refusal = refusal != null ? refusal : draft.blocked(_ -> true);
@@ -128,7 +128,7 @@ public final class AnchorSteps {
       CommandResult result = isOwn ? own.get(taken++) : commit.getPrepared(position - taken);
       valueBytes += result.getValue().size();
       if (valueBytes > TxnLimits.MAX_KEPT_VALUE_BYTES) {
-        return Draft.tooLarge(position, valueBytes);
+        return PartDraft.tooLarge(position, valueBytes);
       }
       all.addResults(result);
     }

@@ -38,7 +38,8 @@ public final class TxnQueries {
     if (problem != null) {
       return invalid(problem, result);
     }
-    Draft draft = new Draft(group, records, snapshot.getPart(), Keep.KEEP_NOTHING, nowMillis);
+    PartDraft draft =
+        new PartDraft(group, records, snapshot.getPart(), Keep.KEEP_NOTHING, nowMillis);
     CommandResult refusal = draft.admit();
     if (refusal != null) {
       return refusal.hasFailedOp()

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Batch;
+import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Tick;
@@ -79,6 +82,30 @@ final class OperationTest {
   void ofSingleWritesOnlyAPutTakesBytesFromABudget() {
     assertThat(CommandOperation.PUT.budgetBytes(command().setPut(put).build())).isEqualTo(3 + 5);
     assertThat(CommandOperation.ADD.budgetBytes(command().setAdd(add).build())).isZero();
+  }
+
+  @Test
+  void aCheckOnlyReadsAndExistsOnlyInATransaction() {
+    Command.Builder check = command().setCheck(Check.newBuilder().setKey(KEY));
+    Part.Builder part = Part.newBuilder().addOps(check).addOps(command().setPut(put));
+
+    assertThat(uses(command().setCommit(Commit.newBuilder().setPart(part))))
+        .containsExactly(new KeyUse(KeyInterval.ofKey(KEY), true, false), WRITE);
+    assertThat(fitsBatch(check)).isFalse();
+  }
+
+  @Test
+  void aNewFieldOfAnOldOperationNeedsItsLevelEvenInABatch() {
+    assertThat(CommandOperation.PUT.level(command().setPut(put).build())).isEqualTo(Levels.V0_1);
+    for (Command.Builder write :
+        List.of(
+            command().setPut(put.setKeepTtl(true)),
+            command().setAdd(add.setCondition(PRESENT)),
+            command().setDelete(delete.setCondition(Conditions.changeRevisionIs(0))))) {
+      Command batch = command().setBatch(Batch.newBuilder().addCommands(write)).build();
+      assertThat(List.of(write.build(), batch))
+          .allMatch(command -> CommandOperation.of(command).level(command) == Levels.V0_4);
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.env.SystemClock;
+import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.InflightLimit;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +38,36 @@ final class ClientIngressTest {
     EventQueue.Delivery delivery = new EventQueue.Delivery();
     queue.drainInto(delivery);
     assertThat(delivery.calls).hasSize(1);
+  }
+
+  @Test
+  void theStateMachineMayAcceptALargerRequest() {
+    EventQueue queue = new EventQueue(1_000);
+    InflightLimit.Share inflight = new InflightLimit(10, 1_000).newShare();
+    ClientIngress ingress =
+        new ClientIngress(
+            NodeOptions.Limits.DEFAULT,
+            Map.of(
+                1,
+                new ClientIngress.Group(
+                    2, (bytes, isCommand) -> isCommand && bytes[0] == 'y', inflight)),
+            new SystemClock(),
+            queue,
+            new NodeMetrics(1));
+    ByteString yes = ByteString.copyFromUtf8("yes");
+    ingress.submit(
+        new RecordingClient(),
+        RequestBatch.newBuilder()
+            .addRequests(
+                Request.newBuilder().setGroup(1).setCommand(ByteString.copyFromUtf8("not")))
+            .addRequests(Request.newBuilder().setGroup(1).setQuery(yes))
+            .addRequests(Request.newBuilder().setGroup(1).setCommand(yes))
+            .build());
+
+    EventQueue.Delivery delivery = new EventQueue.Delivery();
+    queue.drainInto(delivery);
+    assertThat(delivery.calls).map(ClientCall::kind).containsExactly(ClientCall.Kind.COMMAND);
+    assertThat(delivery.calls).map(ClientCall::body).containsExactly(yes);
   }
 
   @Test

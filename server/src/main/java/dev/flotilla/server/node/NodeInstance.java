@@ -142,7 +142,8 @@ public final class NodeInstance {
                   node.handler(),
                   network,
                   config.adminFromAnywhere(),
-                  new MetaRules(layout.current().config().meta().id(), layout::state),
+                  new MetaRules(
+                      layout.current().config().meta().id(), layout::state, folder.level()::format),
                   health,
                   backups.source(),
                   backups.cuts(),

@@ -11,6 +11,10 @@ import dev.flotilla.proto.admin.v1.ReplaceMember;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.control.v1.ReplicaMove;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
@@ -26,7 +30,8 @@ final class MetaRulesTest {
 
   private ClusterState state =
       FileLayout.genesis(new LocalLayout(8_080, 1, 3).config("c", Path.of("/data"))).state();
-  private final MetaRules rules = new MetaRules(META, () -> Optional.of(state));
+  private int format = Levels.V0_3;
+  private final MetaRules rules = new MetaRules(META, () -> Optional.of(state), () -> format);
 
   private boolean mayRead(Query.Builder query) {
     Request request =
@@ -88,6 +93,26 @@ final class MetaRulesTest {
     assertThat(rules.refusal(get("?", 0), 0, false)).isNull();
     assertThat(rules.refusal(get("?", 1_024), 0, false)).contains("update the jar");
     assertThat(rules.refusal(get("a", 0), 0, false)).contains("update the jar");
+  }
+
+  @Test
+  void aCommandOfALaterLevelIsRefusedUntilTheUpgradeIsFinalized() {
+    state = new StateChange(state).put(ClusterLevel.newBuilder().setLevel(4).build()).result();
+    Command.Builder command = Command.newBuilder().setPut(Put.getDefaultInstance());
+    assertThat(refusal(1, command)).isNull();
+    command.getPutBuilder().setKeepTtl(true);
+    assertThat(refusal(1, command)).contains("needs level 5", "flotilla upgrade finalize");
+    command.setCommit(Commit.getDefaultInstance());
+    assertThat(refusal(1, command)).contains("needs level 5");
+    assertThat(refusal(META, command)).as("its commands are other messages").isNull();
+
+    format = Levels.V0_4;
+    assertThat(refusal(1, command)).isNull();
+  }
+
+  private String refusal(int group, Command.Builder command) {
+    Request.Builder request = Request.newBuilder().setCommand(command.build().toByteString());
+    return rules.refusal(request.setGroup(group).build(), Levels.V0_4, true);
   }
 
   private static Request get(String key, int maxValueBytes) {

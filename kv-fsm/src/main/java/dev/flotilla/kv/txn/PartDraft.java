@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One group's part of a transaction while it is evaluated. It stores nothing until it is told to.
  */
-final class Draft {
+final class PartDraft {
   /** Further records are read again when they are needed, so that large values do not add up. */
   private static final int MAX_HELD_BYTES = TxnLimits.MAX_BYTES;
 
@@ -99,7 +99,7 @@ final class Draft {
   /**
    * @param part has passed {@link StepChecks}
    */
-  Draft(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
+  PartDraft(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
     this.group = group;
     this.records = records;
     this.part = part;

@@ -16,14 +16,14 @@ import java.util.List;
 import java.util.Map;
 
 /** The steps in a group that holds a transaction's locks: Prepare takes them, Resolve ends them. */
-public final class LockSteps {
+public final class ParticipantSteps {
   /** Limits the memory of the table of locks if keys are long. */
   private static final long MAX_LOCKED_KEY_BYTES = 16 << 20;
 
   private final TxnGroup group;
   private final RecordStore records;
 
-  public LockSteps(TxnGroup group, RecordStore records) {
+  public ParticipantSteps(TxnGroup group, RecordStore records) {
     this.group = group;
     this.records = records;
   }
@@ -33,8 +33,8 @@ public final class LockSteps {
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
-    Draft draft =
-        new Draft(group, records, prepare.getPart(), prepare.getKeep(), group.clockMillis());
+    PartDraft draft =
+        new PartDraft(group, records, prepare.getPart(), prepare.getKeep(), group.clockMillis());
     CommandResult refusal = draft.admit();
     refusal = refusal != null ? refusal : draft.blocked(_ -> true);
     if (refusal != null) {
@@ -100,7 +100,7 @@ public final class LockSteps {
       if (commits && entry.writes()) {
         KeyState before =
             new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
-        Draft.store(group, recordKey, before, entry.write());
+        PartDraft.store(group, recordKey, before, entry.write());
       } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
         records.expiry().add(entry.expiresAtMillis(), recordKey); // the sweep may have dropped it
       }
