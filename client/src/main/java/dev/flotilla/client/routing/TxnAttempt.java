@@ -204,7 +204,8 @@ final class TxnAttempt {
           case STATUS_FENCED, STATUS_SESSION_EXPIRED, STATUS_INVALID -> true;
           default -> step.obstacle() != null;
         };
-    return step.inDoubt() || !refused;
+    // A decision shows that an earlier copy has committed, even if its answer is forgotten.
+    return step.inDoubt() || !refused || step.result().getLocksCount() > 0;
   }
 
   private CompletableFuture<Ending> onCommitted(StepAnswer answer) {

@@ -342,6 +342,15 @@ class TxnCallTest extends TxnScene {
   }
 
   @Test
+  void aDecisionWhoseAnswerIsForgottenIsUnknownAndDropsNothing() {
+    CompletableFuture<KvAnswer> answer = txn(add(X), add(Y));
+    prepared().answer(status(Status.STATUS_SESSION_EXPIRED).addLocks(lock(Y, 5)));
+
+    assertThat(failure(answer)).isEqualTo("SESSION_EXPIRED unknown");
+    assertThat(sent()).isEmpty();
+  }
+
+  @Test
   void ifOnlyTheOutcomeIsKeptTheRouterMergesTheResults() {
     KvRequest.Txn txn = new KvRequest.Txn(List.of(add(X), add(Y), add(X)), 1, true);
     CompletableFuture<KvAnswer> fresh = router.execute(txn, CallOptions.DEFAULT);
