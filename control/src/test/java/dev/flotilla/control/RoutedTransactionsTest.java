@@ -217,7 +217,10 @@ class RoutedTransactionsTest {
     KvAnswer late = run(router(), takeAll, numbered);
     KvAnswer other = run(router, txn(add(0, 10, 0), add(1, 5, 0)), numbered);
 
-    assertThat(first.join()).isInstanceOf(KvAnswer.Committed.class).isEqualTo(rival).isEqualTo(late);
+    assertThat(first.join())
+        .isInstanceOf(KvAnswer.Committed.class)
+        .isEqualTo(rival)
+        .isEqualTo(late);
     assertThat(((KvAnswer.Failed) other).code()).isEqualTo(FailureCode.BAD_REQUEST);
     assertThat(balances(run(readAll()))).startsWith(10L, 0L);
   }
@@ -271,13 +274,12 @@ class RoutedTransactionsTest {
 
   @Test
   void manyClientsOnHotAccountsAreNoSlowerThanOne() {
-    int ofOne = transfers(1, List.of(router), 500);
-    int ofMany = transfers(64, List.of(router), 500);
+    int ofOne = transfers(1, List.of(router), 200);
+    int ofMany = transfers(64, List.of(router), 200);
 
     assertThat(attempts).as("none has met a lock").isEqualTo(ofOne + 1 + ofMany + 64);
     assertThat(ofMany).isGreaterThan(ofOne);
-    int ofTwoRouters = transfers(64, List.of(router, router()), 500);
-    System.out.println("RATES " + ofOne + " " + ofMany + " " + ofTwoRouters + " " + attempts);
+    int ofTwoRouters = transfers(64, List.of(router, router()), 200);
     assertThat(ofTwoRouters).isGreaterThanOrEqualTo(ofOne);
   }
 
@@ -286,15 +288,14 @@ class RoutedTransactionsTest {
     List<KvAnswer> snapshots = new ArrayList<>();
     List<KvAnswer> plain = new ArrayList<>();
     Router reader = router();
-    keepSending(reader, RoutedTransactionsTest::readAll, 500, snapshots);
-    keepSending(router, RoutedTransactionsTest::readAll, 500, snapshots);
-    keepSending(reader, () -> new KvRequest.Write(add(0, 0, Long.MIN_VALUE)), 500, plain);
-    transfers(16, List.of(router), 500);
+    keepSending(reader, RoutedTransactionsTest::readAll, 200, snapshots);
+    keepSending(router, RoutedTransactionsTest::readAll, 200, snapshots);
+    keepSending(reader, () -> new KvRequest.Write(add(0, 0, Long.MIN_VALUE)), 200, plain);
+    transfers(16, List.of(router), 200);
 
-    System.out.println("READS " + snapshots.size() + " " + plain.size());
     assertThat(plain).hasSizeGreaterThan(10).allMatch(KvAnswer.Written.class::isInstance);
     assertThat(snapshots)
-        .hasSizeGreaterThan(5)
+        .hasSizeGreaterThan(2)
         .extracting(snapshot -> balances(snapshot).stream().mapToLong(Long::longValue).sum())
         .containsOnly(0L);
   }

@@ -31,7 +31,7 @@ final class Coordinator {
   final RandomGenerator random;
   final Ballots ballots;
   final AttemptQueue queue;
-  final LockSteps steps;
+  final RoutedLockSteps steps;
   final ForgetQueue decisions;
   private final long maxOpen;
   private final CompletableFuture<Boolean> idle = new CompletableFuture<>();

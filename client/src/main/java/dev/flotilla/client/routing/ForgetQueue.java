@@ -17,14 +17,14 @@ final class ForgetQueue {
   /** Of those that wait and those on their way. */
   static final int MAX_DECISIONS = 65_536;
 
-  private final LockSteps steps;
+  private final RoutedLockSteps steps;
   private final RouterEnvironment.Timer timer;
 
   // Guarded by this.
   private final List<Attempt> waiting = new ArrayList<>();
   private int count;
 
-  ForgetQueue(LockSteps steps, RouterEnvironment.Timer timer) {
+  ForgetQueue(RoutedLockSteps steps, RouterEnvironment.Timer timer) {
     this.steps = steps;
     this.timer = timer;
   }

@@ -110,11 +110,6 @@ public final class Router implements KvService, MvccService, LiveLayout {
         table.route(step), step, new CallOptions(Math.max(1, deadlineNanos - now()), null));
   }
 
-  /** The steps that end a transaction whose coordinator is gone. */
-  public LockSteps lockSteps() {
-    return coordinator.steps;
-  }
-
   /**
    * Refuses further transactions and attempts. Completes when those under way have ended their
    * locks, which they do after their answer. If the connections are closed before, those keys stay

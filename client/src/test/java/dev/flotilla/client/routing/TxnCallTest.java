@@ -10,9 +10,7 @@ import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -373,21 +371,5 @@ class TxnCallTest extends TxnScene {
 
     assertThat(failure(answer)).isEqualTo("INTERNAL unknown");
     assertThat(sent()).isEmpty();
-  }
-
-  @Test
-  void anAbortFollowsTheAnchorAndReturnsTheDecision() {
-    Attempt attempt = Attempt.newBuilder().setBallot(3).setAnchorSlot(slot(X)).build();
-    CompletableFuture<Optional<List<SlotLock>>> decision =
-        router.lockSteps().abort(attempt, Duration.ofSeconds(1).toNanos());
-    take("abort", 1).answer(status(Status.STATUS_WRONG_SHARD));
-    move(X, 3);
-    take("abort", 3).answer(ok().addLocks(lock(Y, 5)));
-    CompletableFuture<Optional<List<SlotLock>>> unanswered =
-        router.lockSteps().abort(attempt, Duration.ofSeconds(1).toNanos());
-    pass(1_000);
-
-    assertThat(decision).isCompletedWithValue(Optional.of(List.of(lock(Y, 5))));
-    assertThat(unanswered).isCompletedWithValue(Optional.empty());
   }
 }
