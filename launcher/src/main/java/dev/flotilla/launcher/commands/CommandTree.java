@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.commands;
 
+import dev.flotilla.launcher.data.TxnCommand;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.UnknownOutcomeException;
@@ -67,7 +68,7 @@ public final class CommandTree {
       List.of(
           """
           up start stop restart logs node init balancer
-          get set delete scan cas incr ttl expire batch shell lock elect watch export import backup restore recover
+          get set delete scan cas incr ttl expire batch txn shell lock elect watch export import backup restore recover
           status watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
           chaos bench simulate\
           """
@@ -131,6 +132,7 @@ public final class CommandTree {
       case "balancer" -> withHelp(annotated(new BalancerCommand(terminal)));
       case "scan" -> withHelp(annotated(new ScanCommand(terminal)));
       case "batch" -> withHelp(annotated(new BatchCommand(terminal)));
+      case "txn" -> withHelp(annotated(new TxnCommand(terminal)));
       case "shell" -> withHelp(annotated(new ShellCommand(terminal, CommandTree::only)));
       case "lock" -> withHelp(annotated(new LockCommand(terminal)));
       case "elect" -> withHelp(annotated(new ElectCommand(terminal)));

@@ -44,7 +44,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class HttpApi {
   /** Larger than any balancer response. Guards against endless output from a wrong server. */
-  private static final int MAX_ANSWER_BYTES = 16 << 20;
+  private static final int MAX_ANSWER_BYTES = 32 << 20;
 
   /** Advice after an answer of 401. */
   public static final String LOG_IN =
@@ -255,6 +255,13 @@ public final class HttpApi {
     } catch (IOException e) {
       throw ioFailure(false, e);
     }
+  }
+
+  /**
+   * @param document the body of {@code POST /v1/kv:txn}
+   */
+  public Response transaction(String document) {
+    return send("POST", "/v1/kv:txn", JSON, utf8(document));
   }
 
   /** Reads {@code {"results":[...]}} and closes the stream. */

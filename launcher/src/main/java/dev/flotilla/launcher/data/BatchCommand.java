@@ -4,7 +4,6 @@ import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.TextLines;
@@ -40,6 +39,7 @@ import tools.jackson.databind.node.ObjectNode;
       "",
       "Lines are sent in batches of up to 1000. Operations on one key run in order, others",
       "concurrently. A batch is not a transaction: each line succeeds or fails independently.",
+      "For all or nothing, see flotilla txn.",
       "A missing key is not a failure. Exit code 1 if a line failed. If a response is lost,",
       "the rest is not sent, and nothing is sent twice."
     },
@@ -147,24 +147,7 @@ public final class BatchCommand implements Callable<Integer> {
       String problem = HttpApi.problemText(result, 0);
       terminal.line(line.number() + ": " + terminal.red("failed: ") + problem);
     } else {
-      terminal.line(line.number() + ": " + (isAbsent ? "absent" : outcome(line, status, result)));
+      terminal.line(line.number() + ": " + line.describe(result, false));
     }
-  }
-
-  private static String outcome(BatchLine line, int status, ObjectNode result) {
-    String revision = ", revision " + result.path("revision").asString("");
-    String value =
-        result.has("value") || result.has("value_base64")
-            ? ", value "
-                + OneLine.of(
-                    result.path("value").asString(null), result.path("value_base64").asString(null))
-            : "";
-    return switch (line.verb()) {
-      case "get" -> "found" + revision + value;
-      case "delete" -> "deleted" + value;
-      case "touch" -> "touched" + revision + value;
-      case "add" -> "added" + revision + ", sum " + result.path("sum").asString("");
-      default -> (status == 201 ? "created" : "replaced") + revision;
-    };
   }
 }

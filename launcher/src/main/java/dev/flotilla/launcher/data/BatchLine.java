@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import java.util.stream.Stream;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
@@ -16,7 +17,7 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A line of {@code flotilla batch}. Only its form is checked here; the balancer validates the
+ * A line of {@code flotilla batch} or {@code flotilla txn}. Only its form is checked here; the balancer validates the
  * operation.
  *
  * @param number the line number, from 1
@@ -47,6 +48,8 @@ record BatchLine(long number, String verb, String key, String json, String probl
           "min",
           "max",
           "return_value");
+  private static final List<String> TRANSACTION_FIELDS =
+      Stream.concat(FIELDS.stream(), Stream.of("if_change_revision", "keep_ttl")).toList();
 
   /** Refuses a field that is given twice, as the balancer does. */
   private static final ObjectReader JSON =
@@ -74,10 +77,48 @@ record BatchLine(long number, String verb, String key, String json, String probl
    * @return empty for a blank line, or a comment that begins with #
    */
   static Optional<BatchLine> parse(long number, String text, boolean isJson) {
-    if (text.isBlank() || text.stripLeading().startsWith("#")) {
-      return Optional.empty();
+    return unlessSkipped(text)
+        .map(line -> isJson ? ofJson(number, line, FIELDS) : ofText(number, line));
+  }
+
+  /** The same for a line of a transaction, which is always JSON. */
+  static Optional<BatchLine> parseOfTransaction(long number, String text) {
+    return unlessSkipped(text).map(line -> ofJson(number, line, TRANSACTION_FIELDS));
+  }
+
+  private static Optional<String> unlessSkipped(String text) {
+    return Optional.of(text).filter(line -> !line.isBlank() && !line.stripLeading().startsWith("#"));
+  }
+
+  /**
+   * In words, the result of this line when it did not fail.
+   *
+   * @param withChangeRevision false for a batch, whose lines scripts may already parse
+   */
+  String describe(ObjectNode result, boolean withChangeRevision) {
+    int status = result.path("status").asInt(0);
+    if (status == 404) {
+      return "absent";
     }
-    return Optional.of(isJson ? ofJson(number, text) : ofText(number, text));
+    String revision = ", revision " + result.path("revision").asString("");
+    String value =
+        result.has("value") || result.has("value_base64")
+            ? ", value "
+                + OneLine.of(
+                    result.path("value").asString(null), result.path("value_base64").asString(null))
+            : "";
+    String change =
+        withChangeRevision
+            ? ", change revision " + result.path("change_revision").asString("")
+            : "";
+    return switch (verb) {
+      case "check" -> "holds";
+      case "get" -> "found" + revision + change + value;
+      case "delete" -> "deleted" + value;
+      case "touch" -> "touched" + revision + value;
+      case "add" -> "added" + revision + ", sum " + result.path("sum").asString("");
+      default -> (status == 201 ? "created" : "replaced") + revision;
+    };
   }
 
   private static BatchLine ofText(long number, String line) {
@@ -113,17 +154,17 @@ record BatchLine(long number, String verb, String key, String json, String probl
     return ofOperation(number, operation);
   }
 
-  private static BatchLine ofJson(long number, String line) {
+  private static BatchLine ofJson(long number, String line, List<String> fields) {
     try {
       if (!(JSON.readTree(line) instanceof ObjectNode operation)) {
         return refused(number, "Expected an object such as {\"op\":\"get\",\"key\":\"a\"}.");
       }
       for (String field : operation.propertyNames()) {
-        if (!FIELDS.contains(field)) {
+        if (!fields.contains(field)) {
           return refused(
               number,
               "There is no field %s%s."
-                  .formatted(OneLine.of(field, null), DidYouMean.hint(field, FIELDS)));
+                  .formatted(OneLine.of(field, null), DidYouMean.hint(field, fields)));
         }
       }
       return ofOperation(number, operation);

@@ -86,13 +86,21 @@ final class Prompt {
   void run() throws InterruptedException {
     while (!session.hasEnded()) {
       try {
-        runUntilCtrlC(reader.readLine(session.isContinued() ? "        > " : "flotilla> "));
+        runUntilCtrlC(reader.readLine(prompt()));
       } catch (UserInterruptException _) {
         var _ = session.takeBegun(); // Ctrl-C at the prompt only drops the command
       } catch (EndOfFileException _) {
-        return;
+        break;
       }
     }
+    var _ = session.finish();
+  }
+
+  private String prompt() {
+    if (session.isContinued()) {
+      return "        > ";
+    }
+    return session.isInTransaction() ? "     txn> " : "flotilla> ";
   }
 
   /** Runs on a virtual thread, whose interrupt also ends a read from a socket. */

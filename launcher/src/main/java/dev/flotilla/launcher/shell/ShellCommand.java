@@ -36,6 +36,9 @@ import picocli.CommandLine.Spec;
       "A backslash continues a line. Put JSON and paths with backslashes in single quotes; without them,",
       "the line is refused. A command's name may be in any case, and del is short for delete.",
       "",
+      "Between begin and commit, the commands get, set, delete, incr and expire, and the JSON lines of",
+      "flotilla txn, form one transaction. Nothing is sent before commit; abort drops the transaction.",
+      "",
       "From a pipe, the first command that fails ends the shell with its exit code.",
       "",
       "The shell's options are the defaults of its commands. Servers, lock, elect, backup, restore and",
@@ -131,7 +134,8 @@ public final class ShellCommand implements Callable<Integer> {
       throw CommandFailure.failed(
           "The commands cannot be read: " + e.getMessage() + ".", "Those before it have run.", e);
     }
-    return first;
+    int last = session.finish();
+    return first == ExitCode.DONE ? last : first;
   }
 
   /** Standard input for the commands, which would otherwise take the next lines for their data. */

@@ -71,6 +71,7 @@ final class ShellCompleter implements Completer {
       found.addAll(command.subcommands().keySet());
       found.removeAll(ShellSession.OWN_PROCESS);
       found.addAll(List.of("help", "exit"));
+      found.addAll(session.isInTransaction() ? List.of("commit", "abort") : List.of("begin"));
     } else if (parameters == 0) {
       found.addAll(
           TAKE_A_KEY.contains(words.getFirst())

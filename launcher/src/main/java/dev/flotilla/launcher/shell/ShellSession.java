@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.shell;
 
+import java.io.InputStream;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.TlsOptions;
@@ -29,6 +30,8 @@ final class ShellSession {
   private static final Map<String, String> OWN_PROCESS_WITH =
       Map.of("logs", "--follow", "import", "--etcd");
 
+  static final Set<String> TRANSACTION_WORDS = Set.of("begin", "commit", "abort");
+
   private static final int MAX_CONTINUED_LINES = 1_000;
 
   /** Room for the largest value, with its quotes. */
@@ -43,6 +46,9 @@ final class ShellSession {
   private final StringBuilder begun = new StringBuilder();
 
   private int begunLines;
+
+  /** Null outside of {@code begin} and {@code commit}. */
+  private volatile @Nullable ShellTransaction transaction;
 
   /**
    * @param defaults values of options, by name, for the commands that do not give them
@@ -66,6 +72,24 @@ final class ShellSession {
   /** Whether the last line has ended with a backslash, so that its command waits for more. */
   boolean isContinued() {
     return begunLines > 0;
+  }
+
+  boolean isInTransaction() {
+    return transaction != null;
+  }
+
+  /**
+   * Call after the last line. It reports a transaction that lacks its commit.
+   *
+   * @return the exit code
+   */
+  int finish() {
+    if (transaction == null) {
+      return ExitCode.DONE;
+    }
+    transaction = null;
+    return report(
+        terminal, CommandFailure.usage("The transaction has no commit.", "Nothing of it was sent."));
   }
 
   /** Forgets a command that is continued, and returns its lines. */
@@ -95,7 +119,13 @@ final class ShellSession {
   /** Runs the lines so far. At the end of the input, this reports a command that lacks its end. */
   int runBegun() {
     try {
-      List<String> words = new ArrayList<>(ShellWords.split(takeBegun()));
+      String line = takeBegun();
+      ShellTransaction open = transaction;
+      if (open != null && line.stripLeading().startsWith("{")) {
+        open.add(line.replace("\\\n", ""));
+        return ExitCode.DONE;
+      }
+      List<String> words = new ArrayList<>(ShellWords.split(line));
       if (!words.isEmpty() && words.getFirst().matches("(\\./)?flotilla")) {
         words.removeFirst(); // pasted from the manual or from a message
       }
@@ -112,11 +142,65 @@ final class ShellSession {
       }
       if (words.getFirst().equals("help")) {
         words.removeFirst();
+        words.replaceAll(word -> TRANSACTION_WORDS.contains(word) ? "txn" : word);
         words.add("--help");
+        return execute(terminal, words);
       }
-      return execute(terminal, words);
+      return open == null ? runAlone(words) : runInTransaction(open, words);
     } catch (CommandFailure failure) {
+      ShellTransaction open = transaction;
+      if (open != null) {
+        open.spoil();
+      }
       return report(terminal, failure);
+    }
+  }
+
+  private int runAlone(List<String> words) {
+    if (!TRANSACTION_WORDS.contains(words.getFirst())) {
+      return execute(terminal, words);
+    }
+    if (!words.getFirst().equals("begin")) {
+      throw CommandFailure.usage("No transaction is open.", "One starts with begin.");
+    }
+    transaction = new ShellTransaction(); // also after a mistake, or its lines would run alone
+    if (words.size() > 1) {
+      throw CommandFailure.usage("begin takes nothing; options belong to commit.", "Type abort.");
+    }
+    return ExitCode.DONE;
+  }
+
+  private int runInTransaction(ShellTransaction open, List<String> words) {
+    String name = words.getFirst();
+    if (name.equals("commit")) {
+      transaction = null;
+      return commit(open.input(), words.subList(1, words.size()));
+    }
+    if (name.equals("abort")) {
+      transaction = null;
+    } else if (ShellTransaction.COMMANDS.contains(name)) {
+      try {
+        open.add(commands.of(terminal, name).parseArgs(words.toArray(String[]::new)).subcommand());
+      } catch (ParameterException wrong) {
+        throw misuse(wrong);
+      }
+    } else {
+      throw CommandFailure.usage(
+          "A transaction is open, and " + name + " cannot be a part of it.",
+          "It takes get, set, delete, incr, expire and lines of JSON. It ends with commit or abort.");
+    }
+    return ExitCode.DONE;
+  }
+
+  private int commit(InputStream operations, List<String> options) {
+    List<String> words = new ArrayList<>(List.of("txn", "-"));
+    words.addAll(options);
+    InputStream before = System.in;
+    System.setIn(operations);
+    try {
+      return execute(terminal, words);
+    } finally {
+      System.setIn(before);
     }
   }
 

@@ -1,0 +1,147 @@
+package dev.flotilla.launcher.data;
+
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.text.TextLines;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+@Command(
+    name = "txn",
+    description = {
+      "Runs operations on any keys as one transaction: all take effect, or none.",
+      "",
+      "A line is an operation of POST /v1/kv:txn, as for flotilla batch --json. A transaction also has",
+      "the op check, and the fields if_change_revision and keep_ttl. Blank lines and those that begin",
+      "with # are skipped. Up to 1000 operations run in order, and each sees the writes before it.",
+      "",
+      "It prints the result of each line. Exit code 4 if a condition or a bound does not hold; the",
+      "message names the line. In flotilla shell, a transaction is written between begin and commit."
+    },
+    footer = {
+      "  flotilla txn transfer.jsonl",
+      "  flotilla txn -o json reads.jsonl > snapshot.jsonl",
+      "  echo '{\"op\":\"check\",\"key\":\"lock\",\"if_absent\":true}' | flotilla txn"
+    })
+public final class TxnCommand implements Callable<Integer> {
+  private static final int MAX_OPERATIONS = 1_000;
+
+  @Mixin private ClientOptions options = new ClientOptions();
+
+  @Parameters(
+      paramLabel = "FILE",
+      arity = "0..1",
+      description = "The input file. Default, and for -: standard input.")
+  private @Nullable Path file;
+
+  private final Terminal terminal;
+  private final Supplier<InputStream> standardInput;
+
+  public TxnCommand(Terminal terminal) {
+    this(terminal, ValueInput::standardInput);
+  }
+
+  TxnCommand(Terminal terminal, Supplier<InputStream> standardInput) {
+    this.terminal = terminal;
+    this.standardInput = standardInput;
+  }
+
+  @Override
+  public Integer call() {
+    HttpApi api = options.client();
+    List<BatchLine> lines;
+    try (InputStream in = ValueInput.open(file, standardInput)) {
+      lines = read(new TextLines(in, BatchLine.MAX_BYTES));
+    } catch (IOException e) {
+      throw CommandFailure.failed(
+          "The input cannot be read: " + e.getMessage() + ".", "Nothing was sent.", e);
+    }
+    terminal.whenInterrupted("Either all of the transaction takes effect, or none of it.");
+    HttpApi.Response response =
+        api.transaction(
+            lines.stream().map(BatchLine::json).collect(Collectors.joining(",", "{\"ops\":[", "]}")));
+    ObjectNode document = response.document();
+    int failed = document.path("op").asInt(-1);
+    if (failed >= 0 && failed < lines.size()) {
+      throw failure(lines.get(failed), response.status(), document);
+    }
+    var _ = response.orFail("");
+    JsonNode results = document.path("results");
+    if (results.size() != lines.size() || !results.valueStream().allMatch(JsonNode::isObject)) {
+      throw CommandFailure.failed(
+          "The answer lacks results; whether the transaction took effect is unknown.",
+          "Read one of its keys to find out.");
+    }
+    for (int i = 0; i < lines.size(); i++) {
+      report(lines.get(i), (ObjectNode) results.get(i));
+    }
+    return ExitCode.DONE;
+  }
+
+  private static List<BatchLine> read(TextLines input) throws IOException {
+    List<BatchLine> lines = new ArrayList<>();
+    long bytes = 0;
+    try {
+      for (Optional<String> text = input.next(); text.isPresent(); text = input.next()) {
+        BatchLine line = BatchLine.parseOfTransaction(input.number(), text.get()).orElse(null);
+        if (line == null) {
+          continue;
+        }
+        bytes += line.json().getBytes(StandardCharsets.UTF_8).length + 1;
+        if (!line.canBeSent()) {
+          throw unsent(input, line.problem());
+        }
+        if (lines.size() == MAX_OPERATIONS) {
+          throw unsent(input, "A transaction has " + MAX_OPERATIONS + " operations at most.");
+        }
+        if (bytes > BatchLine.MAX_BYTES) {
+          throw unsent(input, "A transaction has 4 MiB of keys and values at most, in 8 MiB of JSON.");
+        }
+        lines.add(line);
+      }
+    } catch (TextLines.BadLineException e) {
+      throw unsent(input, "It " + e.problem() + ".");
+    }
+    return lines;
+  }
+
+  private static CommandFailure unsent(TextLines input, String problem) {
+    return CommandFailure.failed("Line " + input.number() + ": " + problem, "Nothing was sent.");
+  }
+
+  /** The balancer counts operations from 0, and its user counts lines from 1. */
+  private static CommandFailure failure(BatchLine line, int status, ObjectNode problem) {
+    return new CommandFailure(
+        status == 412 ? ExitCode.COMPARE_FAILED : ExitCode.FAILED,
+        HttpApi.problemText(problem, status)
+            .replaceFirst("^operation \\d+", "Line " + line.number()),
+        "No other line had an effect either.");
+  }
+
+  private void report(BatchLine line, ObjectNode result) {
+    if (options.json()) {
+      ObjectNode document = Json.MAPPER.createObjectNode().put("line", line.number());
+      terminal.line(document.setAll(result).toString());
+    } else {
+      terminal.line(line.number() + ": " + line.describe(result, true));
+    }
+  }
+}
