@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import java.util.SplittableRandom;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
@@ -278,6 +279,33 @@ final class ClientRuntime implements AutoCloseable {
       throw KeyspaceCalls.unanswered(progress.failure());
     }
     return progress.deleted();
+  }
+
+  /** See {@link FlotillaClient#transact}. */
+  TransactionLoop transactions(CallOptions options) {
+    if (options.identity() != null) {
+      throw new NotAppliedException(
+          Outcome.Reason.INVALID,
+          "each run of transact may write something else, so it takes no identity; Request.txn does");
+    }
+    return new TransactionLoop(
+        request -> await(request, options),
+        options.timeoutNanos(),
+        System::nanoTime,
+        TimeUnit.NANOSECONDS::sleep,
+        new SplittableRandom());
+  }
+
+  private KvAnswer await(KvRequest request, CallOptions options) {
+    checkMayBlock();
+    // An interrupted thread would send its commit, and could not wait for the outcome.
+    if (Thread.currentThread().isInterrupted()) {
+      return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "interrupted");
+    }
+    return await(
+        execute(request, options),
+        options,
+        message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.command(), message));
   }
 
   void after(long delayNanos, Runnable task) {

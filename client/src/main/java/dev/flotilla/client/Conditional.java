@@ -2,15 +2,46 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A write that takes effect only if its condition or bound holds. When it does not, {@link
+ * A request that takes effect only if its conditions and bounds hold. When one does not, {@link
  * FlotillaClient#execute(Conditional)} returns an empty {@code Optional}, and {@link
  * FlotillaClient#submit} completes with {@link Outcome.Reason#CONDITION}.
  */
 public final class Conditional<T> extends Request<T> {
+  /** A check or a read, which outside a transaction is sent as a transaction of its own. */
+  private final @Nullable Command wrapped;
+
   Conditional(KvRequest operation, Function<KvAnswer, T> reader) {
+    this(operation, reader, null);
+  }
+
+  private Conditional(
+      KvRequest operation, Function<KvAnswer, T> reader, @Nullable Command wrapped) {
     super(operation, reader);
+    this.wrapped = wrapped;
+  }
+
+  /**
+   * @param reader gets the answer of this one operation
+   */
+  static <T> Conditional<T> of(Command op, Function<KvAnswer, T> reader) {
+    if (!CommandOperation.of(op).onlyReads()) {
+      return new Conditional<>(new KvRequest.Write(op), reader);
+    }
+    return new Conditional<>(
+        new KvRequest.Txn(List.of(op)),
+        answer -> reader.apply(answer instanceof KvAnswer.Committed all ? all.answer(0, op) : answer),
+        op);
+  }
+
+  @Override
+  Command asOperation() {
+    return wrapped == null ? super.asOperation() : wrapped;
   }
 }

@@ -1,5 +1,7 @@
 package dev.flotilla.client;
 
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer;
@@ -352,7 +354,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Executes a write if its condition holds, and waits for the result.
+   * Executes a write or a transaction if its conditions hold, and waits for the result.
    *
    * {@snippet :
    * boolean mine = client.execute(Request.put("lock", "me").ifAbsent()).isPresent();
@@ -402,7 +404,7 @@ public final class FlotillaClient implements AutoCloseable {
               .executeAll(part.stream().map(Request::operation).toList(), options.numbered(from))
               .iterator();
       for (Request<T> request : part) {
-        submitted.add(answers.next().thenApply(answer -> outcome(request, answer)));
+        submitted.add(answers.next().thenApply(request::outcome));
       }
     }
     while (outcomes.size() < submitted.size()) {
@@ -435,27 +437,51 @@ public final class FlotillaClient implements AutoCloseable {
   public <T> CompletableFuture<Outcome<T>> submit(Request<T> request) {
     return cluster
         .execute(request.operation(), options)
-        .thenApply(answer -> outcome(request, answer));
+        .thenApply(request::outcome);
   }
 
-  private static <T> Outcome<T> outcome(Request<T> request, KvAnswer answer) {
-    return switch (answer) {
-      case KvAnswer.ConditionFailed failed ->
-          new Outcome.NotApplied<>(
-              Outcome.Reason.CONDITION,
-              failed.revision() == 0
-                  ? "the key is absent"
-                  : "the key's revision is " + failed.revision());
-      case KvAnswer.OutOfBounds refused ->
-          new Outcome.NotApplied<>(
-              Outcome.Reason.CONDITION,
-              "the counter is " + refused.value() + "; the sum would be outside its bounds");
-      case KvAnswer.Failed failed when failed.outcome().isUnknown() ->
-          new Outcome.Unknown<>(failed.message());
-      case KvAnswer.Failed failed ->
-          new Outcome.NotApplied<>(Outcome.Reason.of(failed.code()), failed.message());
-      default -> new Outcome.Applied<>(request.decode(answer));
-    };
+  /**
+   * Runs a function as a transaction over any sharded keys, and returns its result. Its writes take
+   * effect together, and only if nothing that it has read has changed. Otherwise it runs again,
+   * until the timeout, so it should have no other effects. Calls of this client within it are not
+   * part of the transaction.
+   *
+   * {@snippet :
+   * String moved = client.transact(tx -> {
+   *   String value = tx.get("old").orElseThrow().text();
+   *   tx.delete("old");
+   *   tx.put("new", value);
+   *   return value;
+   * });
+   * }
+   *
+   * <p>Two reads of one run may see different instants. A result or an exception leaves only after
+   * the reads have been checked. After an exception nothing is written.
+   *
+   * @throws NotAppliedException when nothing was written, also with {@link #withIdentity}: another
+   *     run may write something else, so a number cannot stand for it
+   * @throws UnknownOutcomeException when all writes took effect or none; it does not run again
+   * @throws IllegalStateException within the function of another transaction
+   */
+  public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {
+    cluster.checkMayBlock();
+    return cluster.transactions(options).run(function);
+  }
+
+  /**
+   * Like {@link #transact}, without waiting. The function runs on a virtual thread and may block.
+   * The future completes exceptionally only with an exception of the function's own. Cancelling it
+   * does not stop the transaction.
+   *
+   * {@snippet :
+   * client.transactAsync(tx -> tx.getAll("ann", "bob")).thenAccept(System.out::println);
+   * }
+   *
+   * @throws NotAppliedException with {@link #withIdentity}
+   */
+  public <T extends @Nullable Object> CompletableFuture<Outcome<T>> transactAsync(
+      Function<Transaction, T> function) {
+    return cluster.transactions(options).start(function);
   }
 
   /**

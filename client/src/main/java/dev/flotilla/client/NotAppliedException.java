@@ -1,5 +1,8 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.routing.Refusals;
+import java.util.OptionalInt;
+
 /** The request had no effect and never will. It is safe to send again. */
 public final class NotAppliedException extends FlotillaException {
   private static final long serialVersionUID = 1L;
@@ -20,5 +23,16 @@ public final class NotAppliedException extends FlotillaException {
    */
   public Outcome.Reason reason() {
     return reason;
+  }
+
+  /**
+   * See {@link Outcome.NotApplied#failedOperation}.
+   *
+   * {@snippet :
+   * OptionalInt index = e.failedOperation();
+   * }
+   */
+  public OptionalInt failedOperation() {
+    return Refusals.operationOf(String.valueOf(getMessage()));
   }
 }

@@ -1,5 +1,8 @@
 package dev.flotilla.client;
 
+import java.util.OptionalInt;
+import dev.flotilla.client.routing.Refusals;
+import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import java.util.function.Function;
 
@@ -15,17 +18,34 @@ import java.util.function.Function;
  *     };
  * }
  */
-public sealed interface Outcome<T> {
+public sealed interface Outcome<T extends @Nullable Object> {
 
   /** The request took effect once, or the read was answered. */
-  record Applied<T>(T value) implements Outcome<T> {}
+  record Applied<T extends @Nullable Object>(T value) implements Outcome<T> {}
 
   /**
    * The request had no effect and never will. It is safe to send again.
    *
    * @param message one sentence
    */
-  record NotApplied<T>(Reason reason, String message) implements Outcome<T> {}
+  record NotApplied<T extends @Nullable Object>(Reason reason, String message) implements Outcome<T> {
+    /**
+     * The index, from 0, of the operation that made a {@linkplain Request#txn(Request...)
+     * transaction} fail; empty if the cause was not one operation.
+     *
+     * {@snippet :
+     * Request<TxnResult> signUp =
+     *     Request.txn(
+     *         Request.put("name:ann", "7").ifAbsent(), Request.put("mail:a@b.c", "7").ifAbsent());
+     * if (client.submit(signUp).join() instanceof Outcome.NotApplied<TxnResult> refused) {
+     *   boolean mailIsTaken = refused.failedOperation().orElse(-1) == 1;
+     * }
+     * }
+     */
+    public OptionalInt failedOperation() {
+      return Refusals.operationOf(message);
+    }
+  }
 
   /**
    * The write may have taken effect, or may still do so. Reads never end like this. Sending it
@@ -34,7 +54,7 @@ public sealed interface Outcome<T> {
    *
    * @param message one sentence
    */
-  record Unknown<T>(String message) implements Outcome<T> {}
+  record Unknown<T extends @Nullable Object>(String message) implements Outcome<T> {}
 
   /** Why a request had no effect. */
   enum Reason {

@@ -1,7 +1,11 @@
 package dev.flotilla.client;
 
+import java.util.List;
+import dev.flotilla.proto.operation.CommandOperation;
+import static dev.flotilla.client.KeyMessages.millis;
+import static dev.flotilla.client.Utf8.bytes;
+
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
@@ -12,7 +16,6 @@ import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -49,6 +52,19 @@ public abstract sealed class Request<T>
     return decoder.apply(answer);
   }
 
+  Outcome<T> outcome(KvAnswer answer) {
+    return KeyResults.outcome(operation, answer, decoder);
+  }
+
+  /** This request as an operation of a transaction. */
+  Command asOperation() {
+    return switch (operation) {
+      case KvRequest.Write write -> write.message();
+      case KvRequest.Read read -> KeyMessages.read(read.key());
+      default -> throw new IllegalArgumentException("a scan or a transaction has no single key");
+    };
+  }
+
   /**
    * Reads a key.
    *
@@ -60,13 +76,7 @@ public abstract sealed class Request<T>
     return get(bytes(key));
   }
 
-  /**
-   * Reads a binary key.
-   *
-   * {@snippet :
-   * Optional<StoredValue> value = client.execute(Request.get(new byte[] {1, 2, 3}));
-   * }
-   */
+  /** Reads a binary key. */
   public static Get get(byte[] key) {
     return new Get(key, Consistency.LINEARIZABLE);
   }
@@ -82,27 +92,14 @@ public abstract sealed class Request<T>
     return put(bytes(key), bytes(value));
   }
 
-  /**
-   * Sets a key to a binary value.
-   *
-   * {@snippet :
-   * WriteResult written = client.execute(Request.put("photo", new byte[] {1, 2, 3}));
-   * }
-   */
+  /** Sets a key to a binary value. */
   public static Put put(String key, byte[] value) {
     return put(bytes(key), value);
   }
 
-  /**
-   * Sets a binary key to a binary value.
-   *
-   * {@snippet :
-   * WriteResult written = client.execute(Request.put(new byte[] {7}, new byte[] {1, 2, 3}));
-   * }
-   */
+  /** Sets a binary key to a binary value. */
   public static Put put(byte[] key, byte[] value) {
-    return new Put(
-        dev.flotilla.proto.kv.v1.Put.newBuilder().setKey(wrap(key)).setValue(wrap(value)).build());
+    return new Put(KeyMessages.put(key, value).build());
   }
 
   /**
@@ -116,13 +113,7 @@ public abstract sealed class Request<T>
     return delete(bytes(key));
   }
 
-  /**
-   * Deletes a binary key.
-   *
-   * {@snippet :
-   * boolean existed = client.execute(Request.delete(new byte[] {7})).existed();
-   * }
-   */
+  /** Deletes a binary key. */
   public static Delete delete(byte[] key) {
     return new Delete(key);
   }
@@ -140,13 +131,7 @@ public abstract sealed class Request<T>
     return touch(bytes(key), timeToLive);
   }
 
-  /**
-   * Gives a binary key a new time to live.
-   *
-   * {@snippet :
-   * client.execute(Request.touch(new byte[] {7}, Duration.ofMinutes(30)));
-   * }
-   */
+  /** Gives a binary key a new time to live. */
   public static Touch touch(byte[] key, Duration timeToLive) {
     return new Touch(key, millis(timeToLive));
   }
@@ -164,16 +149,10 @@ public abstract sealed class Request<T>
     return getAndTouch(bytes(key), timeToLive);
   }
 
-  /**
-   * Like {@link #getAndTouch(String, Duration)}, for a binary key.
-   *
-   * {@snippet :
-   * client.execute(Request.getAndTouch(new byte[] {7}, Duration.ofMinutes(30)));
-   * }
-   */
+  /** Like {@link #getAndTouch(String, Duration)}, for a binary key. */
   public static Request<Optional<StoredValue>> getAndTouch(byte[] key, Duration timeToLive) {
     long ttlMillis = millis(timeToLive);
-    return new GetAndModify(Touch.write(key, ttlMillis, Conditions.NONE, true), ttlMillis);
+    return new GetAndModify(KeyMessages.touch(key, ttlMillis, true), ttlMillis);
   }
 
   /**
@@ -189,15 +168,9 @@ public abstract sealed class Request<T>
     return getAndDelete(bytes(key));
   }
 
-  /**
-   * Like {@link #getAndDelete(String)}, for a binary key.
-   *
-   * {@snippet :
-   * Optional<StoredValue> last = client.execute(Request.getAndDelete(new byte[] {7}));
-   * }
-   */
+  /** Like {@link #getAndDelete(String)}, for a binary key. */
   public static Request<Optional<StoredValue>> getAndDelete(byte[] key) {
-    return new GetAndModify(Delete.write(key, Conditions.NONE, true), /* ttlMillis= */ -1);
+    return new GetAndModify(KeyMessages.delete(key, true), /* ttlMillis= */ -1);
   }
 
   /**
@@ -212,16 +185,9 @@ public abstract sealed class Request<T>
     return add(bytes(key), delta);
   }
 
-  /**
-   * Adds to a counter with a binary key.
-   *
-   * {@snippet :
-   * long visits = client.execute(Request.add(new byte[] {7}, 1)).sum();
-   * }
-   */
+  /** Adds to a counter with a binary key. */
   public static Add add(byte[] key, long delta) {
-    return new Add(
-        dev.flotilla.proto.kv.v1.Add.newBuilder().setKey(wrap(key)).setDelta(delta).build());
+    return new Add(KeyMessages.add(key, delta).build());
   }
 
   /**
@@ -237,32 +203,58 @@ public abstract sealed class Request<T>
     return new Scan(KeyInterval.ofPrefix(Utf8.of(prefix)), Scan.MAX_KEYS, false);
   }
 
-  private static byte[] bytes(String text) {
-    return Utf8.bytes(text);
+  /**
+   * A transaction: up to 1,000 operations on any keys, with 4 MiB of keys and values. They run in
+   * order at one instant, and each sees the writes before it. If one fails, none has an effect, and
+   * {@link Outcome.NotApplied#failedOperation} names it. Put the most contended key first.
+   *
+   * {@snippet :
+   * Request<AddResult> debit = Request.add("ann", -10).between(0, Long.MAX_VALUE);
+   * boolean paid = client.execute(Request.txn(debit, Request.add("bob", 10))).isPresent();
+   * }
+   *
+   * @throws IllegalArgumentException when an operation is a scan or a transaction
+   */
+  public static Conditional<TxnResult> txn(Request<?>... operations) {
+    return txn(List.of(operations));
   }
 
-  private static ByteString wrap(byte[] bytes) {
-    return UnsafeByteOperations.unsafeWrap(bytes);
+  /** Like {@link #txn(Request...)}, for a list. */
+  public static Conditional<TxnResult> txn(List<? extends Request<?>> operations) {
+    return TxnResult.request(operations);
   }
 
-  /** Rejects 0, which means "no expiry" on the wire. */
-  private static long millis(Duration timeToLive) {
-    long millis = TimeUnit.MILLISECONDS.convert(timeToLive); // the group refuses what is too long
-    if (millis < 1) {
-      throw new IllegalArgumentException(
-          "a time to live must be a millisecond or more: " + timeToLive);
+  /** A condition of a {@linkplain #txn(Request...) transaction} on a key that it leaves as it is. */
+  public static KeyCheck check(String key) {
+    return new KeyCheck(Utf8.of(key));
+  }
+
+  /** A condition on a binary key. */
+  public static KeyCheck check(byte[] key) {
+    return new KeyCheck(ByteString.copyFrom(key));
+  }
+
+  /**
+   * Runs only if the key has this {@linkplain StoredValue#changeRevision change revision}. An
+   * absent key has 0.
+   *
+   * {@snippet :
+   * long seen = client.get("stock").map(StoredValue::changeRevision).orElse(0L);
+   * boolean done = client.execute(Request.put("stock", "9").ifChangeRevision(seen)).isPresent();
+   * }
+   *
+   * @throws IllegalArgumentException for a scan, a transaction, or a second condition
+   */
+  public Conditional<T> ifChangeRevision(long changeRevision) {
+    return with(KeyMessages.changeRevisionIs(changeRevision));
+  }
+
+  Conditional<T> with(Condition condition) {
+    Command op = asOperation();
+    if (!CommandOperation.of(op).condition(op).equals(Conditions.NONE)) {
+      throw new IllegalArgumentException("an operation has one condition at most");
     }
-    return millis;
-  }
-
-  private static WriteResult written(KvAnswer answer) {
-    KvAnswer.Written written = (KvAnswer.Written) answer;
-    return new WriteResult(written.revision(), written.existed());
-  }
-
-  private static AddResult added(KvAnswer answer) {
-    KvAnswer.Written added = (KvAnswer.Written) answer;
-    return new AddResult(added.result().getNumber(), added.revision(), added.existed());
+    return Conditional.of(KeyMessages.withCondition(op, condition), decoder);
   }
 
   /** A read, linearizable unless {@link #byLease} or {@link #stale} is called. */
@@ -272,10 +264,7 @@ public abstract sealed class Request<T>
     private Get(byte[] key, Consistency consistency) {
       super(
           KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency),
-          answer ->
-              answer instanceof KvAnswer.Found found
-                  ? Optional.of(new StoredValue(found))
-                  : Optional.empty());
+          KeyResults::found);
       this.key = key;
     }
 
@@ -308,7 +297,7 @@ public abstract sealed class Request<T>
     private final dev.flotilla.proto.kv.v1.Put put;
 
     private Put(dev.flotilla.proto.kv.v1.Put put) {
-      super(new KvRequest.Write(Command.newBuilder().setPut(put)), Request::written);
+      super(KeyMessages.write(put), KeyResults::written);
       this.put = put;
     }
 
@@ -321,6 +310,17 @@ public abstract sealed class Request<T>
      */
     public Put ttl(Duration timeToLive) {
       return new Put(put.toBuilder().setTtlMillis(millis(timeToLive)).build());
+    }
+
+    /**
+     * Keeps the expiry of a present key. A {@link #ttl} then applies only to a new key.
+     *
+     * {@snippet :
+     * client.execute(Request.put("session:7", "alice").keepTtl());
+     * }
+     */
+    public Put keepTtl() {
+      return new Put(put.toBuilder().setKeepTtl(true).build());
     }
 
     /**
@@ -344,7 +344,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifAbsent() {
-      return conditional(Conditions.ABSENT);
+      return with(Conditions.ABSENT);
     }
 
     /**
@@ -355,7 +355,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifPresent() {
-      return conditional(Conditions.PRESENT);
+      return with(Conditions.PRESENT);
     }
 
     /**
@@ -368,33 +368,14 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifRevision(long revision) {
-      return conditional(Conditions.revisionIs(revision));
-    }
-
-    private Conditional<WriteResult> conditional(Condition condition) {
-      Command.Builder command =
-          Command.newBuilder().setPut(put.toBuilder().setCondition(condition));
-      return new Conditional<>(new KvRequest.Write(command), Request::written);
+      return with(Conditions.revisionIs(revision));
     }
   }
 
   /** A delete. */
   public static final class Delete extends Request<WriteResult> {
-    private final byte[] key;
-
     private Delete(byte[] key) {
-      super(write(key, Conditions.NONE, false), Request::written);
-      this.key = key;
-    }
-
-    private static KvRequest write(byte[] key, Condition condition, boolean returnValue) {
-      Command.Builder command = Command.newBuilder();
-      command
-          .getDeleteBuilder()
-          .setKey(wrap(key))
-          .setCondition(condition)
-          .setReturnValue(returnValue);
-      return new KvRequest.Write(command);
+      super(KeyMessages.delete(key, false), KeyResults::written);
     }
 
     /**
@@ -407,32 +388,14 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifRevision(long revision) {
-      return new Conditional<>(
-          write(key, Conditions.revisionIs(revision), false), Request::written);
+      return with(Conditions.revisionIs(revision));
     }
   }
 
   /** Resets a key's time to live. */
   public static final class Touch extends Request<WriteResult> {
-    private final byte[] key;
-    private final long ttlMillis;
-
     private Touch(byte[] key, long ttlMillis) {
-      super(write(key, ttlMillis, Conditions.NONE, false), Request::written);
-      this.key = key;
-      this.ttlMillis = ttlMillis;
-    }
-
-    private static KvRequest write(
-        byte[] key, long ttlMillis, Condition condition, boolean returnValue) {
-      Command.Builder command = Command.newBuilder();
-      command
-          .getTouchBuilder()
-          .setKey(wrap(key))
-          .setCondition(condition)
-          .setTtlMillis(ttlMillis)
-          .setReturnValue(returnValue);
-      return new KvRequest.Write(command);
+      super(KeyMessages.touch(key, ttlMillis, false), KeyResults::written);
     }
 
     /**
@@ -446,20 +409,14 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifRevision(long revision) {
-      return new Conditional<>(
-          write(key, ttlMillis, Conditions.revisionIs(revision), false), Request::written);
+      return with(Conditions.revisionIs(revision));
     }
   }
 
   /** A get-and-touch or a get-and-delete. */
   static final class GetAndModify extends Request<Optional<StoredValue>> {
     private GetAndModify(KvRequest operation, long ttlMillis) {
-      super(
-          operation,
-          answer ->
-              answer instanceof KvAnswer.Returned returned
-                  ? Optional.of(new StoredValue(returned.value(), returned.revision(), ttlMillis))
-                  : Optional.empty());
+      super(operation, answer -> KeyResults.returned(answer, ttlMillis));
     }
   }
 
@@ -468,14 +425,8 @@ public abstract sealed class Request<T>
     private final dev.flotilla.proto.kv.v1.Add add;
 
     private Add(dev.flotilla.proto.kv.v1.Add add) {
-      super(write(add, Long.MIN_VALUE, Long.MAX_VALUE), Request::added);
+      super(KeyMessages.write(add), KeyResults::added);
       this.add = add;
-    }
-
-    /** Both bounds are always sent: a session recognises a retry only if it has the same fields. */
-    private static KvRequest write(dev.flotilla.proto.kv.v1.Add add, long min, long max) {
-      return new KvRequest.Write(
-          Command.newBuilder().setAdd(add.toBuilder().setMin(min).setMax(max)));
     }
 
     /**
@@ -500,7 +451,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<AddResult> between(long min, long max) {
-      return new Conditional<>(write(add, min, max), Request::added);
+      return new Conditional<>(KeyMessages.write(add.toBuilder().setMin(min).setMax(max).build()), KeyResults::added);
     }
   }
 
@@ -513,17 +464,10 @@ public abstract sealed class Request<T>
     private final boolean withValues;
 
     private Scan(KeyInterval range, int limit, boolean withValues) {
-      super(new KvRequest.Scan(range, limit, withValues), Scan::page);
+      super(new KvRequest.Scan(range, limit, withValues), KeyResults::page);
       this.range = range;
       this.limit = limit;
       this.withValues = withValues;
-    }
-
-    private static KeyPage page(KvAnswer answer) {
-      KvAnswer.Keys keys = (KvAnswer.Keys) answer;
-      return new KeyPage(
-          keys.keys().stream().map(StoredKey::new).toList(),
-          Optional.ofNullable(keys.next()).map(ScanCursor::encode));
     }
 
     /**

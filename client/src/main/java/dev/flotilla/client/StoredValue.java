@@ -15,14 +15,19 @@ import java.util.Optional;
  * }
  */
 public final class StoredValue {
+  /** The change revision of a value that a write has returned, or that is not written yet. */
+  static final long UNKNOWN = -1;
+
   private final ByteString bytes;
   private final long revision;
+  private final long changeRevision;
   private final long millisLeft;
 
   StoredValue(KvAnswer.Found found) {
     this(
         found.value(),
         found.revision(),
+        found.changeRevision(),
         found.expiresAtMillis() == 0
             ? -1
             : Math.max(0, found.expiresAtMillis() - found.clockMillis()));
@@ -31,10 +36,15 @@ public final class StoredValue {
   /**
    * @param millisLeft -1 = no expiry
    */
-  StoredValue(ByteString bytes, long revision, long millisLeft) {
+  StoredValue(ByteString bytes, long revision, long changeRevision, long millisLeft) {
     this.bytes = bytes;
     this.revision = revision;
+    this.changeRevision = changeRevision;
     this.millisLeft = millisLeft;
+  }
+
+  StoredValue touched(long ttlMillis) {
+    return new StoredValue(bytes, revision, UNKNOWN, ttlMillis);
   }
 
   /**
@@ -69,6 +79,22 @@ public final class StoredValue {
    */
   public long revision() {
     return revision;
+  }
+
+  /**
+   * Like the revision, but a new time to live raises it too; for {@link Request#ifChangeRevision}.
+   *
+   * {@snippet :
+   * long seen = client.get("user:1").map(StoredValue::changeRevision).orElse(0L);
+   * }
+   *
+   * @throws IllegalStateException unless the value is the result of a plain get, and is stored
+   */
+  public long changeRevision() {
+    if (changeRevision == UNKNOWN) {
+      throw new IllegalStateException("only a get of a stored value has its change revision");
+    }
+    return changeRevision;
   }
 
   /**

@@ -1,0 +1,66 @@
+package dev.flotilla.client;
+
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.client.routing.ScanCursor;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Turns the router's answers into the results that users see. */
+final class KeyResults {
+  private KeyResults() {}
+
+  /**
+   * @param decoder gets the answer if the request took effect
+   */
+  static <T> Outcome<T> outcome(KvRequest request, KvAnswer answer, Function<KvAnswer, T> decoder) {
+    return switch (answer.outcome()) {
+      case APPLIED -> new Outcome.Applied<>(decoder.apply(answer));
+      case UNKNOWN -> new Outcome.Unknown<>(Refusals.reason(answer));
+      case NOT_APPLIED ->
+          answer instanceof KvAnswer.OpFailed failed && request instanceof KvRequest.Txn txn
+              ? new Outcome.NotApplied<>(reason(failed.cause()), Refusals.reason(txn, failed))
+              : new Outcome.NotApplied<>(reason(answer), Refusals.reason(answer));
+    };
+  }
+
+  private static Outcome.Reason reason(KvAnswer refusal) {
+    return refusal instanceof KvAnswer.Failed failed
+        ? Outcome.Reason.of(failed.code())
+        : Outcome.Reason.CONDITION;
+  }
+
+  static Optional<StoredValue> found(KvAnswer answer) {
+    return answer instanceof KvAnswer.Found found
+        ? Optional.of(new StoredValue(found))
+        : Optional.empty();
+  }
+
+  /**
+   * @param ttlMillis -1 = no expiry
+   */
+  static Optional<StoredValue> returned(KvAnswer answer, long ttlMillis) {
+    return answer instanceof KvAnswer.Returned returned
+        ? Optional.of(
+            new StoredValue(returned.value(), returned.revision(), StoredValue.UNKNOWN, ttlMillis))
+        : Optional.empty();
+  }
+
+  static WriteResult written(KvAnswer answer) {
+    KvAnswer.Written written = (KvAnswer.Written) answer;
+    return new WriteResult(written.revision(), written.existed());
+  }
+
+  static AddResult added(KvAnswer answer) {
+    KvAnswer.Written added = (KvAnswer.Written) answer;
+    return new AddResult(added.result().getNumber(), added.revision(), added.existed());
+  }
+
+  static KeyPage page(KvAnswer answer) {
+    KvAnswer.Keys keys = (KvAnswer.Keys) answer;
+    return new KeyPage(
+        keys.keys().stream().map(StoredKey::new).toList(),
+        Optional.ofNullable(keys.next()).map(ScanCursor::encode));
+  }
+}

@@ -1,0 +1,129 @@
+package dev.flotilla.client;
+
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the function of {@link FlotillaClient#transact} until its reads hold.
+ *
+ * @param cluster sends a request and waits for its answer. Each request has the whole timeout: a
+ *     commit with only the rest of it would turn a certain outcome into an unknown one
+ * @param timeoutNanos after this time no new run begins
+ * @param random is used by the thread that runs the function
+ */
+record TransactionLoop(
+    Function<KvRequest, KvAnswer> cluster,
+    long timeoutNanos,
+    LongSupplier nanoTime,
+    Sleeper sleeper,
+    RandomGenerator random) {
+
+  private static final long FIRST_PAUSE_NANOS = 2_000_000;
+  private static final long MAX_PAUSE_NANOS = 250_000_000;
+
+  private static final ThreadLocal<Boolean> RUNNING = new ThreadLocal<>();
+
+  interface Sleeper {
+    void sleep(long nanos) throws InterruptedException;
+  }
+
+  <T extends @Nullable Object> T run(Function<Transaction, T> function) {
+    requireNotNested();
+    long startNanos = nanoTime.getAsLong();
+    for (int runs = 1; ; runs++) {
+      TransactionRun run = new TransactionRun(cluster);
+      T result;
+      try {
+        result = apply(function, run);
+      } catch (UnknownOutcomeException e) {
+        throw e; // of a write that the function made past its transaction, and would repeat
+      } catch (Exception | AssertionError e) { // other languages throw checked exceptions too
+        Optional<String> changed = run.failedWith(e) ? Optional.empty() : checkReads(run, e);
+        if (changed.isEmpty()) {
+          throw e;
+        }
+        pause(runs, startNanos, changed.get());
+        continue;
+      }
+      Optional<String> changed = run.finish(true);
+      if (changed.isEmpty()) {
+        return result;
+      }
+      pause(runs, startNanos, changed.get());
+    }
+  }
+
+  /** Like {@link #run}, on a virtual thread. */
+  <T extends @Nullable Object> CompletableFuture<Outcome<T>> start(
+      Function<Transaction, T> function) {
+    requireNotNested();
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return new Outcome.Applied<>(run(function));
+          } catch (NotAppliedException e) {
+            return new Outcome.NotApplied<>(e.reason(), String.valueOf(e.getMessage()));
+          } catch (UnknownOutcomeException e) {
+            return new Outcome.Unknown<>(String.valueOf(e.getMessage()));
+          }
+        },
+        task -> Thread.ofVirtual().name("flotilla-transaction").start(task));
+  }
+
+  private static void requireNotNested() {
+    if (RUNNING.get() != null) {
+      throw new IllegalStateException(
+          "transact within transact would commit by itself, and again in each run; pass the"
+              + " Transaction on instead");
+    }
+  }
+
+  private static <T extends @Nullable Object> T apply(
+      Function<Transaction, T> function, TransactionRun run) {
+    RUNNING.set(true);
+    try {
+      return function.apply(new Transaction(run));
+    } finally {
+      RUNNING.remove();
+      run.end();
+    }
+  }
+
+  /** An exception may be the effect of two reads that never held together. */
+  private static Optional<String> checkReads(TransactionRun run, Throwable thrown) {
+    try {
+      return run.finish(false);
+    } catch (NotAppliedException e) {
+      NotAppliedException unchecked =
+          new NotAppliedException(e.reason(), String.valueOf(e.getMessage()));
+      unchecked.addSuppressed(thrown);
+      throw unchecked;
+    }
+  }
+
+  /** A random part of a growing time, so that the losers of one conflict do not meet again. */
+  private void pause(int runs, long startNanos, String changedKey) {
+    long elapsedNanos = nanoTime.getAsLong() - startNanos;
+    if (elapsedNanos >= timeoutNanos) {
+      throw new NotAppliedException(
+          Outcome.Reason.UNAVAILABLE,
+          "others changed what the transaction had read, in each of its %s runs within %s ms; last the key '%s'"
+              .formatted(runs, TimeUnit.NANOSECONDS.toMillis(elapsedNanos), changedKey));
+    }
+    long limitNanos = Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(runs - 1, 16));
+    try {
+      sleeper.sleep(Math.min(1 + random.nextLong(limitNanos), timeoutNanos - elapsedNanos));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new NotAppliedException(
+          Outcome.Reason.UNAVAILABLE, "interrupted before the transaction's next run");
+    }
+  }
+}

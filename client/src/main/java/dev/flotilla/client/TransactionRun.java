@@ -1,0 +1,158 @@
+package dev.flotilla.client;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The reads and writes behind a {@link Transaction}, and the request that ends it. Thread-safe. */
+final class TransactionRun {
+  private final Function<KvRequest, KvAnswer> cluster;
+
+  /** Not a monitor, which on Java 21 would pin a virtual thread during a read. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  /** In the order of their first use, so that the function chooses the first key of the commit. */
+  private final Map<ByteString, BufferedKey> keys = new LinkedHashMap<>();
+
+  /** How many requests have read. What one request has read is consistent without a check. */
+  private int reads;
+
+  private boolean ended;
+  private @Nullable NotAppliedException failedRead;
+  private @Nullable String changedKey;
+
+  /**
+   * @param cluster sends a request and waits for its answer
+   */
+  TransactionRun(Function<KvRequest, KvAnswer> cluster) {
+    this.cluster = cluster;
+  }
+
+  List<Optional<StoredValue>> read(List<ByteString> names) {
+    lock.lock();
+    try {
+      requireRunning();
+      if (failedRead != null) {
+        throw failedRead;
+      }
+      List<BufferedKey> wanted = names.stream().map(this::buffered).toList();
+      if (wanted.stream().anyMatch(BufferedKey::needsRead)) {
+        fetch(wanted.stream().distinct().filter(key -> key.needsRead() || key.wasRead()).toList());
+      }
+      return wanted.stream().map(BufferedKey::value).toList();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Keys that were read before are checked, so that all of them are of one instant. */
+  private void fetch(List<BufferedKey> wanted) {
+    reads++;
+    try {
+      if (wanted.size() == 1) {
+        BufferedKey only = wanted.getFirst();
+        byte[] key = only.key.toByteArray();
+        only.read(
+            KeyResults.found(
+                send(KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE))));
+        return;
+      }
+      List<Command> ops =
+          wanted.stream()
+              .map(key -> key.wasRead() ? key.check().getFirst() : KeyMessages.read(key.key))
+              .toList();
+      KvAnswer.Committed snapshot = (KvAnswer.Committed) send(new KvRequest.Txn(ops));
+      for (int i = 0; i < ops.size(); i++) {
+        if (ops.get(i).hasRead()) {
+          wanted.get(i).read(KeyResults.found(snapshot.answer(i, ops.get(i))));
+        }
+      }
+    } catch (NotAppliedException e) {
+      failedRead = e;
+      throw e;
+    }
+  }
+
+  void write(Command write) {
+    lock.lock();
+    try {
+      requireRunning();
+      buffered(CommandOperation.of(write).key(write)).write(write);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private BufferedKey buffered(ByteString key) {
+    return keys.computeIfAbsent(key, BufferedKey::new);
+  }
+
+  private void requireRunning() {
+    if (ended) {
+      throw new IllegalStateException(
+          "the transaction has ended; use it only until the function of transact returns");
+    }
+  }
+
+  /** Refuses all later reads and writes, so the state is the caller's alone from now on. */
+  void end() {
+    lock.lock();
+    ended = true;
+    lock.unlock();
+  }
+
+  /**
+   * Checks the reads, and commits the writes with them.
+   *
+   * @param commits false = the writes are dropped
+   * @return a key that has changed since it was read, in which case nothing was written
+   * @throws FlotillaException when a read has failed, or this request does
+   */
+  Optional<String> finish(boolean commits) {
+    try {
+      if (failedRead != null) {
+        throw failedRead;
+      }
+      boolean writes = commits && keys.values().stream().anyMatch(BufferedKey::isWritten);
+      if (writes || reads > 1) {
+        List<Command> ops = new ArrayList<>();
+        keys.values().forEach(key -> ops.addAll(writes ? key.commit() : key.check()));
+        var unused = send(new KvRequest.Txn(ops));
+      }
+    } catch (NotAppliedException e) {
+      if (changedKey == null) {
+        throw e;
+      }
+    }
+    return Optional.ofNullable(changedKey);
+  }
+
+  /** Whether the function has passed on the exception of a read. */
+  boolean failedWith(Throwable thrown) {
+    return changedKey == null && thrown.equals(failedRead);
+  }
+
+  private KvAnswer send(KvRequest request) {
+    KvAnswer answer = cluster.apply(request);
+    // The only conditions are those that test a read.
+    if (answer instanceof KvAnswer.OpFailed failed
+        && failed.cause() instanceof KvAnswer.ConditionFailed
+        && request instanceof KvRequest.Txn txn) {
+      Command op = txn.ops().get(failed.op());
+      changedKey = Refusals.printable(CommandOperation.of(op).key(op));
+    }
+    return KeyResults.outcome(request, answer, Function.identity()).orElseThrow();
+  }
+}
