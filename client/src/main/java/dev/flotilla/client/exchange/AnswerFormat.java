@@ -1,5 +1,6 @@
 package dev.flotilla.client.exchange;
 
+import dev.flotilla.proto.exchange.v1.TxnResults;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.flotilla.client.routing.KvAnswer;
@@ -63,16 +64,22 @@ public final class AnswerFormat {
               out.setKey(
                   result(Kind.KIND_FOUND, found.revision())
                       .setValue(found.value())
+.setChangeRevision(found.changeRevision())
                       .setExpiresAtMillis(found.expiresAtMillis())
                       .setClockMillis(found.clockMillis()));
           case KvAnswer.Absent absent -> out.setKey(result(Kind.KIND_ABSENT, 0));
           case KvAnswer.Keys page -> out.setKeys(list(page));
-          case KvAnswer.Committed unused -> throw new IllegalArgumentException("not of one key");
-          case KvAnswer.OpFailed unused -> throw new IllegalArgumentException("not of one key");
+          case KvAnswer.Committed done -> out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
+          case KvAnswer.OpFailed failed -> ofKeys(failed.cause()).setFailedOp(failed.op());
           case KvAnswer.Failed failed ->
-              failure(failed.code(), failed.outcome().isUnknown(), failed.message());
+              failure(knownToAll(failed.code()), failed.outcome().isUnknown(), failed.message());
         };
     return written.setGroup(answer.group()).setTerm(answer.term());
+  }
+
+  /** A client of 0.3 would take a code that it does not know for a bug, and would not retry. */
+  private static FailureCode knownToAll(FailureCode code) {
+    return code == FailureCode.KEY_LOCKED ? FailureCode.SLOT_MOVING : code;
   }
 
   private static KeyResult.Builder result(Kind kind, long revision) {
@@ -107,6 +114,13 @@ public final class AnswerFormat {
   static KvAnswer toKeys(Answer answer, boolean command) {
     int group = answer.getGroup();
     long term = answer.getTerm();
+    if (answer.hasFailedOp()) {
+      KvAnswer cause = toKeys(answer.toBuilder().clearFailedOp().build(), command);
+      return new KvAnswer.OpFailed(group, term, answer.getFailedOp(), cause);
+    }
+    if (answer.hasCommitted()) {
+      return new KvAnswer.Committed(group, term, answer.getCommitted().getResultsList());
+    }
     if (answer.hasKeys()) {
       KeyList list = answer.getKeys();
       return new KvAnswer.Keys(
@@ -131,7 +145,8 @@ public final class AnswerFormat {
               key.getValue(),
               key.getValue().size(),
               key.getExpiresAtMillis(),
-              key.getClockMillis());
+              key.getClockMillis(),
+key.getChangeRevision());
       case KIND_ABSENT -> new KvAnswer.Absent(group, term);
       case KIND_UNSPECIFIED, UNRECOGNIZED -> toFailure(answer, command);
     };

@@ -1,5 +1,7 @@
 package dev.flotilla.client.exchange;
 
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.TaskLoop;
@@ -44,6 +46,9 @@ public final class BalancerService implements KvService, MvccService {
   private static final int LONG_POLLS = -1;
   private static final int DESCRIPTIONS = -2;
 
+  /** Less the group of the first key. A transaction may wait for other groups and for locks. */
+  private static final int TRANSACTIONS = -3;
+
   private final Balancers balancers;
   private final TaskLoop loop;
   private final RouterEvents events;
@@ -86,8 +91,17 @@ public final class BalancerService implements KvService, MvccService {
     if (request instanceof KvRequest.Probe probe) {
       return probe(probe.group(), options);
     }
-    int queue =
-        request instanceof KvRequest.OnKey one ? slots().groupOf(Slots.of(one.key())) : ALL_GROUPS;
+    int queue = ALL_GROUPS;
+    if (request instanceof KvRequest.OnKey one) {
+      queue = slots().groupOf(Slots.of(one.key()));
+    } else if (request instanceof KvRequest.Txn txn && !txn.ops().isEmpty()) {
+      KvAnswer refused = txn.refusal();
+      if (refused != null) {
+        return CompletableFuture.completedFuture(refused);
+      }
+      Command first = txn.ops().getFirst();
+      queue = TRANSACTIONS - slots().groupOf(Slots.of(CommandOperation.of(first).key(first)));
+    }
     boolean command = request.command();
     return measured(
         request.op(),

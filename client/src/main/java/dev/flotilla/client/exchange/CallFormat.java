@@ -1,5 +1,11 @@
 package dev.flotilla.client.exchange;
 
+import java.util.List;
+import java.util.ArrayList;
+import com.google.protobuf.Message;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.proto.exchange.v1.TxnOperations;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.client.routing.KvRequest;
@@ -41,6 +47,9 @@ public final class CallFormat {
     return switch (request) {
       case KvRequest.Write write -> {
         Command command = write.message();
+        if (write.operation().level(command) >= Levels.V0_4) {
+          yield call.setWrite(command);
+        }
         yield switch (command.getOpCase()) {
           case PUT -> call.setPut(command.getPut());
           case DELETE -> call.setDelete(command.getDelete());
@@ -60,7 +69,7 @@ public final class CallFormat {
                   .setRange(range(scan.range()))
                   .setLimit(scan.limit())
                   .setWithValues(scan.maxValueBytes() > 0));
-      case KvRequest.Txn unused -> throw noCall(request);
+      case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
       case KvRequest.Probe unused -> throw noCall(request);
     };
   }
@@ -101,6 +110,8 @@ public final class CallFormat {
           new KvRequest.Write(Command.newBuilder().setDelete(accepted(call.getDelete())));
       case ADD -> new KvRequest.Write(Command.newBuilder().setAdd(accepted(call.getAdd())));
       case TOUCH -> new KvRequest.Write(Command.newBuilder().setTouch(accepted(call.getTouch())));
+      case WRITE -> new KvRequest.Write(accepted(call.getWrite()));
+      case TXN -> transaction(call.getTxn().getOpsList());
       case GET ->
           KvRequest.Read.ofValue(
               call.getGet().toByteArray(), KvRequest.INLINE_BYTES, consistency(call));
@@ -113,6 +124,42 @@ public final class CallFormat {
       }
       default -> throw new IllegalArgumentException("this balancer does not know the operation");
     };
+  }
+
+  private static KvRequest.Txn transaction(List<Command> sent) {
+    List<Command> ops = new ArrayList<>();
+    for (Command op : sent) {
+      try {
+        if (hasUnknownFields(op)) {
+          throw new IllegalArgumentException("it has a field that this balancer does not know");
+        }
+        ops.add(accepted(op));
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException(
+            Refusals.reason(ops.size(), String.valueOf(e.getMessage())), e);
+      }
+    }
+    return new KvRequest.Txn(ops);
+  }
+
+  private static boolean hasUnknownFields(Message message) {
+    return !message.getUnknownFields().isEmpty()
+        || message.getAllFields().values().stream()
+            .anyMatch(value -> value instanceof Message inner && hasUnknownFields(inner));
+  }
+
+  private static Command accepted(Command op) {
+    Command.Builder known = Command.newBuilder();
+    switch (op.getOpCase()) {
+      case PUT -> known.setPut(accepted(op.getPut()));
+      case DELETE -> known.setDelete(accepted(op.getDelete()));
+      case ADD -> known.setAdd(accepted(op.getAdd()));
+      case TOUCH -> known.setTouch(accepted(op.getTouch()));
+      case CHECK -> known.setCheck(op.getCheck());
+      case READ -> known.setRead(op.getRead());
+      default -> throw new IllegalArgumentException("it is not an operation on one key");
+    }
+    return known.build();
   }
 
   private static Put.Builder accepted(Put put) {
@@ -134,10 +181,12 @@ public final class CallFormat {
   /** A session recognises a retry by its fields, and balancers have always sent both bounds. */
   private static Add.Builder accepted(Add add) {
     requireNotNegative(add.getTtlMillis());
-    return add.toBuilder()
-        .setUnknownFields(NO_FIELDS)
-        .setMin(add.hasMin() ? add.getMin() : Long.MIN_VALUE)
-        .setMax(add.hasMax() ? add.getMax() : Long.MAX_VALUE);
+    Add.Builder known =
+        add.toBuilder()
+            .setUnknownFields(NO_FIELDS)
+            .setMin(add.hasMin() ? add.getMin() : Long.MIN_VALUE)
+            .setMax(add.hasMax() ? add.getMax() : Long.MAX_VALUE);
+    return add.hasCondition() ? known.setCondition(accepted(add.getCondition())) : known;
   }
 
   private static Touch.Builder accepted(Touch touch) {

@@ -268,7 +268,7 @@ final class CallQueue {
       if (code == FailureCode.NO_LEADER || code == FailureCode.TIMEOUT) {
         balancers.failed(balancer); // it may be the one that cannot reach the nodes
       }
-      call.attemptFailed(code, answer.getFailure().getUnknown(), answer.getFailure().getMessage());
+      call.attemptFailed(code, answer);
       retryOrGiveUp(call, code);
     }
 

@@ -33,6 +33,9 @@ final class PendingCall {
   private FailureCode code = FailureCode.TIMEOUT;
   private String reason = "the request could not be sent in time";
 
+  /** The operation of a transaction that the last attempt failed at; -1 = none. */
+  private int failedOp = -1;
+
   PendingCall(Call call, boolean command, @Nullable CallerIdentity identity, long deadlineNanos) {
     this.call = call;
     this.command = command;
@@ -63,6 +66,13 @@ final class PendingCall {
     maybeApplied |= unknown && command;
     code = newCode;
     reason = newReason;
+    failedOp = -1;
+  }
+
+  /** The balancer has answered an attempt with a failure. */
+  void attemptFailed(FailureCode newCode, Answer refusal) {
+    attemptFailed(newCode, refusal.getFailure().getUnknown(), refusal.getFailure().getMessage());
+    failedOp = refusal.hasFailedOp() ? refusal.getFailedOp() : -1;
   }
 
   /**
@@ -86,6 +96,7 @@ final class PendingCall {
         maybeApplied && !reason.contains("effect")
             ? "the command may or may not take effect: " + reason
             : reason;
-    answer.complete(AnswerFormat.failure(code, maybeApplied, message).build());
+    Answer.Builder failure = AnswerFormat.failure(code, maybeApplied, message);
+    answer.complete((failedOp < 0 || maybeApplied ? failure : failure.setFailedOp(failedOp)).build());
   }
 }

@@ -122,6 +122,11 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param results one for each operation; none from a session that kept only the outcome
    */
   record Committed(int group, long term, List<CommandResult> results) implements KvAnswer {
+    /** The size of all values that it returns. */
+    public int valueBytes() {
+      return results.stream().mapToInt(result -> result.getValue().size()).sum();
+    }
+
     /**
      * A result in the form that its operation has outside a transaction. A check is {@link
      * Written}. The clock of a {@link Found} is 0, so its expiry is the time that was left.

@@ -57,6 +57,38 @@ public final class ValueReader {
     return new LargeRead(get, options, quota, ticker.nanoTime()).enlarge(seen);
   }
 
+  /**
+   * Executes a transaction. A snapshot whose values turn out to be large is read again, after
+   * memory for the largest possible answer has been reserved.
+   */
+  public CompletableFuture<KvAnswer> transact(
+      KvRequest.Txn txn, CallOptions options, MemoryQuota quota) {
+    if (txn.maxValueBytes() <= KvRequest.INLINE_BYTES) {
+      return service.execute(txn, options);
+    }
+    long startNanos = ticker.nanoTime();
+    KvRequest.Txn small = txn.withMaxValueBytes(KvRequest.INLINE_BYTES);
+    return service
+        .execute(small, options)
+        .thenCompose(answer -> {
+          if (!small.needsMoreRoom(answer)) {
+            return CompletableFuture.completedFuture(answer);
+          }
+          long leftNanos = options.after(ticker.nanoTime() - startNanos).timeoutNanos();
+          return quota
+              .reserve(txn.maxValueBytes(), leftNanos)
+              .thenCompose(reserved ->
+                  reserved
+                      ? service.execute(txn, options.after(ticker.nanoTime() - startNanos))
+                      : CompletableFuture.completedFuture(
+                          KvAnswer.Failed.notApplied(
+                              answer.group(),
+                              answer.term(),
+                              FailureCode.OVERLOADED,
+                              "there is no memory for the values of the snapshot")));
+        });
+  }
+
   private final class LargeRead {
     private final KvRequest.Read get;
     private final CallOptions options;

@@ -17,6 +17,7 @@ public final class BalancerApi {
     routes.add(new ListApi(calls).route());
     routes.add(new PrefixDeleteApi(calls).route());
     routes.add(new BatchApi(calls).route());
+    routes.add(new TxnApi(calls).route());
     routes.add(new WatchApi(calls, feeds).route());
     routes.add(new LayoutApi(calls.service()).route());
     return routes;

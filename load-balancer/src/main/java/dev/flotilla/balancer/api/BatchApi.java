@@ -17,7 +17,6 @@ import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -45,16 +44,12 @@ final class BatchApi {
   }
 
   Route route() {
-    return Route.data("POST", "/v1/kv:batch", BatchParser.MAX_BYTES, this::batch);
+    return Route.data("POST", "/v1/kv:batch", OperationParser.MAX_BYTES, this::batch);
   }
 
   private WebResponse batch(WebRequest request) {
-    String type = request.header("Content-Type");
-    if (type == null || !type.toLowerCase(Locale.ROOT).startsWith(WebResponse.JSON)) {
-      throw HttpProblem.refused(415, "UNSUPPORTED_MEDIA_TYPE", "a batch is " + WebResponse.JSON);
-    }
-    request.requireUnconditional();
-    List<KvRequest> operations = BatchParser.parse(request.body());
+    OperationParser.BATCH.checkHeaders(request);
+    List<KvRequest> operations = OperationParser.batch(request.body());
     operations.forEach(calls::check);
     CallOptions options = CallHeaders.parse(request);
     return new WebResponse(200)
@@ -184,16 +179,8 @@ final class BatchApi {
       json.raw(",\"code\":").string(problem.code());
       json.raw(problem.retryable() ? ",\"retryable\":true" : ",\"retryable\":false");
       json.raw(",\"detail\":").string(problem.detail());
-    } else if (!(answer instanceof KvAnswer.Absent)) {
-      json.raw(",\"revision\":").number(KvCalls.revision(answer));
-    }
-    switch (answer) {
-      case KvAnswer.Found found -> json.raw(",").bytes("value", found.value());
-      case KvAnswer.Returned returned -> json.raw(",").bytes("value", returned.value());
-      case KvAnswer.Written added
-          when operation instanceof KvRequest.Write write && write.message().hasAdd() ->
-          json.raw(",\"sum\":").number(added.result().getNumber());
-      default -> {}
+    } else {
+      OperationResults.applied(json, answer, operation instanceof KvRequest.Write write && write.message().hasAdd());
     }
     if (millisLeft.isPresent()) {
       json.raw(",\"expires_in_millis\":").number(millisLeft.getAsLong());

@@ -210,6 +210,7 @@ final class KvApi {
     WebResponse response =
         expiring(value(new WebResponse(unchanged ? 304 : 200)), TimeLeft.of(found))
             .header("ETag", etag)
+            .header("X-Flotilla-Change-Revision", Long.toString(found.changeRevision()))
             .meta(calls.meta(found));
     if (unchanged) {
       return response;

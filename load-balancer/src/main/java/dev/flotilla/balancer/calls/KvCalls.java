@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.calls;
 
+import dev.flotilla.client.routing.Refusals;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -153,8 +154,15 @@ public final class KvCalls {
 
   /** The status of an operation that was applied, alone or in a batch. */
   public static int status(KvRequest operation, KvAnswer answer) {
+    return status(creates(operation), answer);
+  }
+
+  /**
+   * @param creates whether the operation may create its key
+   */
+  public static int status(boolean creates, KvAnswer answer) {
     return switch (answer) {
-      case KvAnswer.Written written when creates(operation) -> written.existed() ? 200 : 201;
+      case KvAnswer.Written written when creates -> written.existed() ? 200 : 201;
       case KvAnswer.Written written -> written.existed() ? 204 : 404;
       case KvAnswer.Absent _ -> 404;
       default -> 200;
@@ -185,25 +193,18 @@ public final class KvCalls {
       case KvAnswer.Failed(_, _, FailureCode code, OutcomeCode outcome, String message) ->
           new HttpProblem(
               status(code), code.name(), outcome, code.retryable(), meta(answer), message);
-      case KvAnswer.ConditionFailed failed ->
-          notApplied(
-              412,
-              "PRECONDITION_FAILED",
-              failed,
-              failed.revision() == 0
-                  ? "the key is absent"
-                  : "the key's revision is " + failed.revision());
-      case KvAnswer.OutOfBounds refused ->
-          notApplied(
-              412,
-              "OUT_OF_BOUNDS",
-              refused,
-              "the counter is " + refused.value() + "; the sum would be outside its bounds");
+      case KvAnswer.ConditionFailed _ -> notApplied(412, "PRECONDITION_FAILED", answer, Refusals.reason(answer));
+      case KvAnswer.OutOfBounds _ -> notApplied(412, "OUT_OF_BOUNDS", answer, Refusals.reason(answer));
       case KvAnswer.Absent _, KvAnswer.Written _ ->
           notApplied(404, "NOT_FOUND", answer, "the key is absent");
       case KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _ -> unexpected(answer);
       case KvAnswer.Committed _, KvAnswer.OpFailed _ -> unexpected(answer);
     };
+  }
+
+  /** Maps the failure of a transaction's operation to an HTTP error that names it. */
+  public HttpProblem problem(KvRequest.Txn txn, KvAnswer.OpFailed failed) {
+    return problem(failed.cause()).ofOperation(failed.op(), Refusals.reason(txn, failed));
   }
 
   private HttpProblem notApplied(int status, String code, KvAnswer answer, String sentence) {

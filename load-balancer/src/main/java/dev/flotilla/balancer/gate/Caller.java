@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.gate;
 
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
@@ -38,6 +40,18 @@ public final class Caller {
   /** Whether the caller's credential is no longer valid. */
   public boolean hasExpired() {
     return principal != null && !principal.isValid();
+  }
+
+  /** Counts operations against the rate limit, all or none. Returns the refusal, or null. */
+  KvAnswer.@Nullable Failed count(Permissions granted, int operations) {
+    int perSecond = granted.operationsPerSecond();
+    if (perSecond <= 0 || usage.rate.tryTake(operations, perSecond, System.nanoTime())) {
+      return null;
+    }
+    String limit = usage.name + " may execute " + perSecond + " operations a second";
+    return operations > perSecond // so no retry would ever pass
+        ? Gate.refused(FailureCode.TOO_LARGE, limit + ", and the transaction has " + operations)
+        : Gate.refused(FailureCode.OVERLOADED, limit);
   }
 
   /** While authentication is disabled, only a non-admin certificate is denied anything. */

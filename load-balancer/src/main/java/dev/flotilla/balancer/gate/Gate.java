@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.gate;
 
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
@@ -155,18 +157,32 @@ public final class Gate {
   /** Validates key and value sizes. Returns the refusal, or null if the request is valid. */
   public KvAnswer.@Nullable Failed check(KvRequest request) {
     return switch (request) {
-      case KvRequest.OnKey one -> {
-        KvAnswer.Failed failed = checkKey(one.key().size());
-        yield failed != null
-            ? failed
-            : checkSize("value", one.valueBytes(), limits.maxValueBytes());
-      }
+      case KvRequest.OnKey one -> checkSizes(one.key().size(), one.valueBytes());
       case KvRequest.Scan scan ->
           scan.range().start().size() <= limits.maxKeyBytes()
               ? null
               : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
-      case KvRequest.Probe _, KvRequest.Txn _ -> null;
+      case KvRequest.Probe _ -> null;
+      case KvRequest.Txn _ ->
+          refused(FailureCode.BAD_REQUEST, "a transaction cannot be a part of another request");
     };
+  }
+
+  /** The same for a transaction. */
+  KvAnswer.@Nullable OpFailed checkOperations(KvRequest.Txn txn) {
+    KvAnswer.OpFailed invalid = txn.refusal();
+    for (int i = 0; invalid == null && i < txn.ops().size(); i++) {
+      Command op = txn.ops().get(i);
+      CommandOperation operation = CommandOperation.of(op);
+      KvAnswer.Failed refused = checkSizes(operation.key(op).size(), operation.valueBytes(op));
+      invalid = refused == null ? null : new KvAnswer.OpFailed(0, 0, i, refused);
+    }
+    return invalid;
+  }
+
+  private KvAnswer.@Nullable Failed checkSizes(int keyBytes, int valueBytes) {
+    KvAnswer.Failed failed = checkKey(keyBytes);
+    return failed != null ? failed : checkSize("value", valueBytes, limits.maxValueBytes());
   }
 
   private KvAnswer.@Nullable Failed checkKey(int bytes) {
@@ -180,6 +196,10 @@ public final class Gate {
         ? null
         : refused(
             FailureCode.TOO_LARGE, "the " + what + " has " + bytes + " bytes, more than " + max);
+  }
+
+  static KvAnswer.Failed unaudited() {
+    return refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");
   }
 
   static KvAnswer.Failed refused(FailureCode code, String message) {

@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.gate;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import dev.flotilla.client.routing.ValueReader;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
@@ -135,14 +137,39 @@ public final class Permit implements AutoCloseable {
   // ---- operations ----
 
   /**
-   * Executes an operation. A large value is left out of the answer. The future never completes
+   * Executes an operation. A large value is left out of the answer, unless it is a transaction's. The future never completes
    * exceptionally.
    */
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+    if (request instanceof KvRequest.Txn txn) {
+      return transact(txn, options);
+    }
     KvAnswer.Failed refused = decide(request);
     return refused == null
         ? gate.service.execute(request, options)
         : CompletableFuture.completedFuture(refused);
+  }
+
+  private CompletableFuture<KvAnswer> transact(KvRequest.Txn txn, CallOptions options) {
+    KvAnswer refused = new TxnAdmission(gate, caller, txn).decide();
+    if (refused != null) {
+      return CompletableFuture.completedFuture(refused);
+    }
+    AtomicInteger reservedBytes = new AtomicInteger();
+    ValueReader.MemoryQuota quota =
+        (bytes, timeoutNanos) ->
+            reserve(bytes, timeoutNanos)
+                .thenApply(reserved -> {
+                  reservedBytes.addAndGet(reserved ? bytes : 0);
+                  return reserved;
+                });
+    return gate.values
+        .transact(txn, options, quota)
+        .thenApply(answer -> {
+          int bytes = answer instanceof KvAnswer.Committed done ? done.valueBytes() : 0;
+          settle(reservedBytes.get(), bytes > Gate.SMALL_BYTES ? bytes : 0);
+          return answer;
+        });
   }
 
   /**
@@ -285,14 +312,13 @@ public final class Permit implements AutoCloseable {
       audit().denied(caller, operation.name(), operation.keys());
       return Gate.refused(FailureCode.FORBIDDEN, operation.denial(granted, caller));
     }
-    int perSecond = granted.operationsPerSecond();
-    if (rateLimited && perSecond > 0 && !caller.usage.rate.tryTake(perSecond, System.nanoTime())) {
-      String reason = caller.usage.name + " may execute " + perSecond + " operations a second";
-      return Gate.refused(FailureCode.OVERLOADED, reason);
+    KvAnswer.Failed tooFast = rateLimited ? caller.count(granted, 1) : null;
+    if (tooFast != null) {
+      return tooFast;
     }
     return !audited || audit().operation(caller, operation.name(), operation.keys())
         ? null
-        : Gate.refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");
+        : Gate.unaudited();
   }
 
   /**

@@ -13,10 +13,15 @@ final class RateLimit {
   private final AtomicLong busyUntil = new AtomicLong();
 
   boolean tryTake(int perSecond, long nowNanos) {
+    return tryTake(1, perSecond, nowNanos);
+  }
+
+  /** Takes all of them or none. */
+  boolean tryTake(int operations, int perSecond, long nowNanos) {
     while (true) {
       long before = busyUntil.get();
       long begin = before == 0 || before - nowNanos < 0 ? nowNanos : before;
-      long end = begin + SECOND_NANOS / perSecond;
+      long end = begin + operations * (SECOND_NANOS / perSecond);
       if (end - nowNanos > SECOND_NANOS) {
         return false;
       }

@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.gate;
 
+import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.proto.operation.CommandOperation;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
@@ -28,8 +30,6 @@ import java.util.Locale;
  * @param name as in {@code put}, {@code txn} or {@code grant_lease}
  */
 record RequiredAccess(String name, Level level, List<KeyUse> uses) {
-  private static final int MAX_NAMED_BYTES = 100;
-
   boolean isPermitted(Permissions granted) {
     for (KeyUse use : uses) {
       if ((use.reads() && !granted.mayRead(use.keys()))
@@ -58,13 +58,7 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
     if (keys.covers(KeyInterval.ofPrefix(ByteString.EMPTY))) {
       return "a request for all keys reaches";
     }
-    ByteString start = keys.start();
-    String text =
-        start
-                .substring(0, Math.min(start.size(), MAX_NAMED_BYTES))
-                .toStringUtf8()
-                .replaceAll("\\p{Cc}", "")
-            + (start.size() > MAX_NAMED_BYTES ? "..." : "");
+    String text = Refusals.printable(keys.start());
     return keys.isOneKey() ? "the key '" + text + "' is" : "the keys from '" + text + "' on reach";
   }
 
@@ -88,6 +82,12 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
   static RequiredAccess of(KvRequest request) {
     Level level = request instanceof KvRequest.Probe ? Level.OBSERVE : Level.USER;
     return new RequiredAccess(request.op().text(), level, request.uses());
+  }
+
+  /** For one operation of a transaction over sharded keys. */
+  static RequiredAccess ofTransaction(dev.flotilla.proto.kv.v1.Command op) {
+    CommandOperation operation = CommandOperation.of(op);
+    return new RequiredAccess("txn " + operation.text(), Level.USER, operation.uses(op));
   }
 
   private static List<KeyUse> read(KeyInterval keys) {

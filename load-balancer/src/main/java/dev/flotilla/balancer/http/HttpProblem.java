@@ -17,6 +17,9 @@ public final class HttpProblem extends RuntimeException {
   private final boolean retryable;
   private final ResponseMeta meta;
 
+  /** The index of the transaction's operation that caused it; -1 = none. */
+  private final int op;
+
   public HttpProblem(
       int status,
       String code,
@@ -24,12 +27,23 @@ public final class HttpProblem extends RuntimeException {
       boolean retryable,
       ResponseMeta meta,
       String detail) {
+    this(status, code, outcome, retryable, meta, detail, -1);
+  }
+
+  private HttpProblem(
+      int status, String code, OutcomeCode outcome, boolean retryable, ResponseMeta meta, String detail, int op) {
     super(detail, null, false, false);
     this.status = status;
     this.code = code;
     this.outcome = outcome;
     this.retryable = retryable;
     this.meta = meta;
+    this.op = op;
+  }
+
+  /** This problem as that of a whole transaction, with the field {@code op}. */
+  public HttpProblem ofOperation(int index, String newDetail) {
+    return new HttpProblem(status, code, outcome, retryable, meta, newDetail, index);
   }
 
   /** Refused before it was sent to a group. It had no effect, and a retry fails too. */
@@ -113,7 +127,7 @@ public final class HttpProblem extends RuntimeException {
   }
 
   ObjectNode document() {
-    return JsonBody.object()
+    ObjectNode document = JsonBody.object()
         .put("type", "about:blank")
         .put("title", title())
         .put("status", status)
@@ -122,6 +136,7 @@ public final class HttpProblem extends RuntimeException {
         .put("outcome", outcome.text())
         .put("retryable", retryable)
         .put("group", meta.group().equals(ResponseMeta.NO_GROUP) ? null : meta.group());
+    return op < 0 ? document : document.put("op", op);
   }
 
   private String title() {

@@ -1,0 +1,27 @@
+package dev.flotilla.balancer.api;
+
+import dev.flotilla.balancer.calls.KvCalls;
+import dev.flotilla.balancer.http.JsonBytes;
+import dev.flotilla.client.routing.KvAnswer;
+
+/** The fields that an operation's result has both in a batch and in a transaction. */
+final class OperationResults {
+  private OperationResults() {}
+
+  /** Appends the fields of an operation that was applied, each after a comma. */
+  static void applied(JsonBytes json, KvAnswer answer, boolean isAdd) {
+    if (!(answer instanceof KvAnswer.Absent)) {
+      json.raw(",\"revision\":").number(KvCalls.revision(answer));
+    }
+    switch (answer) {
+      case KvAnswer.Found found -> {
+        json.raw(",\"change_revision\":").number(found.changeRevision());
+        json.raw(",").bytes("value", found.value());
+      }
+      case KvAnswer.Returned returned -> json.raw(",").bytes("value", returned.value());
+      case KvAnswer.Written added when isAdd ->
+          json.raw(",\"sum\":").number(added.result().getNumber());
+      default -> {}
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package dev.flotilla.balancer.api;
+
+import dev.flotilla.balancer.calls.CallHeaders;
+import dev.flotilla.balancer.calls.KvCalls;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.http.JsonBytes;
+import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Up to 1,000 operations that take effect together or not at all. With {@code X-Client-Id}, one
+ * number stands for all of them.
+ */
+final class TxnApi {
+  private static final String BEGIN = "{\"results\":[";
+  private static final String END = "]}";
+
+  private final KvCalls calls;
+
+  TxnApi(KvCalls calls) {
+    this.calls = calls;
+  }
+
+  Route route() {
+    return Route.data("POST", "/v1/kv:txn", OperationParser.MAX_BYTES, this::transact);
+  }
+
+  private CompletableFuture<WebResponse> transact(WebRequest request) {
+    OperationParser.TRANSACTION.checkHeaders(request);
+    CallOptions options = CallHeaders.parse(request);
+    byte[] body = request.body();
+    // Parsing a large body would hold up the other connections of this thread.
+    return body.length <= Gate.SMALL_BYTES
+        ? execute(request, OperationParser.transaction(body), options)
+        : CompletableFuture.supplyAsync(
+                () -> OperationParser.transaction(body), Thread::startVirtualThread)
+            .thenCompose(txn -> execute(request, txn, options));
+  }
+
+  private CompletableFuture<WebResponse> execute(
+      WebRequest request, KvRequest.Txn txn, CallOptions options) {
+    return request
+        .permit()
+        .execute(txn, options)
+        .thenApply(answer ->
+            switch (answer) {
+              case KvAnswer.Committed done -> response(txn, done);
+              case KvAnswer.OpFailed failed -> WebResponse.problem(calls.problem(txn, failed));
+              default -> WebResponse.problem(calls.problem(answer));
+            });
+  }
+
+  /** Large values are streamed, because their JSON may be six times as large. */
+  private WebResponse response(KvRequest.Txn txn, KvAnswer.Committed done) {
+    WebResponse response = new WebResponse(200).meta(calls.meta(done));
+    int valueBytes = done.valueBytes();
+    if (valueBytes > Gate.SMALL_BYTES) {
+      return response.stream(WebResponse.JSON, out -> stream(txn, done, out));
+    }
+    JsonBytes json = new JsonBytes(valueBytes + 64 * txn.ops().size()).raw(BEGIN);
+    for (int i = 0; i < txn.ops().size(); i++) {
+      result(json, txn, done, i);
+    }
+    return response.body(WebResponse.JSON, json.raw(END).toBuffer());
+  }
+
+  private static void stream(KvRequest.Txn txn, KvAnswer.Committed done, OutputStream out)
+      throws IOException {
+    JsonBytes json = new JsonBytes(256).raw(BEGIN);
+    for (int i = 0; i < txn.ops().size(); i++) {
+      result(json, txn, done, i);
+      json.moveTo(out);
+    }
+    json.raw(END).moveTo(out);
+  }
+
+  private static void result(
+      JsonBytes json, KvRequest.Txn txn, KvAnswer.Committed done, int index) {
+    Command op = txn.ops().get(index);
+    json.raw(index == 0 ? "{\"status\":" : ",{\"status\":");
+    if (op.hasCheck()) {
+      json.raw("200}");
+      return;
+    }
+    KvAnswer answer = done.answer(index, op);
+    json.number(KvCalls.status(CommandOperation.of(op).createsKey(), answer));
+    OperationResults.applied(json, answer, op.hasAdd());
+    if (answer instanceof KvAnswer.Absent) {
+      json.raw(",\"change_revision\":0");
+    } else if (answer instanceof KvAnswer.Found found) {
+      TimeLeft.of(found).ifPresent(left -> json.raw(",\"expires_in\":").string(left + "ms"));
+    }
+    json.raw("}");
+  }
+}
