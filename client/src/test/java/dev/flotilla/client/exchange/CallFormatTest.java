@@ -1,5 +1,6 @@
 package dev.flotilla.client.exchange;
 
+import dev.flotilla.proto.kv.v1.Tick;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -86,6 +87,34 @@ final class CallFormatTest {
     Call call = (Call) withUnknownFields(sent(write));
 
     assertThat(received(call).toByteString()).isEqualTo(write.toByteString());
+  }
+
+  /** It would drop the field, and write without the condition. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "put { keep_ttl: true }",
+        "put { condition { change_revision_is: 0 } }",
+        "delete { condition { change_revision_is: 1 } }",
+        "add { condition { change_revision_is: 1 } }"
+      })
+  void aWriteWithANewFieldIsACallThatAnOldBalancerRefuses(String write) throws Exception {
+    assertThat(sent(TextFormat.parse(write, Command.class)).getOpCase()).isEqualTo(Call.OpCase.WRITE);
+  }
+
+  @ParameterizedTest
+  @MethodSource("writes")
+  void anOperationOfATransactionArrivesWholeOrIsNamed(Command write) {
+    KvRequest.Txn txn = new KvRequest.Txn(List.of(write));
+    assertThat(CallFormat.request(CallFormat.call(txn).build())).isEqualTo(txn);
+
+    Command tick = Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
+    for (Command wrong : List.of((Command) withUnknownFields(write), tick)) {
+      Call call = CallFormat.call(new KvRequest.Txn(List.of(write, wrong))).build();
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> CallFormat.request(call))
+          .withMessageStartingWith("operation 1: ");
+    }
   }
 
   /** Sessions hold fingerprints of the commands that a balancer of 0.3.0 made of these calls. */

@@ -47,6 +47,7 @@ class ForeignServerTest {
         });
     server.start();
     Path batch = Files.writeString(temp.resolve("batch"), "SET k v\n");
+    Path txn = Files.writeString(temp.resolve("txn"), "{\"op\":\"delete\",\"key\":\"k\"}");
     try {
       for (String command :
           List.of(
@@ -57,6 +58,7 @@ class ForeignServerTest {
               "cas --absent k v",
               "scan",
               "batch " + batch,
+              "txn " + txn,
               "status",
               "health",
               "step-down g1")) {

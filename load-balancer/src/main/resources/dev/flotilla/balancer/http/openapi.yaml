@@ -6,7 +6,7 @@ info:
   description: |
     A sharded, linearizable key-value database. A write answered with success is on the disks of a majority of its
     group. Every error has an outcome: `not_applied` had no effect and never will, `unknown` may or may not take effect.
-    Operations on one key are linearizable, unless a read names a weaker consistency.
+    Operations on one key are linearizable, unless a read names a weaker consistency. Transactions span any keys.
 
     A request with `X-Client-Id` and `X-Request-Seq` can be repeated through any balancer: it takes effect once and gets
     one answer.
@@ -60,7 +60,7 @@ paths:
         "409": {description: "SESSION_EXPIRED: the retry came too late to tell whether the command took effect.", headers: *origin, content: *formErrorContent}
         "413": {description: "TOO_LARGE.", headers: *origin, content: *formErrorContent}
         "429": {description: "OVERLOADED. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
-        "503": {description: "NO_LEADER, WRONG_SHARD, SLOT_MOVING or UNAVAILABLE. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
+        "503": {description: "NO_LEADER, WRONG_SHARD, SLOT_MOVING, KEY_LOCKED or UNAVAILABLE. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
         "504": {description: "TIMEOUT.", headers: *origin, content: *formErrorContent}
         default: {description: "INTERNAL.", headers: *origin, content: *formErrorContent}
   /v1/kv/{key}:
@@ -186,6 +186,7 @@ paths:
             X-Flotilla-Term: {schema: {type: integer, format: int64}}
             X-Flotilla-Revision: {schema: {type: integer, format: int64}}
             ETag: {schema: {type: string}, description: The key's revision in quotes.}
+            X-Flotilla-Change-Revision: {schema: {type: integer, format: int64}, description: "For `if_change_revision` in a transaction. A touch raises it too."}
             X-Flotilla-Expires-In: {schema: {type: string}, description: "Such as `29500ms`; only for a key with a TTL."}
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
         "304": {description: "`If-None-Match` names the key's revision.", headers: *originAndTag}
@@ -353,7 +354,7 @@ paths:
       description: |
         At the same time and in no order; each is answered in its place with the status it would have had alone. A batch
         with an invalid operation is refused as a whole. With `X-Client-Id` the operations take the numbers from
-        `X-Request-Seq` on, one each.
+        `X-Request-Seq` on, one each. For all or nothing, use `/v1/kv:txn`.
       parameters: *call
       requestBody:
         required: true
@@ -408,6 +409,7 @@ paths:
                         outcome: {$ref: "#/components/schemas/Outcome"}
                         group: {type: string}
                         revision: {type: integer, format: int64}
+                        change_revision: {type: integer, format: int64, description: After a get that found its key.}
                         sum: {type: integer, format: int64, description: After an add.}
                         expires_in_millis: {type: integer, format: int64, description: "The time that the key has left, where the single operation has `X-Flotilla-Expires-In`."}
                         value: {type: string, description: If it is UTF-8 text.}
@@ -419,6 +421,86 @@ paths:
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "429": {$ref: "#/components/responses/Overloaded"}
+        default: {$ref: "#/components/responses/Internal"}
+  /v1/kv:txn:
+    post:
+      summary: Carries out up to 1,000 operations as one transaction
+      operationId: runTransaction
+      tags: [Keys]
+      description: |
+        The operations run in order at one instant, and each sees the writes before it. If one fails, none has an
+        effect, and the error's field `op` names it. One `X-Request-Seq` numbers the whole transaction.
+
+        It has up to 4 MiB of keys and values. It returns up to 16 KiB of values if it writes, and otherwise up to 4 MiB.
+        An operation has one condition at most; `check` has nothing else.
+      parameters: *call
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              title: Txn
+              type: object
+              required: [ops]
+              additionalProperties: false
+              properties:
+                ops:
+                  type: array
+                  maxItems: 1000
+                  items:
+                    title: TxnOperation
+                    type: object
+                    required: [op]
+                    additionalProperties: false
+                    properties:
+                      op: {type: string, enum: [get, put, delete, add, touch, check]}
+                      key: {type: string, description: UTF-8 text.}
+                      key_base64: {type: string, description: Any bytes.}
+                      value: {type: string, description: UTF-8 text.}
+                      value_base64: {type: string, description: Any bytes.}
+                      ttl: {type: string, description: "For put, add and touch."}
+                      keep_ttl: {type: boolean, description: "For put. A present key keeps its expiry; `ttl` applies to a new one."}
+                      if_change_revision: {type: integer, format: int64, description: For every operation. 0 means that the key is absent.}
+                      if_revision: {type: integer, format: int64, description: Not for get and add.}
+                      if_absent: {type: boolean, description: For put and check.}
+                      if_present: {type: boolean, description: Not for get and add.}
+                      delta: {type: integer, format: int64, description: For add.}
+                      min: {type: integer, format: int64, description: For add.}
+                      max: {type: integer, format: int64, description: For add.}
+                      return_value: {type: boolean, description: For delete and touch.}
+      responses:
+        "200":
+          description: All operations took effect. Their results are in their order.
+          headers: *origin
+          content:
+            application/json:
+              schema:
+                title: TxnResults
+                type: object
+                required: [results]
+                properties:
+                  results:
+                    type: array
+                    items:
+                      title: TxnResult
+                      type: object
+                      required: [status]
+                      properties:
+                        status: {type: integer, description: "As of the single operation: 404 for an absent key, which is no failure. 200 for check."}
+                        revision: {type: integer, format: int64}
+                        change_revision: {type: integer, format: int64, description: "After a get. A touch raises it too; 0 for an absent key."}
+                        sum: {type: integer, format: int64, description: After an add.}
+                        expires_in: {type: string, description: "After a get of a key with a TTL, such as `29500ms`."}
+                        value: {type: string, description: If it is UTF-8 text.}
+                        value_base64: {type: string, description: Otherwise.}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "409": {$ref: "#/components/responses/NotANumber"}
+        "412": {description: "PRECONDITION_FAILED or OUT_OF_BOUNDS; no operation had an effect.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "413": {description: "TOO_LARGE: a key, a value, the transaction or its answer exceeds a limit.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {description: "A group cannot serve now, other transactions held a key until the deadline (KEY_LOCKED), or an upgrade is not finalized.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "504": {description: "No answer in time. All of it took effect or none.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         default: {$ref: "#/components/responses/Internal"}
   /v1/exchange:
     post:
@@ -1300,6 +1382,7 @@ components:
         outcome: {$ref: "#/components/schemas/Outcome"}
         retryable: {type: boolean, description: Whether the same request may succeed later.}
         group: {type: string, nullable: true}
+        op: {type: integer, description: "The index, from 0, of the operation that made a transaction fail."}
     Member:
       type: object
       properties:

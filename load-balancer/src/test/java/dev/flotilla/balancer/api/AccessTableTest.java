@@ -44,6 +44,7 @@ final class AccessTableTest {
       DELETE /v1/kv          log-in no     yes    yes    no       no       yes
       GET /v1/kv:watch       log-in yes    no     yes    no       no       yes
       POST /v1/kv:batch      log-in yes    yes    yes    yes      yes      yes
+      POST /v1/kv:txn        log-in yes    no     yes    no       no       yes
       POST /v1/exchange      log-in yes    yes    yes    yes      yes      yes
       POST /api/write        log-in no     no     no     no       no       yes
       GET /v1/layout         log-in yes    yes    yes    yes      yes      yes
@@ -84,6 +85,7 @@ final class AccessTableTest {
       Map.of(
           "/request", "key=app/k&request=SET|app/k|v",
           "/v1/kv:batch", "{\"ops\":[{\"op\":\"get\",\"key\":\"app/k\"}]}",
+          "/v1/kv:txn", "{\"ops\":[{\"op\":\"get\",\"key\":\"app/k\"}]}",
           "/api/write", "{\"data\":\"d\"}",
           "/api/log-in", "{\"token\":\"reader\"}");
 

@@ -117,6 +117,7 @@ final class ConditionalRequestsTest {
               List.of(
                   API.formBody("key=k&request=SET|k|v", name, "*"),
                   API.call("POST", "/v1/kv:batch", batch, headers),
+                  API.call("POST", "/v1/kv:txn", batch, headers),
                   API.call("POST", "/api/write", "{\"data\":\"d\"}", headers),
                   API.call("POST", "/v1/kv/k?add=1", "", headers)))
           .extracting(HttpResponse::statusCode)

@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.api;
 
+import java.util.HashMap;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Status;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
@@ -147,7 +151,7 @@ final class FakeKv implements KvService {
 
   private KvAnswer answer(KvRequest request) {
     return switch (request) {
-      case KvRequest.Txn _ -> throw new IllegalArgumentException("no transactions here");
+      case KvRequest.Txn txn -> transact(txn);
       case KvRequest.Write write -> write(write);
       case KvRequest.Read get -> {
         Entry entry = entries.get(get.key());
@@ -164,6 +168,54 @@ final class FakeKv implements KvService {
       }
       case KvRequest.Scan scan -> scan(scan);
       case KvRequest.Probe probe -> new KvAnswer.Written(probe.group(), TERM, 0, false);
+    };
+  }
+
+  private KvAnswer transact(KvRequest.Txn txn) {
+    Map<ByteString, Entry> before = new HashMap<>(entries);
+    List<CommandResult> results = new ArrayList<>();
+    int valueBytes = 0;
+    for (Command op : txn.ops()) {
+      KvAnswer answer = inTransaction(op);
+      CommandResult.Builder result = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
+      switch (answer) {
+        case KvAnswer.Written written -> result.mergeFrom(written.result());
+        case KvAnswer.Returned old -> result.setRevision(old.revision()).setValue(old.value());
+        case KvAnswer.Absent _ -> result.setStatus(Status.STATUS_NOT_FOUND);
+        case KvAnswer.Found found ->
+            result
+                .setRevision(found.revision())
+                .setChangeRevision(found.changeRevision())
+                .setValue(found.value())
+                .setExpiresInMillis(Math.max(0, found.expiresAtMillis() - found.clockMillis()));
+        default -> {}
+      }
+      valueBytes += result.getValue().size();
+      if (valueBytes > txn.maxValueBytes()) {
+        answer = new KvAnswer.Failed(1, TERM, FailureCode.TOO_LARGE, OutcomeCode.NOT_APPLIED, "large");
+      }
+      if (answer.outcome() != OutcomeCode.APPLIED) {
+        entries.clear();
+        entries.putAll(before);
+        return new KvAnswer.OpFailed(1, TERM, results.size(), answer);
+      }
+      results.add(result.build());
+    }
+    return new KvAnswer.Committed(1, TERM, results);
+  }
+
+  private KvAnswer inTransaction(Command op) {
+    CommandOperation operation = CommandOperation.of(op);
+    ByteString key = operation.key(op);
+    Entry entry = entries.get(key);
+    if (!holds(operation.condition(op), entry)) {
+      return new KvAnswer.ConditionFailed(group(key), TERM, revisionOf(entry));
+    }
+    return switch (operation) {
+      case CHECK -> new KvAnswer.Written(group(key), TERM, revisionOf(entry), entry != null);
+      case READ ->
+          answer(KvRequest.Read.ofValue(key.toByteArray(), Integer.MAX_VALUE, KvRequest.Consistency.LINEARIZABLE));
+      default -> write(new KvRequest.Write(op));
     };
   }
 

@@ -81,6 +81,11 @@ final class HttpFuzzTest {
                 + "{\"op\":\"get\",\"key_base64\":\"YWI=\"},"
                 + "{\"op\":\"delete\",\"key\":\"a\",\"if_revision\":3},"
                 + "{\"op\":\"put\",\"key\":\"b\",\"value_base64\":\"\",\"if_absent\":true}]}",
+            "POST /v1/kv:txn\n"
+                + JSON
+                + "{\"ops\":[{\"op\":\"check\",\"key\":\"t\",\"if_change_revision\":0},"
+                + "{\"op\":\"put\",\"key\":\"a\",\"value\":\"1\",\"keep_ttl\":true},"
+                + "{\"op\":\"get\",\"key_base64\":\"YWI=\"}]}",
             "POST /api/write\n" + JSON + "{\"data\":\"x\",\"source\":\"y\"}",
             "POST /api/step-down\n" + JSON + "{\"group\":\"g1\"}",
             "POST /api/chaos\n" + JSON + "{\"action\":\"pause\",\"node\":\"n1\"}",

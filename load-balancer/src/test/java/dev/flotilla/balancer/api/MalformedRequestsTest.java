@@ -19,6 +19,7 @@ final class MalformedRequestsTest {
   private static final Map<String, String> FIELDS =
       Map.of(
           "/v1/kv:batch", "\"ops\":[]",
+          "/v1/kv:txn", "\"ops\":[]",
           "/api/write", "\"data\":\"d\"",
           "/api/groups", "\"name\":\"g4\"",
           "/api/step-down", "\"group\":\"g1\"",

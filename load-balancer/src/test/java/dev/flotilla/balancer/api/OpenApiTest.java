@@ -71,6 +71,7 @@ final class OpenApiTest {
     keys();
     lists();
     batches();
+    transactions();
     exchanges();
     operations();
     assertThat(happened).isEqualTo(statuses());
@@ -143,6 +144,18 @@ final class OpenApiTest {
     batch("{}", "text/plain");
     batch(" ".repeat((8 << 20) + 1), WebResponse.JSON);
     overloaded("/v1/kv:batch");
+  }
+
+  private void transactions() {
+    KV.reset();
+    String check = "{\"ops\":[{\"op\":\"check\",\"key\":\"k\",\"if_present\":true}]}";
+    txn("{\"ops\":[]}", WebResponse.JSON);
+    txn(check, WebResponse.JSON);
+    txn("{}", WebResponse.JSON);
+    txn("{}", "text/plain");
+    txn(check.replace("\"k\"", "\"" + "k".repeat(5_000) + "\""), WebResponse.JSON);
+    failing(() -> txn(check, WebResponse.JSON));
+    failWith(FailureCode.SESSION_EXPIRED, () -> txn(check, WebResponse.JSON));
   }
 
   private void exchanges() {
@@ -363,6 +376,10 @@ final class OpenApiTest {
 
   private void batch(String body, String type) {
     note("post /v1/kv:batch", API.call("POST", "/v1/kv:batch", body, "Content-Type", type));
+  }
+
+  private void txn(String body, String type) {
+    note("post /v1/kv:txn", API.call("POST", "/v1/kv:txn", body, "Content-Type", type));
   }
 
   private void note(String operation, HttpResponse<String> response) {

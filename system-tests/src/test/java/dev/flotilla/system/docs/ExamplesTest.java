@@ -88,6 +88,8 @@ class ExamplesTest {
             switch (file.getParent().getFileName().toString()) {
               case "sessions" -> List.of("alice");
               case "rate-limiter" -> List.of("allowed", "allowed", "allowed", "too many calls");
+              case "transactions" ->
+                  List.of("paid", "too little money", "ann 30, bob 70", "changed", "the address is taken");
               default -> List.of("written: the report");
             });
   }

@@ -1,0 +1,293 @@
+package dev.flotilla.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** The cluster here tests conditions and answers reads. It records writes, and applies none. */
+final class TransactionLoopTest {
+  private static final long TIMEOUT_NANOS = 5_000_000_000L;
+
+  private record Entry(String text, long changeRevision) {}
+
+  private final Map<String, Entry> stored = new HashMap<>();
+  private final List<String> sent = new ArrayList<>();
+  private final List<Long> pauses = new ArrayList<>();
+  private Predicate<KvRequest> timesOut = request -> false;
+  private long revision;
+  private long nanos;
+  private int runs;
+
+  private final TransactionLoop loop =
+      new TransactionLoop(
+          this::answer,
+          TIMEOUT_NANOS,
+          () -> nanos,
+          pause -> {
+            pauses.add(pause);
+            nanos += pause;
+          },
+          new SplittableRandom(1));
+
+  private void store(String key, String text) {
+    stored.put(key, new Entry(text, ++revision));
+  }
+
+  private KvAnswer answer(KvRequest request) {
+    List<Command> ops =
+        request instanceof KvRequest.Txn txn
+            ? txn.ops()
+            : List.of(KeyMessages.read(((KvRequest.Read) request).key()));
+    sent.add(ops.stream().map(TransactionLoopTest::text).collect(Collectors.joining(", ")));
+    if (timesOut.test(request)) {
+      return KvAnswer.Failed.unanswered(1, 1, FailureCode.TIMEOUT, request.command(), "too late");
+    }
+    List<CommandResult> results = new ArrayList<>();
+    for (Command op : ops) {
+      CommandOperation operation = CommandOperation.of(op);
+      Entry entry = stored.getOrDefault(operation.key(op).toStringUtf8(), new Entry("", 0));
+      Condition condition = operation.condition(op);
+      if (condition.hasChangeRevisionIs() && condition.getChangeRevisionIs() != entry.changeRevision) {
+        return new KvAnswer.OpFailed(1, 1, results.size(), new KvAnswer.ConditionFailed(1, 1, 9));
+      }
+      results.add(
+          CommandResult.newBuilder()
+              .setStatus(entry.changeRevision == 0 ? Status.STATUS_NOT_FOUND : Status.STATUS_OK)
+              .setValue(ByteString.copyFromUtf8(entry.text))
+              .setChangeRevision(entry.changeRevision)
+              .setExpiresInMillis(7_000)
+              .build());
+    }
+    KvAnswer.Committed done = new KvAnswer.Committed(1, 1, results);
+    return request instanceof KvRequest.Txn ? done : done.answer(0, ops.getFirst());
+  }
+
+  /** As in {@code put a@3}, for a put if the change revision is 3. */
+  private static String text(Command op) {
+    CommandOperation operation = CommandOperation.of(op);
+    Condition condition = operation.condition(op);
+    return operation.text()
+        + " "
+        + operation.key(op).toStringUtf8()
+        + (condition.hasChangeRevisionIs() ? "@" + condition.getChangeRevisionIs() : "");
+  }
+
+  private static String text(Optional<StoredValue> value) {
+    return value.map(StoredValue::text).orElse("-");
+  }
+
+  @Test
+  void theCommitTestsEachReadAndHasTheKeysInTheOrderOfTheirFirstUse() {
+    store("a", "1");
+    store("b", "2");
+
+    loop.run(tx -> {
+      tx.add("hot", 1);
+      tx.getAll("b", "a", "none", "a");
+      tx.put("a", "x");
+      tx.put("a", "y");
+      tx.add("hot", 1);
+      tx.get("b");
+      return null;
+    });
+
+    assertThat(sent)
+        .containsExactly("get b, get a, get none", "add hot, add hot, check b@2, put a@1, check none@0");
+  }
+
+  @Test
+  void readsSeeTheWritesBeforeThem() {
+    store("n", "5");
+    store("gone", "1");
+    store("kept", "1");
+
+    loop.run(tx -> {
+      tx.put("a", "1");
+      tx.add("a", 2);
+      tx.delete("gone");
+      tx.touch("gone", Duration.ofSeconds(1));
+      assertThat(tx.getAll("a", "gone")).map(TransactionLoopTest::text).containsExactly("3", "-");
+      assertThat(sent).isEmpty();
+
+      tx.add("n", 2);
+      tx.write(Request.put("kept", "2").keepTtl());
+      assertThat(text(tx.get("n"))).isEqualTo("7");
+      assertThat(tx.get("kept").orElseThrow().timeToLive()).contains(Duration.ofSeconds(7));
+      tx.touch("a", Duration.ofSeconds(2));
+      assertThat(tx.get("a").orElseThrow().timeToLive()).contains(Duration.ofSeconds(2));
+      return null;
+    });
+
+    assertThat(sent.getLast()).contains("add n@1", "put kept@3");
+  }
+
+  @Test
+  void itRunsAgainWhenAnAbsentKeyHasAppeared() {
+    String seen =
+        loop.run(tx -> {
+          String value = text(tx.get("a"));
+          if (++runs == 1) {
+            store("a", "theirs");
+          }
+          tx.put("b", value);
+          return value;
+        });
+
+    assertThat(seen).isEqualTo("theirs");
+    assertThat(sent).containsExactly("get a", "check a@0, put b", "get a", "check a@1, put b");
+  }
+
+  /** In the first run, both keys change between its two reads. */
+  private String tornRead(Transaction tx) {
+    String a = text(tx.get("a"));
+    if (++runs == 1) {
+      store("a", "1");
+      store("b", "1");
+    }
+    return a + text(tx.get("b"));
+  }
+
+  @Test
+  void aResultOfReadsThatNeverHeldTogetherDoesNotLeave() {
+    assertThat(loop.<String>run(this::tornRead)).isEqualTo("11");
+  }
+
+  @Test
+  void anExceptionLeavesOnlyIfItsReadsHoldAndWritesNothing() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() ->
+            loop.run(tx -> {
+              tx.put("c", "1");
+              throw new IllegalArgumentException(tornRead(tx));
+            }))
+        .withMessage("11");
+    assertThat(sent).noneMatch(request -> request.contains("put"));
+  }
+
+  @Test
+  void anExceptionWhoseReadsCannotBeCheckedIsOnlyAttached() {
+    timesOut = KvRequest.Txn.class::isInstance;
+
+    assertThatThrownBy(() ->
+            loop.run(tx -> {
+              throw new IllegalArgumentException(tornRead(tx));
+            }))
+        .isInstanceOf(NotAppliedException.class)
+        .hasSuppressedException(new IllegalArgumentException("-1"));
+  }
+
+  @Test
+  void oneReadNeedsNoCheckAndAnEmptyRunSendsNothing() {
+    loop.run(tx -> null);
+    loop.run(tx -> tx.getAll("a", "b"));
+
+    assertThat(sent).containsExactly("get a, get b");
+  }
+
+  @Test
+  void getAllIsOfOneInstantAlsoWithKeysThatWereReadBefore() {
+    List<String> seen = new ArrayList<>();
+
+    loop.run(tx -> {
+      tx.get("a");
+      if (++runs == 1) {
+        store("a", "1");
+        store("b", "1");
+      }
+      return seen.add(tx.getAll("a", "b").stream().map(TransactionLoopTest::text).toList().toString());
+    });
+
+    assertThat(seen).containsExactly("[1, 1]");
+  }
+
+  @Test
+  void nothingIsCommittedAfterAFailedReadThatTheFunctionSwallows() {
+    timesOut = KvRequest.Read.class::isInstance;
+
+    assertThatThrownBy(() ->
+            loop.run(tx -> {
+              assertThat(catchThrowable(() -> tx.get("a"))).isNotNull();
+              tx.put("a", "taken for absent");
+              return null;
+            }))
+        .isInstanceOf(NotAppliedException.class);
+    assertThat(sent).containsExactly("get a");
+  }
+
+  @Test
+  void itNeverRunsAgainAfterAnUnknownOutcome() {
+    timesOut = KvRequest::command;
+    Outcome<Integer> outcome =
+        loop.start(tx -> {
+              tx.add("n", 1);
+              return ++runs;
+            })
+            .join();
+    assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
+    assertThat(runs).isOne();
+
+    runs = 0;
+    assertThatThrownBy(() ->
+            loop.run(tx -> {
+              throw new UnknownOutcomeException("of a write past the transaction " + tornRead(tx));
+            }))
+        .isInstanceOf(UnknownOutcomeException.class);
+    assertThat(runs).isOne();
+  }
+
+  @Test
+  void conflictsEndAtTheTimeoutWithTheKeyAfterPausesThatGrowAndDiffer() {
+    assertThatThrownBy(() ->
+            loop.run(tx -> {
+              tx.put("b", text(tx.get("hot")));
+              store("hot", "again");
+              return null;
+            }))
+        .isInstanceOfSatisfying(
+            NotAppliedException.class, e -> assertThat(e.reason()).isEqualTo(Outcome.Reason.UNAVAILABLE))
+        .hasMessageContaining("'hot'");
+    assertThat(nanos).isEqualTo(TIMEOUT_NANOS);
+    assertThat(pauses).hasSizeBetween(20, 100).doesNotHaveDuplicates();
+    assertThat(pauses.getFirst()).isLessThanOrEqualTo(2_000_000);
+  }
+
+  @Test
+  void misuseFailsClearly() {
+    Transaction escaped = loop.run(tx -> tx);
+
+    assertThatIllegalStateException().isThrownBy(() -> escaped.put("a", "1")).withMessageContaining("has ended");
+    assertThatIllegalStateException().isThrownBy(() -> escaped.get("a"));
+    assertThatIllegalStateException()
+        .isThrownBy(() -> loop.run(tx -> loop.run(inner -> 1)))
+        .withMessageContaining("within transact");
+    assertThatIllegalStateException().isThrownBy(() -> loop.run(tx -> loop.start(inner -> 1)));
+    assertThatIllegalArgumentException().isThrownBy(() -> escaped.write(Request.put("a", "1").ifAbsent()));
+    assertThatIllegalArgumentException().isThrownBy(() -> Request.txn(Request.scan("a")));
+    assertThatIllegalArgumentException().isThrownBy(() -> Request.txn(Request.txn(Request.get("a"))));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Request.put("a", "1").ifAbsent().ifChangeRevision(1));
+    assertThat(sent).isEmpty();
+  }
+}

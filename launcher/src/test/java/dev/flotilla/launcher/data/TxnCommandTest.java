@@ -1,0 +1,89 @@
+package dev.flotilla.launcher.data;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code flotilla txn}, alone and behind the shell's commit. JSON has single quotes here. */
+final class TxnCommandTest {
+  private static final String GET = json("{'op':'get','key':'a'}\n");
+
+  private final CommandRun run = new CommandRun();
+  @AutoClose private final FakeBalancer balancer = new FakeBalancer();
+
+  private static String json(String text) {
+    return text.replace('\'', '"');
+  }
+
+  private int txn(String lines) {
+    InputStream in = new ByteArrayInputStream(lines.getBytes(UTF_8));
+    return run.run(new TxnCommand(run.terminal, () -> in), "--cluster", balancer.url());
+  }
+
+  private int shell(String lines) {
+    InputStream before = System.in;
+    System.setIn(new ByteArrayInputStream(lines.getBytes(UTF_8)));
+    try {
+      return run.run("shell", "--keep-going", "--cluster", balancer.url());
+    } finally {
+      System.setIn(before);
+    }
+  }
+
+  @Test
+  void aFailedConditionIsExitCodeFourAndNamesItsLine() {
+    balancer.answerNext(
+        "POST", 412, json("{'op':1,'outcome':'not_applied','detail':'operation 1 (get): changed'}"));
+
+    assertThat(txn("# a note\n" + GET + "\n" + GET)).isEqualTo(ExitCode.COMPARE_FAILED);
+
+    assertThat(run.err()).contains("Line 4 (get): changed. It had no effect.");
+    assertThat(run.out()).isEmpty();
+  }
+
+  @Test
+  void nothingIsSentIfOneLineIsWrongOrTooMany() {
+    assertThat(txn(GET + json("{'op':'put','key':'a','keep_tl':true}"))).isEqualTo(ExitCode.FAILED);
+    assertThat(txn(GET.repeat(1_001))).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.err()).contains("Line 2: There is no field keep_tl", "keep_ttl", "Line 1001");
+    assertThat(balancer.requests).isEmpty();
+  }
+
+  @Test
+  void anAnswerWithoutAllResultsIsNoSuccess() {
+    balancer.answerNext("POST", 200, json("{'results':[{'status':404}]}"));
+
+    assertThat(txn(GET + GET)).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.err()).contains("unknown");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "begin\nset a 1\n",
+        "begin\nset a 1\nexit\n",
+        "begin now\nset a 1\ncommit\n",
+        "begin\nset a 1\nset b\ncommit\n",
+        "begin\nset a 1\nset b 'open\ncommit\n",
+        "begin\nset a 1\nscan\ncommit\n",
+        "begin\nset a 1\nbegin\nset b 1\ncommit\n",
+        "begin\ndelete --prefix a\ncommit\n",
+        "begin\nset a 1\n{\"op\":\ncommit\n",
+        "begin\nset a 1\nabort\ncommit\n"
+      })
+  void theShellSendsNoPartOfATransactionWithAMistake(String lines) {
+    assertThat(shell(lines)).isNotZero();
+
+    assertThat(balancer.requests).isEmpty();
+  }
+}
