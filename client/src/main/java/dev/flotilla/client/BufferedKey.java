@@ -95,8 +95,7 @@ final class BufferedKey {
   }
 
   private static StoredValue after(Put put, Optional<StoredValue> before) {
-    return unwritten(
-        put.getValue(), before.filter(old -> put.getKeepTtl()), put.getTtlMillis());
+    return unwritten(put.getValue(), before.filter(old -> put.getKeepTtl()), put.getTtlMillis());
   }
 
   private StoredValue after(Add add, Optional<StoredValue> before) {

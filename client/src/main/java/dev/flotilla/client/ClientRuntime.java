@@ -1,6 +1,5 @@
 package dev.flotilla.client;
 
-import java.util.SplittableRandom;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
@@ -28,6 +27,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -305,7 +305,8 @@ final class ClientRuntime implements AutoCloseable {
     return await(
         execute(request, options),
         options,
-        message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.command(), message));
+        message ->
+            KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.command(), message));
   }
 
   void after(long delayNanos, Runnable task) {

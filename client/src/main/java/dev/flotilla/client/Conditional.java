@@ -36,7 +36,8 @@ public final class Conditional<T> extends Request<T> {
     }
     return new Conditional<>(
         new KvRequest.Txn(List.of(op)),
-        answer -> reader.apply(answer instanceof KvAnswer.Committed all ? all.answer(0, op) : answer),
+        answer ->
+            reader.apply(answer instanceof KvAnswer.Committed all ? all.answer(0, op) : answer),
         op);
   }
 

@@ -1,7 +1,5 @@
 package dev.flotilla.client;
 
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.KvAnswer;
@@ -13,7 +11,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client of a Flotilla cluster. It finds the cluster through any node or balancer, sends each
@@ -435,9 +435,7 @@ public final class FlotillaClient implements AutoCloseable {
    * }
    */
   public <T> CompletableFuture<Outcome<T>> submit(Request<T> request) {
-    return cluster
-        .execute(request.operation(), options)
-        .thenApply(request::outcome);
+    return cluster.execute(request.operation(), options).thenApply(request::outcome);
   }
 
   /**

@@ -5,8 +5,8 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.Conditions;
 
 /**
- * A key that a transaction depends on and does not change. It becomes a request with its
- * condition. The result is the key's revision, which is 0 for an absent key.
+ * A key that a transaction depends on and does not change. It becomes a request with its condition.
+ * The result is the key's revision, which is 0 for an absent key.
  */
 public final class KeyCheck {
   private final ByteString key;

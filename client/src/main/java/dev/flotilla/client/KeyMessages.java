@@ -16,7 +16,9 @@ import dev.flotilla.proto.operation.Conditions;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Builds the messages of {@link Request}s; kv.proto explains their fields. Arrays are not copied. */
+/**
+ * Builds the messages of {@link Request}s; kv.proto explains their fields. Arrays are not copied.
+ */
 final class KeyMessages {
   private KeyMessages() {}
 

@@ -1,10 +1,10 @@
 package dev.flotilla.client;
 
-import java.util.OptionalInt;
-import dev.flotilla.client.routing.Refusals;
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.Refusals;
+import java.util.OptionalInt;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The outcome of a request. A {@code switch} over the three cases is exhaustive.
@@ -28,7 +28,8 @@ public sealed interface Outcome<T extends @Nullable Object> {
    *
    * @param message one sentence
    */
-  record NotApplied<T extends @Nullable Object>(Reason reason, String message) implements Outcome<T> {
+  record NotApplied<T extends @Nullable Object>(Reason reason, String message)
+      implements Outcome<T> {
     /**
      * The index, from 0, of the operation that made a {@linkplain Request#txn(Request...)
      * transaction} fail; empty if the cause was not one operation.

@@ -1,7 +1,5 @@
 package dev.flotilla.client;
 
-import java.util.List;
-import dev.flotilla.proto.operation.CommandOperation;
 import static dev.flotilla.client.KeyMessages.millis;
 import static dev.flotilla.client.Utf8.bytes;
 
@@ -12,9 +10,11 @@ import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.ScanCursor;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -224,7 +224,9 @@ public abstract sealed class Request<T>
     return TxnResult.request(operations);
   }
 
-  /** A condition of a {@linkplain #txn(Request...) transaction} on a key that it leaves as it is. */
+  /**
+   * A condition of a {@linkplain #txn(Request...) transaction} on a key that it leaves as it is.
+   */
   public static KeyCheck check(String key) {
     return new KeyCheck(Utf8.of(key));
   }
@@ -262,9 +264,7 @@ public abstract sealed class Request<T>
     private final byte[] key;
 
     private Get(byte[] key, Consistency consistency) {
-      super(
-          KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency),
-          KeyResults::found);
+      super(KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency), KeyResults::found);
       this.key = key;
     }
 
@@ -451,7 +451,8 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<AddResult> between(long min, long max) {
-      return new Conditional<>(KeyMessages.write(add.toBuilder().setMin(min).setMax(max).build()), KeyResults::added);
+      return new Conditional<>(
+          KeyMessages.write(add.toBuilder().setMin(min).setMax(max).build()), KeyResults::added);
     }
   }
 

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 
 /**
  * The keys as one run of a function of {@link FlotillaClient#transact} sees them. Reads go to the
- * cluster. Writes wait here until the function returns, and later reads see them. A value that
- * only this run has written has the revision 0.
+ * cluster. Writes wait here until the function returns, and later reads see them. A value that only
+ * this run has written has the revision 0.
  *
  * <p>If a read throws, the run commits nothing, even if the function catches the exception. Once
  * the function has ended, every method throws {@link IllegalStateException}.

@@ -66,7 +66,9 @@ final class TransactionRun {
         byte[] key = only.key.toByteArray();
         only.read(
             KeyResults.found(
-                send(KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE))));
+                send(
+                    KvRequest.Read.ofValue(
+                        key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE))));
         return;
       }
       List<Command> ops =

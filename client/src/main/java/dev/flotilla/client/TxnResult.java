@@ -106,9 +106,4 @@ public final class TxnResult {
   private Object result(int index) {
     return requests.get(index).decode(answer.answer(index, ops.get(index)));
   }
-
-  @Override
-  public String toString() {
-    return "the results of " + size() + " operations";
-  }
 }

@@ -4,7 +4,8 @@
  * <ul>
  *   <li>{@link dev.flotilla.client.Request}: an operation with its options, such as a time to live
  *       or a condition.
- *   <li>{@link dev.flotilla.client.Transaction}: reads and writes of several keys that take effect together.
+ *   <li>{@link dev.flotilla.client.Transaction}: reads and writes of several keys that take effect
+ *       together.
  *   <li>{@link dev.flotilla.client.Outcome}: the result of a request. Blocking calls throw a {@link
  *       dev.flotilla.client.FlotillaException} instead.
  * </ul>

@@ -69,7 +69,8 @@ final class TransactionLoopTest {
       CommandOperation operation = CommandOperation.of(op);
       Entry entry = stored.getOrDefault(operation.key(op).toStringUtf8(), new Entry("", 0));
       Condition condition = operation.condition(op);
-      if (condition.hasChangeRevisionIs() && condition.getChangeRevisionIs() != entry.changeRevision) {
+      if (condition.hasChangeRevisionIs()
+          && condition.getChangeRevisionIs() != entry.changeRevision) {
         return new KvAnswer.OpFailed(1, 1, results.size(), new KvAnswer.ConditionFailed(1, 1, 9));
       }
       results.add(
@@ -114,7 +115,8 @@ final class TransactionLoopTest {
     });
 
     assertThat(sent)
-        .containsExactly("get b, get a, get none", "add hot, add hot, check b@2, put a@1, check none@0");
+        .containsExactly(
+            "get b, get a, get none", "add hot, add hot, check b@2, put a@1, check none@0");
   }
 
   @Test
@@ -216,7 +218,8 @@ final class TransactionLoopTest {
         store("a", "1");
         store("b", "1");
       }
-      return seen.add(tx.getAll("a", "b").stream().map(TransactionLoopTest::text).toList().toString());
+      return seen.add(
+          tx.getAll("a", "b").stream().map(TransactionLoopTest::text).toList().toString());
     });
 
     assertThat(seen).containsExactly("[1, 1]");
@@ -240,10 +243,11 @@ final class TransactionLoopTest {
   void itNeverRunsAgainAfterAnUnknownOutcome() {
     timesOut = KvRequest::command;
     Outcome<Integer> outcome =
-        loop.start(tx -> {
-              tx.add("n", 1);
-              return ++runs;
-            })
+        loop.start(
+                tx -> {
+                  tx.add("n", 1);
+                  return ++runs;
+                })
             .join();
     assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
     assertThat(runs).isOne();
@@ -266,7 +270,8 @@ final class TransactionLoopTest {
               return null;
             }))
         .isInstanceOfSatisfying(
-            NotAppliedException.class, e -> assertThat(e.reason()).isEqualTo(Outcome.Reason.UNAVAILABLE))
+            NotAppliedException.class,
+            e -> assertThat(e.reason()).isEqualTo(Outcome.Reason.UNAVAILABLE))
         .hasMessageContaining("'hot'");
     assertThat(nanos).isEqualTo(TIMEOUT_NANOS);
     assertThat(pauses).hasSizeBetween(20, 100).doesNotHaveDuplicates();
@@ -277,15 +282,19 @@ final class TransactionLoopTest {
   void misuseFailsClearly() {
     Transaction escaped = loop.run(tx -> tx);
 
-    assertThatIllegalStateException().isThrownBy(() -> escaped.put("a", "1")).withMessageContaining("has ended");
+    assertThatIllegalStateException()
+        .isThrownBy(() -> escaped.put("a", "1"))
+        .withMessageContaining("has ended");
     assertThatIllegalStateException().isThrownBy(() -> escaped.get("a"));
     assertThatIllegalStateException()
         .isThrownBy(() -> loop.run(tx -> loop.run(inner -> 1)))
         .withMessageContaining("within transact");
     assertThatIllegalStateException().isThrownBy(() -> loop.run(tx -> loop.start(inner -> 1)));
-    assertThatIllegalArgumentException().isThrownBy(() -> escaped.write(Request.put("a", "1").ifAbsent()));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> escaped.write(Request.put("a", "1").ifAbsent()));
     assertThatIllegalArgumentException().isThrownBy(() -> Request.txn(Request.scan("a")));
-    assertThatIllegalArgumentException().isThrownBy(() -> Request.txn(Request.txn(Request.get("a"))));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Request.txn(Request.txn(Request.get("a"))));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Request.put("a", "1").ifAbsent().ifChangeRevision(1));
     assertThat(sent).isEmpty();

@@ -1,6 +1,5 @@
 package dev.flotilla.client.exchange;
 
-import dev.flotilla.proto.exchange.v1.TxnResults;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.flotilla.client.routing.KvAnswer;
@@ -12,6 +11,7 @@ import dev.flotilla.proto.exchange.v1.Failure;
 import dev.flotilla.proto.exchange.v1.KeyList;
 import dev.flotilla.proto.exchange.v1.KeyResult;
 import dev.flotilla.proto.exchange.v1.KeyResult.Kind;
+import dev.flotilla.proto.exchange.v1.TxnResults;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import java.io.IOException;
 import java.io.InputStream;
@@ -64,12 +64,13 @@ public final class AnswerFormat {
               out.setKey(
                   result(Kind.KIND_FOUND, found.revision())
                       .setValue(found.value())
-.setChangeRevision(found.changeRevision())
+                      .setChangeRevision(found.changeRevision())
                       .setExpiresAtMillis(found.expiresAtMillis())
                       .setClockMillis(found.clockMillis()));
           case KvAnswer.Absent absent -> out.setKey(result(Kind.KIND_ABSENT, 0));
           case KvAnswer.Keys page -> out.setKeys(list(page));
-          case KvAnswer.Committed done -> out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
+          case KvAnswer.Committed done ->
+              out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
           case KvAnswer.OpFailed failed -> ofKeys(failed.cause()).setFailedOp(failed.op());
           case KvAnswer.Failed failed ->
               failure(knownToAll(failed.code()), failed.outcome().isUnknown(), failed.message());
@@ -146,7 +147,7 @@ public final class AnswerFormat {
               key.getValue().size(),
               key.getExpiresAtMillis(),
               key.getClockMillis(),
-key.getChangeRevision());
+              key.getChangeRevision());
       case KIND_ABSENT -> new KvAnswer.Absent(group, term);
       case KIND_UNSPECIFIED, UNRECOGNIZED -> toFailure(answer, command);
     };

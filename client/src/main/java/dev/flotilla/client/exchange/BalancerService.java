@@ -1,7 +1,5 @@
 package dev.flotilla.client.exchange;
 
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.TaskLoop;
@@ -24,6 +22,8 @@ import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.Describe;
 import dev.flotilla.proto.exchange.v1.ExchangeHeader;
 import dev.flotilla.proto.exchange.v1.WatchKeys;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.util.HashMap;

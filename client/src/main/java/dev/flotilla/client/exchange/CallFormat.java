@@ -1,30 +1,30 @@
 package dev.flotilla.client.exchange;
 
-import java.util.List;
-import java.util.ArrayList;
-import com.google.protobuf.Message;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.client.routing.Refusals;
-import dev.flotilla.proto.exchange.v1.TxnOperations;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.Refusals;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.KeyRange;
 import dev.flotilla.proto.exchange.v1.KeyspaceCommand;
 import dev.flotilla.proto.exchange.v1.KeyspaceQuery;
 import dev.flotilla.proto.exchange.v1.ScanKeys;
+import dev.flotilla.proto.exchange.v1.TxnOperations;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.range.KeyInterval;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Requests as the calls of an exchange. The client writes them and the balancer reads them. */
 public final class CallFormat {

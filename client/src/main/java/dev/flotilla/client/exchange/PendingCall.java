@@ -97,6 +97,7 @@ final class PendingCall {
             ? "the command may or may not take effect: " + reason
             : reason;
     Answer.Builder failure = AnswerFormat.failure(code, maybeApplied, message);
-    answer.complete((failedOp < 0 || maybeApplied ? failure : failure.setFailedOp(failedOp)).build());
+    answer.complete(
+        (failedOp < 0 || maybeApplied ? failure : failure.setFailedOp(failedOp)).build());
   }
 }

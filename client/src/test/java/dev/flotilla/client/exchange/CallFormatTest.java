@@ -1,6 +1,5 @@
 package dev.flotilla.client.exchange;
 
-import dev.flotilla.proto.kv.v1.Tick;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -12,8 +11,11 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.operation.CommandOperation;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -26,17 +28,29 @@ final class CallFormatTest {
           .addField(999, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
           .build();
 
-  /** One command of each operation on a key, with a value in every field. */
+  private static final Set<String> OF_LEVEL_5 =
+      Set.of("Put.keep_ttl", "Add.condition", "Condition.change_revision_is");
+
+  /**
+   * Two commands of each operation on a key: with a value in every field, and in those that release
+   * 0.3 has, which travel in other calls.
+   */
   static List<Command> writes() {
-    return Command.getDescriptor().getOneofs().getFirst().getFields().stream()
-        .map(field -> fill(Command.newBuilder(), field).build())
-        .map(Command.class::cast)
-        .filter(command -> CommandOperation.of(command).isOnKey())
-        .toList();
+    List<Command> writes = new ArrayList<>();
+    for (FieldDescriptor op : Command.getDescriptor().getOneofs().getFirst().getFields()) {
+      Command.Builder empty = Command.newBuilder();
+      if (CommandOperation.of(empty.setField(op, empty.getField(op)).build()).isOnKey()) {
+        writes.add((Command) fill(Command.newBuilder(), op, Set.of()).build());
+        writes.add((Command) fill(Command.newBuilder(), op, OF_LEVEL_5).build());
+      }
+    }
+    return writes;
   }
 
-  private static Message.Builder fill(Message.Builder message, FieldDescriptor field) {
-    if (field.isRepeated()) {
+  private static Message.Builder fill(
+      Message.Builder message, FieldDescriptor field, Set<String> without) {
+    if (field.isRepeated()
+        || without.contains(field.getContainingType().getName() + "." + field.getName())) {
       return message;
     }
     return message.setField(
@@ -44,7 +58,7 @@ final class CallFormatTest {
         switch (field.getJavaType()) {
           case MESSAGE -> {
             Message.Builder inner = message.newBuilderForField(field);
-            field.getMessageType().getFields().forEach(own -> fill(inner, own));
+            field.getMessageType().getFields().forEach(own -> fill(inner, own, without));
             yield inner.build();
           }
           case BYTE_STRING -> ByteString.copyFromUtf8(field.getName());
@@ -99,7 +113,8 @@ final class CallFormatTest {
         "add { condition { change_revision_is: 1 } }"
       })
   void aWriteWithANewFieldIsACallThatAnOldBalancerRefuses(String write) throws Exception {
-    assertThat(sent(TextFormat.parse(write, Command.class)).getOpCase()).isEqualTo(Call.OpCase.WRITE);
+    assertThat(sent(TextFormat.parse(write, Command.class)).getOpCase())
+        .isEqualTo(Call.OpCase.WRITE);
   }
 
   @ParameterizedTest

@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.commands;
 
-import dev.flotilla.launcher.data.TxnCommand;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.UnknownOutcomeException;
@@ -20,6 +19,7 @@ import dev.flotilla.launcher.data.ImportCommand;
 import dev.flotilla.launcher.data.KeyCommands;
 import dev.flotilla.launcher.data.LockCommand;
 import dev.flotilla.launcher.data.ScanCommand;
+import dev.flotilla.launcher.data.TxnCommand;
 import dev.flotilla.launcher.data.WatchCommand;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;

@@ -88,8 +88,15 @@ public final class HttpApi {
    *
    * @param revision of the key after the call; empty when the response has none
    * @param expiresIn the time that the key has left; empty when the response has none
+   * @param changeRevision of a key that was read; otherwise empty
    */
-  public record Response(int status, byte[] body, String revision, String group, String expiresIn) {
+  public record Response(
+      int status,
+      byte[] body,
+      String revision,
+      String group,
+      String expiresIn,
+      String changeRevision) {
     /** The body as JSON; an empty object when it is something else. */
     public ObjectNode document() {
       return Json.parseObject(body).orElseGet(Json.MAPPER::createObjectNode);
@@ -345,7 +352,8 @@ public final class HttpApi {
           body,
           Objects.toString(connection.getHeaderField("ETag"), "").replace("\"", ""),
           Objects.toString(connection.getHeaderField(GROUP), ""),
-          Objects.toString(connection.getHeaderField("X-Flotilla-Expires-In"), ""));
+          Objects.toString(connection.getHeaderField("X-Flotilla-Expires-In"), ""),
+          Objects.toString(connection.getHeaderField("X-Flotilla-Change-Revision"), ""));
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import java.util.stream.Stream;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
@@ -11,14 +10,15 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A line of {@code flotilla batch} or {@code flotilla txn}. Only its form is checked here; the balancer validates the
- * operation.
+ * A line of {@code flotilla batch} or {@code flotilla txn}. Only its form is checked here; the
+ * balancer validates the operation.
  *
  * @param number the line number, from 1
  * @param verb {@code get}, {@code put}, {@code delete}, or any other text of a JSON line
@@ -87,7 +87,8 @@ record BatchLine(long number, String verb, String key, String json, String probl
   }
 
   private static Optional<String> unlessSkipped(String text) {
-    return Optional.of(text).filter(line -> !line.isBlank() && !line.stripLeading().startsWith("#"));
+    return Optional.of(text)
+        .filter(line -> !line.isBlank() && !line.stripLeading().startsWith("#"));
   }
 
   /**

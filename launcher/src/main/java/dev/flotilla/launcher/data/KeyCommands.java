@@ -14,6 +14,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -73,8 +74,14 @@ public interface KeyCommands {
     Optional<String> text = OneLine.utf8(answer.body());
     String name = text.isPresent() ? "value" : "valueBase64";
     String value = text.orElseGet(() -> Base64.getEncoder().encodeToString(answer.body()));
-    return Json.object(
-        "key", key, name, value, "revision", answer.revision(), "group", answer.group());
+    Map<String, @Nullable Object> document =
+        new LinkedHashMap<>(
+            Json.object(
+                "key", key, name, value, "revision", answer.revision(), "group", answer.group()));
+    if (!answer.changeRevision().isEmpty()) { // a balancer of 0.3 sends none
+      document.put("changeRevision", answer.changeRevision());
+    }
+    return document;
   }
 
   @Command(

@@ -77,7 +77,9 @@ public final class TxnCommand implements Callable<Integer> {
     terminal.whenInterrupted("Either all of the transaction takes effect, or none of it.");
     HttpApi.Response response =
         api.transaction(
-            lines.stream().map(BatchLine::json).collect(Collectors.joining(",", "{\"ops\":[", "]}")));
+            lines.stream()
+                .map(BatchLine::json)
+                .collect(Collectors.joining(",", "{\"ops\":[", "]}")));
     ObjectNode document = response.document();
     int failed = document.path("op").asInt(-1);
     if (failed >= 0 && failed < lines.size()) {
@@ -113,7 +115,8 @@ public final class TxnCommand implements Callable<Integer> {
           throw unsent(input, "A transaction has " + MAX_OPERATIONS + " operations at most.");
         }
         if (bytes > BatchLine.MAX_BYTES) {
-          throw unsent(input, "A transaction has 4 MiB of keys and values at most, in 8 MiB of JSON.");
+          throw unsent(
+              input, "A transaction has 4 MiB of keys and values at most, in 8 MiB of JSON.");
         }
         lines.add(line);
       }

@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.shell;
 
-import java.io.InputStream;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.terminal.Terminal;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -89,7 +89,8 @@ final class ShellSession {
     }
     transaction = null;
     return report(
-        terminal, CommandFailure.usage("The transaction has no commit.", "Nothing of it was sent."));
+        terminal,
+        CommandFailure.usage("The transaction has no commit.", "Nothing of it was sent."));
   }
 
   /** Forgets a command that is continued, and returns its lines. */

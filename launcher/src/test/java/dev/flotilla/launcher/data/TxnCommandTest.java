@@ -41,7 +41,9 @@ final class TxnCommandTest {
   @Test
   void aFailedConditionIsExitCodeFourAndNamesItsLine() {
     balancer.answerNext(
-        "POST", 412, json("{'op':1,'outcome':'not_applied','detail':'operation 1 (get): changed'}"));
+        "POST",
+        412,
+        json("{'op':1,'outcome':'not_applied','detail':'operation 1 (get): changed'}"));
 
     assertThat(txn("# a note\n" + GET + "\n" + GET)).isEqualTo(ExitCode.COMPARE_FAILED);
 

@@ -180,7 +180,8 @@ final class BatchApi {
       json.raw(problem.retryable() ? ",\"retryable\":true" : ",\"retryable\":false");
       json.raw(",\"detail\":").string(problem.detail());
     } else {
-      OperationResults.applied(json, answer, operation instanceof KvRequest.Write write && write.message().hasAdd());
+      OperationResults.applied(
+          json, answer, operation instanceof KvRequest.Write write && write.message().hasAdd());
     }
     if (millisLeft.isPresent()) {
       json.raw(",\"expires_in_millis\":").number(millisLeft.getAsLong());

@@ -1,28 +1,29 @@
 package dev.flotilla.balancer.api;
 
-import java.util.Locale;
-import java.util.function.BiFunction;
-import java.util.stream.Stream;
-import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.balancer.http.WebResponse;
-import dev.flotilla.client.routing.Refusals;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.proto.kv.v1.Check;
-import dev.flotilla.proto.kv.v1.Read;
-import dev.flotilla.proto.kv.v1.Command;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.RequestValues;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.proto.kv.v1.Check;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -97,7 +98,8 @@ enum OperationParser {
   void checkHeaders(WebRequest request) {
     String type = request.header("Content-Type");
     if (type == null || !type.toLowerCase(Locale.ROOT).startsWith(WebResponse.JSON)) {
-      throw HttpProblem.refused(415, "UNSUPPORTED_MEDIA_TYPE", "a " + noun + " is " + WebResponse.JSON);
+      throw HttpProblem.refused(
+          415, "UNSUPPORTED_MEDIA_TYPE", "a " + noun + " is " + WebResponse.JSON);
     }
     request.requireUnconditional();
   }
@@ -110,7 +112,8 @@ enum OperationParser {
         body,
         (op, json) ->
             op.equals("get")
-                ? KvRequest.Read.ofValue(key(json), KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE)
+                ? KvRequest.Read.ofValue(
+                    key(json), KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE)
                 : write(op, json));
   }
 
@@ -132,7 +135,9 @@ enum OperationParser {
       while (parser.nextToken() != JsonToken.END_ARRAY) {
         int index = operations.size();
         if (index == MAX_OPERATIONS) {
-          throw located(HttpProblem.tooLarge("a " + noun + " has " + MAX_OPERATIONS + " operations at most"), index);
+          throw located(
+              HttpProblem.tooLarge("a " + noun + " has " + MAX_OPERATIONS + " operations at most"),
+              index);
         }
         if (!parser.isExpectedStartObjectToken()) {
           throw located(HttpProblem.badRequest("expected an operation to be an object"), index);
@@ -150,13 +155,16 @@ enum OperationParser {
       require(parser.nextToken() == null, "something follows the " + noun);
       return operations;
     } catch (JacksonException e) {
-      throw HttpProblem.badRequest("the " + noun + " is not well-formed JSON: " + JsonBody.describe(e));
+      throw HttpProblem.badRequest(
+          "the " + noun + " is not well-formed JSON: " + JsonBody.describe(e));
     }
   }
 
   /** Every problem with an operation of a transaction names it in the same way. */
   private HttpProblem located(HttpProblem problem, int index) {
-    return this == BATCH ? problem : problem.ofOperation(index, Refusals.reason(index, problem.detail()));
+    return this == BATCH
+        ? problem
+        : problem.ofOperation(index, Refusals.reason(index, problem.detail()));
   }
 
   /** The name of an operation that has no other fields than its own. */
@@ -174,7 +182,8 @@ enum OperationParser {
             default -> name;
           };
       if (!field.equals("op") && !allowed.contains(field)) {
-        String subject = this == BATCH ? op : op + " has no field " + JsonBody.shortened(name) + "; it";
+        String subject =
+            this == BATCH ? op : op + " has no field " + JsonBody.shortened(name) + "; it";
         throw HttpProblem.badRequest(subject + " takes only " + String.join(", ", allowed));
       }
     }
@@ -190,8 +199,11 @@ enum OperationParser {
       return Command.newBuilder().setRead(read).build();
     }
     if (op.equals("check")) {
-      Check.Builder check = Check.newBuilder().setKey(unsafeWrap(key(json))).setCondition(condition(json));
-      require(!check.getCondition().equals(Conditions.NONE), "check needs a condition that is not false");
+      Check.Builder check =
+          Check.newBuilder().setKey(unsafeWrap(key(json))).setCondition(condition(json));
+      require(
+          !check.getCondition().equals(Conditions.NONE),
+          "check needs a condition that is not false");
       return Command.newBuilder().setCheck(check).build();
     }
     Command write = write(op, json).message();
@@ -199,7 +211,9 @@ enum OperationParser {
       return Command.newBuilder().setPut(write.getPut().toBuilder().setKeepTtl(true)).build();
     }
     return write.hasAdd() && json.has(CHANGE_REVISION)
-        ? Command.newBuilder().setAdd(write.getAdd().toBuilder().setCondition(condition(json))).build()
+        ? Command.newBuilder()
+            .setAdd(write.getAdd().toBuilder().setCondition(condition(json)))
+            .build()
         : write;
   }
 

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.calls;
 
-import dev.flotilla.client.routing.Refusals;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
@@ -14,6 +13,7 @@ import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.Refusals;
 import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -193,8 +193,10 @@ public final class KvCalls {
       case KvAnswer.Failed(_, _, FailureCode code, OutcomeCode outcome, String message) ->
           new HttpProblem(
               status(code), code.name(), outcome, code.retryable(), meta(answer), message);
-      case KvAnswer.ConditionFailed _ -> notApplied(412, "PRECONDITION_FAILED", answer, Refusals.reason(answer));
-      case KvAnswer.OutOfBounds _ -> notApplied(412, "OUT_OF_BOUNDS", answer, Refusals.reason(answer));
+      case KvAnswer.ConditionFailed _ ->
+          notApplied(412, "PRECONDITION_FAILED", answer, Refusals.reason(answer));
+      case KvAnswer.OutOfBounds _ ->
+          notApplied(412, "OUT_OF_BOUNDS", answer, Refusals.reason(answer));
       case KvAnswer.Absent _, KvAnswer.Written _ ->
           notApplied(404, "NOT_FOUND", answer, "the key is absent");
       case KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _ -> unexpected(answer);

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.gate;
 
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import org.jspecify.annotations.Nullable;
 
 /** The identity and address of a request's sender. Thread-safe. */

@@ -1,7 +1,5 @@
 package dev.flotilla.balancer.gate;
 
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
@@ -11,6 +9,8 @@ import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.ValueReader;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;

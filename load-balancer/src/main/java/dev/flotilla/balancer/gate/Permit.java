@@ -1,7 +1,5 @@
 package dev.flotilla.balancer.gate;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import dev.flotilla.client.routing.ValueReader;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
@@ -9,11 +7,13 @@ import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.ValueReader;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -137,8 +137,8 @@ public final class Permit implements AutoCloseable {
   // ---- operations ----
 
   /**
-   * Executes an operation. A large value is left out of the answer, unless it is a transaction's. The future never completes
-   * exceptionally.
+   * Executes an operation. A large value is left out of the answer, unless it is a transaction's.
+   * The future never completes exceptionally.
    */
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
     if (request instanceof KvRequest.Txn txn) {

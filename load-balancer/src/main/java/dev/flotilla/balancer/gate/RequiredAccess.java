@@ -1,13 +1,12 @@
 package dev.flotilla.balancer.gate;
 
-import dev.flotilla.client.routing.Refusals;
-import dev.flotilla.proto.operation.CommandOperation;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.Refusals;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compare;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
@@ -16,6 +15,7 @@ import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.KeyUse;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;

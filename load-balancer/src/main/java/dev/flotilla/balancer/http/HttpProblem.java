@@ -31,7 +31,13 @@ public final class HttpProblem extends RuntimeException {
   }
 
   private HttpProblem(
-      int status, String code, OutcomeCode outcome, boolean retryable, ResponseMeta meta, String detail, int op) {
+      int status,
+      String code,
+      OutcomeCode outcome,
+      boolean retryable,
+      ResponseMeta meta,
+      String detail,
+      int op) {
     super(detail, null, false, false);
     this.status = status;
     this.code = code;
@@ -127,15 +133,16 @@ public final class HttpProblem extends RuntimeException {
   }
 
   ObjectNode document() {
-    ObjectNode document = JsonBody.object()
-        .put("type", "about:blank")
-        .put("title", title())
-        .put("status", status)
-        .put("detail", detail())
-        .put("code", code)
-        .put("outcome", outcome.text())
-        .put("retryable", retryable)
-        .put("group", meta.group().equals(ResponseMeta.NO_GROUP) ? null : meta.group());
+    ObjectNode document =
+        JsonBody.object()
+            .put("type", "about:blank")
+            .put("title", title())
+            .put("status", status)
+            .put("detail", detail())
+            .put("code", code)
+            .put("outcome", outcome.text())
+            .put("retryable", retryable)
+            .put("group", meta.group().equals(ResponseMeta.NO_GROUP) ? null : meta.group());
     return op < 0 ? document : document.put("op", op);
   }
 

@@ -1,9 +1,5 @@
 package dev.flotilla.balancer.api;
 
-import java.util.HashMap;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.Status;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
@@ -20,14 +16,18 @@ import dev.flotilla.client.routing.Op;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.proto.kv.v1.Add;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -192,7 +192,8 @@ final class FakeKv implements KvService {
       }
       valueBytes += result.getValue().size();
       if (valueBytes > txn.maxValueBytes()) {
-        answer = new KvAnswer.Failed(1, TERM, FailureCode.TOO_LARGE, OutcomeCode.NOT_APPLIED, "large");
+        answer =
+            new KvAnswer.Failed(1, TERM, FailureCode.TOO_LARGE, OutcomeCode.NOT_APPLIED, "large");
       }
       if (answer.outcome() != OutcomeCode.APPLIED) {
         entries.clear();
@@ -214,7 +215,9 @@ final class FakeKv implements KvService {
     return switch (operation) {
       case CHECK -> new KvAnswer.Written(group(key), TERM, revisionOf(entry), entry != null);
       case READ ->
-          answer(KvRequest.Read.ofValue(key.toByteArray(), Integer.MAX_VALUE, KvRequest.Consistency.LINEARIZABLE));
+          answer(
+              KvRequest.Read.ofValue(
+                  key.toByteArray(), Integer.MAX_VALUE, KvRequest.Consistency.LINEARIZABLE));
       default -> write(new KvRequest.Write(op));
     };
   }

@@ -38,7 +38,8 @@ final class TxnAdmissionTest {
 
   @AutoClose
   private final AuditTrail audit =
-      new AuditTrail(new AuditTrail.Options(AuditTrail.Operations.WRITES, false), lines::add, registry);
+      new AuditTrail(
+          new AuditTrail.Options(AuditTrail.Operations.WRITES, false), lines::add, registry);
 
   private final Gate gate =
       new Gate(kv, TestApi.LIMITS, new AccessControl(access, null), audit, registry);
@@ -50,7 +51,9 @@ final class TxnAdmissionTest {
 
   private static KvAnswer txn(Permit permit, String... ops) {
     String body = ("{'ops':[" + String.join(",", ops) + "]}").replace('\'', '"');
-    return permit.execute(OperationParser.transaction(body.getBytes(UTF_8)), CallOptions.DEFAULT).join();
+    return permit
+        .execute(OperationParser.transaction(body.getBytes(UTF_8)), CallOptions.DEFAULT)
+        .join();
   }
 
   private static void assertForbidden(KvAnswer answer, int op, String why) {
@@ -63,7 +66,8 @@ final class TxnAdmissionTest {
   @Test
   void oneMissingRightRefusesAllAndIsTheOnlyLineOfTheLog() {
     assertForbidden(txn(permit("writer"), PUT, CHECK), 1, "writer may read");
-    assertForbidden(txn(permit("writer"), PUT, PUT.replace("}", ",'if_change_revision':0}")), 1, "read");
+    assertForbidden(
+        txn(permit("writer"), PUT, PUT.replace("}", ",'if_change_revision':0}")), 1, "read");
     assertForbidden(txn(permit("reader"), CHECK, GET, PUT), 2, "reader may write");
     assertForbidden(txn(permit("editor"), PUT, GET.replace("app/", "other/")), 1, "'other/a'");
 

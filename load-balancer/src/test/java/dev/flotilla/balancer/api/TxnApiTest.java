@@ -46,7 +46,9 @@ final class TxnApiTest {
     assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
     assertThat(json(response).path("op").asInt(-1)).isEqualTo(op);
     assertThat(json(response).path("outcome").asString()).isEqualTo("not_applied");
-    assertThat(json(response).path("detail").asString()).startsWith("operation " + op).contains(why);
+    assertThat(json(response).path("detail").asString())
+        .startsWith("operation " + op)
+        .contains(why);
   }
 
   @Test
@@ -89,7 +91,10 @@ final class TxnApiTest {
     String put = "{'op':'put','key':'a','value':'5'}";
 
     assertRefused(
-        txn(put, "{'op':'check','key':'a','if_absent':true}"), 412, 1, "(check 'a'): the key exists");
+        txn(put, "{'op':'check','key':'a','if_absent':true}"),
+        412,
+        1,
+        "(check 'a'): the key exists");
     assertRefused(
         txn(put, GET, "{'op':'add','key':'a','delta':-6,'min':0}"), 412, 2, "the counter is 5");
   }
@@ -150,7 +155,10 @@ final class TxnApiTest {
   void aPlainReadHasTheChangeRevisionThatACheckTakes() {
     API.call("PUT", "/v1/kv/a", "1");
     String seen =
-        API.call("HEAD", "/v1/kv/a", "").headers().firstValue("X-Flotilla-Change-Revision").orElseThrow();
+        API.call("HEAD", "/v1/kv/a", "")
+            .headers()
+            .firstValue("X-Flotilla-Change-Revision")
+            .orElseThrow();
     String check = "{'op':'check','key':'a','if_change_revision':" + seen + "}";
     assertThat(txn(check).statusCode()).isEqualTo(200);
 

@@ -88,6 +88,20 @@ final class ClientWithTokenTest {
         .hasMessageContaining(message);
   }
 
+  @Test
+  void aTransactionNeedsTheRightsOfEachOperation() {
+    Request<?> txn = Request.txn(Request.put("shop/txn", "1"), Request.check("other").ifAbsent());
+
+    assertThatThrownBy(() -> ann.execute(txn))
+        .hasMessageStartingWith("operation 1 (check 'other'): permission denied");
+    ann.transact(tx -> {
+      tx.put("shop/txn", tx.get("shop/txn").isPresent() ? "half" : "whole");
+      return null;
+    });
+
+    assertThat(bob.get("shop/txn").orElseThrow().text()).isEqualTo("whole");
+  }
+
   private static List<String> next(int count, Function<Duration, List<Change>> watch) {
     List<String> seen = new ArrayList<>();
     while (seen.size() < count) {

@@ -126,8 +126,10 @@ final class EveryWayInTest {
                 "{'results':[{'status':200},{'status':201,'revision':R,'sum':10},"
                     + "{'status':200,'revision':R,'sum':5}]}"));
     assertThat(post(1, transfer).body()).isEqualTo(first.body());
-    assertThat(post(2, transfer).body()).contains(json("'status':412"), "OUT_OF_BOUNDS", json("'op':2"));
-    assertThat(post(3, "{'op':'put','key':'>x','value':'x'},{'op':'add','key':'>x','delta':1}").body())
+    assertThat(post(2, transfer).body())
+        .contains(json("'status':412"), "OUT_OF_BOUNDS", json("'op':2"));
+    assertThat(
+            post(3, "{'op':'put','key':'>x','value':'x'},{'op':'add','key':'>x','delta':1}").body())
         .contains(json("'status':409"), "NOT_A_NUMBER", json("'op':1"));
     assertThat(List.of(text(here + "http"), text(there + "http"), text(there + "x")))
         .containsExactly("5", "10", "absent");
@@ -141,7 +143,8 @@ final class EveryWayInTest {
     byte[] b = (there + path + "\0").getBytes(UTF_8);
     Request<AddResult> add = Request.add(a, 2).between(0, 3);
     Request<TxnResult> txn =
-        Request.txn(Request.check("none").ifAbsent(), Request.put(b, new byte[] {-1}), add, Request.get(b));
+        Request.txn(
+            Request.check("none").ifAbsent(), Request.put(b, new byte[] {-1}), add, Request.get(b));
     FlotillaClient once = client.withIdentity("every-way-in-" + path, 1);
 
     TxnResult done = once.execute(txn);
@@ -149,12 +152,14 @@ final class EveryWayInTest {
     assertThat(done.value(3).orElseThrow().bytes()).containsExactly(-1);
     assertThat(once.execute(txn).sum(2)).isEqualTo(2);
 
-    Outcome.NotApplied<TxnResult> refused = (Outcome.NotApplied<TxnResult>) client.submit(txn).join();
+    Outcome.NotApplied<TxnResult> refused =
+        (Outcome.NotApplied<TxnResult>) client.submit(txn).join();
     assertThat(refused.reason()).isEqualTo(Outcome.Reason.CONDITION);
     assertThat(refused.failedOperation()).hasValue(2);
     assertThat(client.execute(Request.get(b)).orElseThrow().revision()).isEqualTo(done.revision(1));
     assertThat(client.execute(Request.txn()).orElseThrow().size()).isZero();
-    assertThat(client.executeAll(List.of(Request.txn(Request.add(a, 1)), Request.txn(Request.get(b)))))
+    assertThat(
+            client.executeAll(List.of(Request.txn(Request.add(a, 1)), Request.txn(Request.get(b)))))
         .allMatch(Outcome.Applied.class::isInstance);
     assertThatThrownBy(() -> once.transact(_ -> 1)).hasMessageContaining("no identity");
   }
@@ -171,9 +176,11 @@ final class EveryWayInTest {
     Request.Put put = Request.put(key, "2").keepTtl();
 
     assertThat(after.revision()).isEqualTo(before.revision());
-    assertThat(client.execute(Request.check(key).ifChangeRevision(before.changeRevision()))).isEmpty();
+    assertThat(client.execute(Request.check(key).ifChangeRevision(before.changeRevision())))
+        .isEmpty();
     assertThat(client.execute(put.ifChangeRevision(before.changeRevision()))).isEmpty();
-    assertThat(client.execute(Request.get(key).ifChangeRevision(after.changeRevision()))).isPresent();
+    assertThat(client.execute(Request.get(key).ifChangeRevision(after.changeRevision())))
+        .isPresent();
     assertThat(client.execute(put.ifChangeRevision(after.changeRevision()))).isPresent();
     assertThat(client.get(key).orElseThrow().timeToLive()).isPresent();
   }
@@ -183,7 +190,9 @@ final class EveryWayInTest {
   void theLimitsCanBeReachedAndNotPassed(String path) {
     FlotillaClient client = client(path);
     List<String> keys =
-        IntStream.range(0, 1_000).mapToObj(i -> (i == 0 ? here : there) + path + "/large/" + i).toList();
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> (i == 0 ? here : there) + path + "/large/" + i)
+            .toList();
     byte[] value = new byte[4_150];
 
     client.transact(tx -> {
@@ -202,7 +211,8 @@ final class EveryWayInTest {
     assertThat(text(here + "a")).isEqualTo("absent");
   }
 
-  private static void assertTooLarge(FlotillaClient client, List<? extends Request<?>> ops, int op) {
+  private static void assertTooLarge(
+      FlotillaClient client, List<? extends Request<?>> ops, int op) {
     assertThatThrownBy(() -> client.execute(Request.txn(ops)))
         .isInstanceOfSatisfying(
             NotAppliedException.class,
@@ -242,7 +252,8 @@ final class EveryWayInTest {
     String file =
         Files.writeString(
                 temp.resolve("txn.jsonl"),
-                json("{'op':'add','key':'<cli','delta':1}\n\n{'op':'put','key':'>cli','value':'1','if_absent':true}"))
+                json(
+                    "{'op':'add','key':'<cli','delta':1}\n\n{'op':'put','key':'>cli','value':'1','if_absent':true}"))
             .toString();
     CommandRun run = new CommandRun();
 
@@ -281,7 +292,12 @@ final class EveryWayInTest {
 
     assertThat(run.out().replaceAll(", (change )?revision \\d+", "").lines())
         .containsExactly(
-            "1: created", "2: added, sum -3", "3: holds", "4: touched", "5: absent", "6: found, value two words");
+            "1: created",
+            "2: added, sum -3",
+            "3: holds",
+            "4: touched",
+            "5: absent",
+            "6: found, value two words");
     assertThat(direct.get(here + "sh").orElseThrow().timeToLive()).isPresent();
   }
 }

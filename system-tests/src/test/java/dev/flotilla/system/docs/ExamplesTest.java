@@ -89,7 +89,12 @@ class ExamplesTest {
               case "sessions" -> List.of("alice");
               case "rate-limiter" -> List.of("allowed", "allowed", "allowed", "too many calls");
               case "transactions" ->
-                  List.of("paid", "too little money", "ann 30, bob 70", "changed", "the address is taken");
+                  List.of(
+                      "paid",
+                      "too little money",
+                      "ann 30, bob 70",
+                      "changed",
+                      "the address is taken");
               default -> List.of("written: the report");
             });
   }
