@@ -1,5 +1,7 @@
 package dev.flotilla.client;
 
+import java.util.Objects;
+import java.util.stream.Stream;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import java.util.Optional;
@@ -27,6 +29,7 @@ record TransactionLoop(
 
   private static final long FIRST_PAUSE_NANOS = 2_000_000;
   private static final long MAX_PAUSE_NANOS = 250_000_000;
+  private static final int MAX_CAUSES = 16;
 
   private static final ThreadLocal<Boolean> RUNNING = new ThreadLocal<>();
 
@@ -42,10 +45,8 @@ record TransactionLoop(
       T result;
       try {
         result = apply(function, run);
-      } catch (UnknownOutcomeException e) {
-        throw e; // of a write that the function made past its transaction, and would repeat
       } catch (Exception | AssertionError e) { // other languages throw checked exceptions too
-        Optional<String> changed = run.failedWith(e) ? Optional.empty() : checkReads(run, e);
+        Optional<String> changed = run.failedWith(e) || isInDoubt(e) ? Optional.empty() : checkReads(run, e);
         if (changed.isEmpty()) {
           throw e;
         }
@@ -94,6 +95,13 @@ record TransactionLoop(
       RUNNING.remove();
       run.end();
     }
+  }
+
+  /** The function has made a write outside its transaction, which another run might repeat. */
+  private static boolean isInDoubt(Throwable thrown) {
+    return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CAUSES)
+        .anyMatch(UnknownOutcomeException.class::isInstance);
   }
 
   /** An exception may be the effect of two reads that never held together. */

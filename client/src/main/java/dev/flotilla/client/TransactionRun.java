@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import dev.flotilla.proto.operation.TxnLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
@@ -30,7 +31,10 @@ final class TransactionRun {
   private int reads;
 
   private boolean ended;
-  private @Nullable NotAppliedException failedRead;
+
+  /** Of a read or a write. The function may catch it, but must not commit without that step. */
+  private @Nullable NotAppliedException failure;
+
   private @Nullable String changedKey;
 
   /**
@@ -44,8 +48,8 @@ final class TransactionRun {
     lock.lock();
     try {
       requireRunning();
-      if (failedRead != null) {
-        throw failedRead;
+      if (failure != null) {
+        throw failure;
       }
       List<BufferedKey> wanted = names.stream().map(this::buffered).toList();
       if (wanted.stream().anyMatch(BufferedKey::needsRead)) {
@@ -82,7 +86,7 @@ final class TransactionRun {
         }
       }
     } catch (NotAppliedException e) {
-      failedRead = e;
+      failure = e;
       throw e;
     }
   }
@@ -98,6 +102,14 @@ final class TransactionRun {
   }
 
   private BufferedKey buffered(ByteString key) {
+    if (keys.size() == TxnLimits.MAX_PUBLIC_OPS && !keys.containsKey(key)) {
+      failure =
+          new NotAppliedException(
+              Outcome.Reason.INVALID,
+              "a transaction uses %s keys at most; the next one is '%s'"
+                  .formatted(TxnLimits.MAX_PUBLIC_OPS, Refusals.printable(key)));
+      throw failure;
+    }
     return keys.computeIfAbsent(key, BufferedKey::new);
   }
 
@@ -120,12 +132,12 @@ final class TransactionRun {
    *
    * @param commits false = the writes are dropped
    * @return a key that has changed since it was read, in which case nothing was written
-   * @throws FlotillaException when a read has failed, or this request does
+   * @throws FlotillaException when a read or a write has failed, or this request does
    */
   Optional<String> finish(boolean commits) {
     try {
-      if (failedRead != null) {
-        throw failedRead;
+      if (failure != null) {
+        throw failure;
       }
       boolean writes = commits && keys.values().stream().anyMatch(BufferedKey::isWritten);
       if (writes || reads > 1) {
@@ -141,9 +153,9 @@ final class TransactionRun {
     return Optional.ofNullable(changedKey);
   }
 
-  /** Whether the function has passed on the exception of a read. */
+  /** Whether the function has passed on the exception of a read or a write. */
   boolean failedWith(Throwable thrown) {
-    return changedKey == null && thrown.equals(failedRead);
+    return changedKey == null && thrown.equals(failure);
   }
 
   private KvAnswer send(KvRequest request) {

@@ -240,6 +240,22 @@ final class TransactionLoopTest {
   }
 
   @Test
+  void oneKeyTooManyFailsAtOnceAndTheOthersAreNotCommitted() {
+    assertThatThrownBy(() ->
+            loop.run(tx -> {
+              for (int i = 0; i < 1_000; i++) {
+                tx.put("k" + i, "");
+              }
+              tx.put("k0", "again");
+              assertThat(catchThrowable(() -> tx.delete("more"))).isNotNull();
+              return null;
+            }))
+        .isInstanceOf(NotAppliedException.class)
+        .hasMessageContainingAll("1000 keys at most", "'more'");
+    assertThat(sent).isEmpty();
+  }
+
+  @Test
   void itNeverRunsAgainAfterAnUnknownOutcome() {
     timesOut = KvRequest::command;
     Outcome<Integer> outcome =
@@ -255,9 +271,9 @@ final class TransactionLoopTest {
     runs = 0;
     assertThatThrownBy(() ->
             loop.run(tx -> {
-              throw new UnknownOutcomeException("of a write past the transaction " + tornRead(tx));
+              throw new IllegalStateException(tornRead(tx), new UnknownOutcomeException("of another write"));
             }))
-        .isInstanceOf(UnknownOutcomeException.class);
+        .hasCauseInstanceOf(UnknownOutcomeException.class);
     assertThat(runs).isOne();
   }
 

@@ -59,10 +59,11 @@ final class BatchApiTest {
             "{\"results\":["
                 + ("{\"status\":201" + head + ",\"revision\":" + (base + 1) + "},")
                 + ("{\"status\":200" + head + ",\"revision\":" + (base + 2) + "},")
-                + ("{\"status\":200" + head + ",\"revision\":" + (base + 1) + ",\"value\":\"ü\"},")
+                + ("{\"status\":200" + head + ",\"revision\":" + (base + 1))
+                + (",\"change_revision\":" + (base + 1) + ",\"value\":\"ü\"},")
                 + ("{\"status\":201" + head + ",\"revision\":" + (base + 3) + "},")
                 + ("{\"status\":200" + head + ",\"revision\":" + (base + 3))
-                + ",\"value_base64\":\"/w==\"},"
+                + (",\"change_revision\":" + (base + 3) + ",\"value_base64\":\"/w==\"},")
                 + "{\"status\":412,\"outcome\":\"not_applied\",\"group\":\"g1\","
                 + "\"code\":\"PRECONDITION_FAILED\",\"retryable\":false,"
                 + ("\"detail\":\"the key's revision is " + (base + 1) + "\"},")
