@@ -1,15 +1,15 @@
 package dev.flotilla.client;
 
-import java.util.Objects;
-import java.util.stream.Stream;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +46,8 @@ record TransactionLoop(
       try {
         result = apply(function, run);
       } catch (Exception | AssertionError e) { // other languages throw checked exceptions too
-        Optional<String> changed = run.failedWith(e) || isInDoubt(e) ? Optional.empty() : checkReads(run, e);
+        Optional<String> changed =
+            run.failedWith(e) || isInDoubt(e) ? Optional.empty() : checkReads(run, e);
         if (changed.isEmpty()) {
           throw e;
         }

@@ -1,6 +1,5 @@
 package dev.flotilla.client;
 
-import dev.flotilla.proto.operation.TxnLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
@@ -8,6 +7,7 @@ import dev.flotilla.client.routing.KvRequest.Consistency;
 import dev.flotilla.client.routing.Refusals;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -271,7 +271,8 @@ final class TransactionLoopTest {
     runs = 0;
     assertThatThrownBy(() ->
             loop.run(tx -> {
-              throw new IllegalStateException(tornRead(tx), new UnknownOutcomeException("of another write"));
+              throw new IllegalStateException(
+                  tornRead(tx), new UnknownOutcomeException("of another write"));
             }))
         .hasCauseInstanceOf(UnknownOutcomeException.class);
     assertThat(runs).isOne();
