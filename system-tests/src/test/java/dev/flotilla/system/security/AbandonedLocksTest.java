@@ -31,6 +31,9 @@ import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -138,13 +141,17 @@ final class AbandonedLocksTest {
     return run.out();
   }
 
-  private HttpApi http(Object address) {
-    return new HttpApi(URI.create("https://" + address), PATIENCE, admin.sslContext());
+  private String metricsOf(int node) throws IOException, InterruptedException {
+    URI page = URI.create("https://" + cluster.config().node(node).http().advertise() + "/metrics");
+    try (HttpClient http = HttpClient.newBuilder().sslContext(admin.sslContext()).build()) {
+      return http.send(HttpRequest.newBuilder(page).build(), BodyHandlers.ofString()).body();
+    }
   }
 
   @Test
   void theStatusShowsTheLocksUntilTheNodesHaveEndedThem() throws Exception {
-    HttpApi balancer = http(cluster.config().balancer().advertise());
+    URI address = URI.create("https://" + cluster.config().balancer().advertise());
+    HttpApi balancer = new HttpApi(address, PATIENCE, admin.sslContext());
     // A lock may end before it is seen, so each look takes a new one.
     await()
         .atMost(PATIENCE)
@@ -180,8 +187,7 @@ final class AbandonedLocksTest {
         .asString(UTF_8)
         .isEqualTo("written");
     assertThat(status("text")).doesNotContain("Transactions");
-    assertThat(http(cluster.config().node(2).http().advertise()).send("GET", "/metrics").body())
-        .asString(UTF_8)
+    assertThat(metricsOf(2))
         .containsPattern("flotilla_txn_resolver_aborts_total\\{node=\"n2\"} [1-9]")
         .contains("flotilla_txn_locks{group=\"g2\",node=\"n2\"} 0");
   }
