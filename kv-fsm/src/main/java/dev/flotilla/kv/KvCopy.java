@@ -5,7 +5,6 @@ import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.move.Transfer.Phase;
 import dev.flotilla.kv.move.Transfers;
-import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
@@ -124,8 +123,9 @@ public final class KvCopy {
         0,
         Slots.COUNT,
         (key, value) -> {
-          if (RecordKind.of(key) == RecordKind.DATA) {
-            Sizes own = new Sizes(KeyCodec.userKeyBytes(key), DataRecord.parse(value).valueBytes());
+          RecordKind kind = RecordKind.of(key);
+          if (kind.countedKeys() > 0) {
+            Sizes own = new Sizes(KeyCodec.userKeyBytes(key), kind.parse(value).valueBytes());
             largest[0] = largest[0].max(own);
           }
           return true;

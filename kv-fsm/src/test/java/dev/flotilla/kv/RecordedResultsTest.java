@@ -112,7 +112,6 @@ final class RecordedResultsTest {
       for (KvReplica replica : List.of(first, second)) {
         replica.waitMillis(millis);
         apply(replica, !migrated, bytes);
-        statuses.add(replica.query(get).getStatus());
         note("queries", answerAsOf030(replica, get));
         note("queries", replica.machine.query(list.build().toByteArray(), 0));
       }
@@ -121,15 +120,15 @@ final class RecordedResultsTest {
 
   /**
    * One answer differs on purpose: 0.3.0 refused to read a key that is too long, which is absent
-   * now. No replica stores the answer of a read.
+   * now, as MalformedInputTest shows. No replica stores the answer of a read. Such a read is left
+   * out, because it would count as load of its slot.
    */
-  private static byte[] answerAsOf030(KvReplica replica, Query get) {
+  private byte[] answerAsOf030(KvReplica replica, Query get) {
     long millis = replica.nowMillis + 300;
     if (get.getGet().getKey().size() <= SETTINGS.maxKeyBytes()) {
+      statuses.add(replica.query(get).getStatus());
       return replica.machine.query(get.toByteArray(), millis);
     }
-    assertThat(replica.query(get).getStatus())
-        .isIn(Status.STATUS_NOT_FOUND, Status.STATUS_WRONG_SHARD, Status.STATUS_SLOT_MOVING);
     try {
       byte[] refusal = replica.machine.query(Commands.get("", 0).toByteArray(), millis);
       return QueryResult.parseFrom(refusal).toBuilder()
