@@ -10,6 +10,7 @@ import dev.flotilla.proto.source.v1.ReadLogRequest;
 import dev.flotilla.proto.source.v1.ReleaseReply;
 import dev.flotilla.proto.source.v1.ReleaseRequest;
 import dev.flotilla.proto.source.v1.TargetRecord;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -66,11 +67,16 @@ public interface BackupHandler {
    *
    * @param clockGroup the group whose time the labels are
    */
-  void showTargets(Map<String, TargetRecord> targets, int clockGroup);
+  void showProgress(ArchiveProgress progress, int clockGroup);
 
-  /** The same for a single target without a name. */
-  default void showProgress(ArchiveProgress progress, int clockGroup) {
-    showTargets(Map.of("", TargetRecord.newBuilder().setProgress(progress).build()), clockGroup);
+  /** The same for each target. A handler that can show only one gets the one furthest behind. */
+  default void showTargets(Map<String, TargetRecord> targets, int clockGroup) {
+    showProgress(
+        targets.values().stream()
+            .map(TargetRecord::getProgress)
+            .min(Comparator.comparingLong(ArchiveProgress::getRestorableMillis))
+            .orElse(ArchiveProgress.getDefaultInstance()),
+        clockGroup);
   }
 
   /** Empty when the node has no replica of the group. */

@@ -17,21 +17,21 @@ import java.util.TreeSet;
  */
 final class Expiry {
   private final Generation found;
-  private final BackupAges ages;
+  private final RetentionClock ages;
   private final long keepMillis;
   private final ReadBack readBack;
   private final Set<String> proven = new HashSet<>();
   private final SortedSet<String> expired = new TreeSet<>();
   private final SortedSet<String> spared = new TreeSet<>();
 
-  private Expiry(BackupAges ages, long keepMillis, ReadBack readBack) {
+  private Expiry(RetentionClock ages, long keepMillis, ReadBack readBack) {
     this.found = readBack.found();
     this.ages = ages;
     this.keepMillis = keepMillis;
     this.readBack = readBack;
   }
 
-  static Expiry decide(BackupAges ages, long keepMillis, ReadBack readBack) throws IOException {
+  static Expiry decide(RetentionClock ages, long keepMillis, ReadBack readBack) throws IOException {
     Expiry expiry = new Expiry(ages, keepMillis, readBack);
     for (String id : expiry.found.backupIds().reversed()) {
       if (expiry.isOld(id)) {

@@ -70,7 +70,7 @@ public final class Pruner {
         Instant.ofEpochMilli(Math.max(0, Math.min(groupMillis, clockMillis) - keepMillis)));
     ReadBack readBack = new ReadBack(session.archive(), found, progress);
     Expiry expiry =
-        Expiry.decide(new BackupAges(found, groupMillis, clockMillis), keepMillis, readBack);
+        Expiry.decide(new RetentionClock(found, groupMillis, clockMillis), keepMillis, readBack);
     return carryOut(readBack.found(), expiry.expired(), expiry.spared(), chain, groupMillis);
   }
 

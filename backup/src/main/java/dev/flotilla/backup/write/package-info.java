@@ -6,7 +6,7 @@
  * manifest, then the inventory. Pruning goes the other way: the inventory, manifests, and then the
  * objects that no manifest names. What is left over is reused or pruned by the next run.
  *
- * <p>{@code BackupAges} and {@code Expiry} decide which backups go, {@code RetentionPlan} which
+ * <p>{@code RetentionClock} and {@code Expiry} decide which backups go, {@code RetentionPlan} which
  * objects go with them, and {@code Deletion} carries that out.
  */
 @NullMarked

@@ -41,7 +41,7 @@ final class ArchiveSimulation {
   final List<String> trace = new ArrayList<>();
 
   private final SplittableRandom random;
-  private final Set<Outcome> reached;
+  private final Set<Situation> reached;
   private final RetentionRules retention;
   private final RestoreRules restores;
   private final List<Event> events = new ArrayList<>();
@@ -54,7 +54,7 @@ final class ArchiveSimulation {
   private int commandJumps;
   private int restoresAndCopies;
 
-  ArchiveSimulation(long seed, Set<Outcome> reached) {
+  ArchiveSimulation(long seed, Set<Situation> reached) {
     this.reached = reached;
     random = new SplittableRandom(seed);
     retention = new RetentionRules(reached);
@@ -151,22 +151,22 @@ final class ArchiveSimulation {
       command.run();
       return true;
     } catch (FaultyTarget.Killed _) {
-      reached.add(Outcome.WRITER_KILLED);
+      reached.add(Situation.WRITER_KILLED);
     } catch (IOException e) {
       trace.add("  " + e.getMessage());
-      noteIf(e.getMessage().contains("--allow-last"), Outcome.LAST_BACKUP_NOT_DROPPED);
-      noteIf(e.getMessage().contains("the listing"), Outcome.LISTING_REFUSED);
+      noteIf(e.getMessage().contains("--allow-last"), Situation.LAST_BACKUP_NOT_DROPPED);
+      noteIf(e.getMessage().contains("the listing"), Situation.LISTING_REFUSED);
       noteIf(
           e instanceof ArchiveException it && it.reason() == ArchiveException.Reason.PROTECTED,
-          Outcome.DELETE_REFUSED);
+          Situation.DELETE_REFUSED);
       noteIf(
           e instanceof SourceException it && it.reason() == SourceException.Reason.LEASE_LOST,
-          Outcome.FIRST_WRITER_ENDED);
+          Situation.FIRST_WRITER_ENDED);
     }
     return false;
   }
 
-  private void noteIf(boolean condition, Outcome outcome) {
+  private void noteIf(boolean condition, Situation outcome) {
     if (condition) {
       reached.add(outcome);
     }
@@ -212,7 +212,7 @@ final class ArchiveSimulation {
 
   private void prune(Duration keep) {
     stopService();
-    write(keep, () -> noteIf(!rig.prune(keep).spared().isEmpty(), Outcome.OLD_BACKUP_SPARED));
+    write(keep, () -> noteIf(!rig.prune(keep).spared().isEmpty(), Situation.OLD_BACKUP_SPARED));
   }
 
   /** Drops what this part of an object's name stands for. */
@@ -222,7 +222,7 @@ final class ArchiveSimulation {
       stopService();
       String name = pick(names).split("/", -1)[part];
       List<String> before = wholeBackups();
-      noteIf(attempt(() -> rig.drop(name)) && part == 0, Outcome.GENERATION_DROPPED);
+      noteIf(attempt(() -> rig.drop(name)) && part == 0, Situation.GENERATION_DROPPED);
       retention.checkDrop(before, wholeBackups());
     }
   }
@@ -235,7 +235,7 @@ final class ArchiveSimulation {
       rig.cluster.write();
     }
     handle(pick(List.of(Event.SERVE, Event.CREATE, Event.PRUNE)));
-    noteIf(!generation().equals(before), Outcome.ROLL_BACK_NOTICED);
+    noteIf(!generation().equals(before), Situation.ROLL_BACK_NOTICED);
   }
 
   /** The same machine and target for another cluster, or another target for the same cluster. */
@@ -255,7 +255,7 @@ final class ArchiveSimulation {
     boolean besideService = serving;
     rig = rigFor(rig.cluster, copy);
     rig.target.location = "copy" + restoresAndCopies++;
-    noteIf(write(FOR_EVER, rig::create) && besideService, Outcome.COPY_WRITTEN);
+    noteIf(write(FOR_EVER, rig::create) && besideService, Situation.COPY_WRITTEN);
   }
 
   /** Mostly hits what only the newest backup needs, because that is what pruning relies on. */
@@ -282,7 +282,7 @@ final class ArchiveSimulation {
     serve();
     if (serving) {
       Duration keep = PERIODS.getFirst();
-      noteIf(!write(keep, () -> rig.prune(keep)), Outcome.SECOND_WRITER_REFUSED);
+      noteIf(!write(keep, () -> rig.prune(keep)), Situation.SECOND_WRITER_REFUSED);
       prune(keep);
       serving = true;
       serve();

@@ -15,7 +15,7 @@ final class ArchiveSimulationTest {
   private static final long FIRST_SEED = Long.getLong("archive.firstSeed", 1);
   private static final int SEEDS = Integer.getInteger("archive.seeds", 60);
 
-  private final Set<Outcome> reached = EnumSet.noneOf(Outcome.class);
+  private final Set<Situation> reached = EnumSet.noneOf(Situation.class);
   private final List<String> failures = new ArrayList<>();
 
   private List<String> run(long seed) {
@@ -41,6 +41,6 @@ final class ArchiveSimulationTest {
       run(seed);
     }
     assertThat(String.join("\n\n", failures)).isEmpty();
-    assertThat(reached).containsExactly(Outcome.values());
+    assertThat(reached).containsExactly(Situation.values());
   }
 }

@@ -30,7 +30,7 @@ final class RestoreRules {
   private static final Pattern ADVICE =
       Pattern.compile("is whole. Restore it with (?:--generation (\\w+) )?--to ([0-9-]+)");
 
-  private final Set<Outcome> reached;
+  private final Set<Situation> reached;
 
   /** The state hashes by the cut's label. Two histories may use one label. */
   private final Map<Long, Set<Map<Integer, Long>>> states = new HashMap<>();
@@ -38,7 +38,7 @@ final class RestoreRules {
   /** Objects with damage that leaves their size as it was. */
   final Set<String> flipped = new HashSet<>();
 
-  RestoreRules(Set<Outcome> reached) {
+  RestoreRules(Set<Situation> reached) {
     this.reached = reached;
   }
 
@@ -68,7 +68,7 @@ final class RestoreRules {
     if (verified.problems().isEmpty()) {
       checkForecast("list", rig, listed, restored);
     } else if (restored.isPresent()) {
-      reached.add(Outcome.RESTORED_BESIDE_DAMAGE);
+      reached.add(Situation.RESTORED_BESIDE_DAMAGE);
     }
   }
 
@@ -85,7 +85,7 @@ final class RestoreRules {
             .isNotEqualTo(isWhole(rig, generation, backup));
       }
       if (marked) {
-        reached.add(Outcome.BACKUP_MARKED);
+        reached.add(Situation.BACKUP_MARKED);
       }
     }
   }
@@ -150,11 +150,11 @@ final class RestoreRules {
     try {
       return Optional.of(rig.restoreAroundDamage(NEWEST));
     } catch (ArchiveException e) {
-      reached.add(Outcome.RESTORE_REFUSED);
+      reached.add(Situation.RESTORE_REFUSED);
       Matcher advice = ADVICE.matcher(e.getMessage());
       if (advice.find()) {
         var _ = rig.restoreAroundDamage(new RestoreGoal.Backup(advice.group(2)), advice.group(1));
-        reached.add(Outcome.ADVICE_FOLLOWED);
+        reached.add(Situation.ADVICE_FOLLOWED);
       }
       return Optional.empty();
     }

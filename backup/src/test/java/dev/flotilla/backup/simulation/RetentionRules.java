@@ -22,12 +22,12 @@ final class RetentionRules {
   /** The true time, and how often each clock has jumped until then. */
   record Moment(long millis, int clusterJumps, int commandJumps) {}
 
-  private final Set<Outcome> reached;
+  private final Set<Situation> reached;
 
   /** By the manifest's name, in the order in which they were taken. */
   private final Map<String, Moment> taken = new LinkedHashMap<>();
 
-  RetentionRules(Set<Outcome> reached) {
+  RetentionRules(Set<Situation> reached) {
     this.reached = reached;
   }
 
@@ -84,7 +84,7 @@ final class RetentionRules {
             .isGreaterThan(keep.toMillis());
       }
       reached.add(
-          clusterJumped != commandJumped ? Outcome.PRUNED_WITH_A_WRONG_CLOCK : Outcome.PRUNED);
+          clusterJumped != commandJumped ? Situation.PRUNED_WITH_A_WRONG_CLOCK : Situation.PRUNED);
     }
   }
 }

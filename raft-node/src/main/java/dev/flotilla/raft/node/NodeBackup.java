@@ -1,5 +1,6 @@
 package dev.flotilla.raft.node;
 
+import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Confirmation;
 import dev.flotilla.proto.source.v1.HoldReply;
 import dev.flotilla.proto.source.v1.HoldRequest;
@@ -149,6 +150,11 @@ final class NodeBackup implements BackupHandler {
   public void keepLog(String agent, Map<Integer, Long> archived, long forMillis) {
     long untilNanos = context.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(forMillis);
     context.retention.keep(agent, archived, untilNanos);
+  }
+
+  @Override
+  public void showProgress(ArchiveProgress progress, int clockGroup) {
+    showTargets(Map.of("", TargetRecord.newBuilder().setProgress(progress).build()), clockGroup);
   }
 
   @Override

@@ -10,40 +10,49 @@ import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code echo 'SET user:100 value' | nc localhost 8081} prints, on three nodes. */
+/** What {@code echo 'SET user:100 value' | nc localhost 8081} prints. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class LineProtocolTest {
   private static final List<NodeInstance> NODES = new ArrayList<>();
+  private static final List<NodeResources> RESOURCES = new ArrayList<>();
   @TempDir private static Path temp;
-  private static ClusterConfig config;
-  private static NodeResources resources;
   private static int leaderPort;
-  private static int followerPort;
 
+  /** The only voter of its group stays the leader, however busy the machine is. */
   @BeforeAll
   static void start() throws IOException {
+    leaderPort = startGroup(1).getFirst();
+    await().atMost(60, TimeUnit.SECONDS).until(() -> say(leaderPort, "GET a\n").contains("value"));
+  }
+
+  /** Returns the HTTP ports of the nodes. */
+  private static List<Integer> startGroup(int nodes) throws IOException {
     int base = FreePorts.base();
-    config =
+    String peers =
+        IntStream.range(0, nodes)
+            .mapToObj(id -> "{\"id\":%d,\"address\":\"127.0.0.1:%d\"}".formatted(id, base + 1 + id))
+            .collect(Collectors.joining(","));
+    ClusterConfig config =
         ClusterYaml.parse(
             "config.json",
-            """
-            {"peers":[{"id":0,"address":"127.0.0.1:%d"},{"id":1,"address":"127.0.0.1:%d"},
-                      {"id":2,"address":"127.0.0.1:%d"}]}
-            """
-                .formatted(base + 1, base + 2, base + 3),
-            temp,
+            "{\"peers\":[" + peers + "]}",
+            Files.createDirectory(temp.resolve("group-of-" + nodes)),
             Overrides.none());
-    resources = NodeResources.create(config, config.nodes());
+    NodeResources resources = NodeResources.create(config, config.nodes());
+    RESOURCES.add(resources);
     for (ClusterConfig.Node node : config.nodes()) {
       NODES.add(
           new NodeInstance(
@@ -55,16 +64,7 @@ class LineProtocolTest {
                 throw new AssertionError(failure);
               }));
     }
-    List<Integer> ports = config.nodes().stream().map(node -> node.http().listen().port()).toList();
-    await()
-        .atMost(60, TimeUnit.SECONDS)
-        .until(() -> ports.stream().anyMatch(port -> say(port, "GET a\n").contains("value")));
-    leaderPort =
-        ports.stream()
-            .filter(port -> say(port, "GET a\n").contains("value"))
-            .findFirst()
-            .orElseThrow();
-    followerPort = ports.stream().filter(port -> port != leaderPort).findFirst().orElseThrow();
+    return config.nodes().stream().map(node -> node.http().listen().port()).toList();
   }
 
   @AfterAll
@@ -73,7 +73,10 @@ class LineProtocolTest {
       node.shutdown(0);
     }
     NODES.clear();
-    resources.close();
+    for (NodeResources resources : RESOURCES) {
+      resources.close();
+    }
+    RESOURCES.clear();
   }
 
   private static String say(int port, String text) {
@@ -113,9 +116,18 @@ class LineProtocolTest {
   }
 
   @Test
-  void aFollowerNamesThePortOfTheLeader() {
-    assertThat(say(followerPort, "SET a b\n"))
-        .isEqualTo("{\"error\":\"NOT_LEADER\",\"leader_hint\":\"127.0.0.1:" + leaderPort + "\"}\n");
+  void aFollowerNamesThePortOfTheLeader() throws IOException {
+    List<Integer> ports = startGroup(3);
+    await()
+        .atMost(60, TimeUnit.SECONDS)
+        .untilAsserted(() -> {
+          List<String> answers = ports.stream().map(port -> say(port, "SET a b\n")).toList();
+          String done = "{\"status\":\"OK\"}\n";
+          assertThat(answers).contains(done);
+          int leader = ports.get(answers.indexOf(done));
+          String hint = "{\"error\":\"NOT_LEADER\",\"leader_hint\":\"127.0.0.1:" + leader + "\"}\n";
+          assertThat(answers).containsExactlyInAnyOrder(done, hint, hint);
+        });
   }
 
   @Test

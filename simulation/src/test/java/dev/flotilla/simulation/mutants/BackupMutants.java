@@ -49,14 +49,14 @@ final class BackupMutants {
         of("prune-by-the-groups-time", "the time of meta alone says how old a backup is")
             .in(Focus.WRONG_CLOCKS)
             .edit(
-                "BackupAges",
+                "RetentionClock",
                 "Math.min(groupMillis - label, clockMillis - clock)",
                 "groupMillis - label")
             .edit("ServicePeriod", "return keepMillis + skipped;", "return keepMillis;"),
         of("prune-by-the-commands-clock", "the command's clock alone says how old a backup is")
             .in(Focus.WRONG_CLOCKS)
             .edit(
-                "BackupAges",
+                "RetentionClock",
                 "Math.min(groupMillis - label, clockMillis - clock)",
                 "clockMillis - clock"),
         of(

@@ -50,6 +50,7 @@ final class PeriodicTasksTest {
           Map.entry("EventFeed", "its loop logs a bug, and going on could skip events"),
           Map.entry("FreezeTurns", "only completes futures"),
           Map.entry("NodeClient", "its loop logs a bug, and each request sets the timer again"),
+          Map.entry("OpenArchive", "sleeps between the attempts of one call, which then fails"),
           Map.entry("PeerDialer", "status names a peer that is not reached"),
           Map.entry("Discovery", ONE_CALL),
           Map.entry("EpochRound", ONE_CALL),

@@ -15,7 +15,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>A reading that lies in the future was wrong. The backup is then as old as the next one taken.
  */
-final class BackupAges {
+final class RetentionClock {
   /** A reading is in the future only if it is further ahead than small corrections explain. */
   private static final long TOLERANCE_MILLIS = 60_000;
 
@@ -30,7 +30,7 @@ final class BackupAges {
   private final long clockMillis;
 
   /** Both clocks must have been read after the listing. */
-  BackupAges(Generation found, long groupMillis, long clockMillis) {
+  RetentionClock(Generation found, long groupMillis, long clockMillis) {
     this.groupMillis = groupMillis;
     this.clockMillis = clockMillis;
     Map<String, ArchivedCut> cuts = new HashMap<>();

@@ -1,7 +1,7 @@
 package dev.flotilla.backup.simulation;
 
 /** Situations that the runs must reach, or their rules would prove nothing. */
-enum Outcome {
+enum Situation {
   PRUNED,
   PRUNED_WITH_A_WRONG_CLOCK,
   OLD_BACKUP_SPARED,
