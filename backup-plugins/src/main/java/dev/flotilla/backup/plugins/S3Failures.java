@@ -152,6 +152,12 @@ final class S3Failures {
             || (has(failure, SSLException.class)
                 && !has(failure, SocketException.class)
                 && !has(failure, SocketTimeoutException.class));
+    if (!unreachable && has(failure, SocketTimeoutException.class)) {
+      message = "the server takes the connection, but does not answer";
+    }
+    if (!reached) {
+      message += ". Check that the server runs, and --s3-endpoint, --s3-region and any proxy";
+    }
     return new TargetException(
         unreachable && !reached ? Kind.UNREACHED : Kind.PASSING, message, failure);
   }

@@ -124,6 +124,7 @@ final class S3RouteTest {
             return null;
           };
       assertThatThrownBy(() -> target.put("g/a", new byte[1]))
+          .hasMessageContainingAll("does not answer", "--s3-endpoint")
           .isInstanceOfSatisfying(
               TargetException.class,
               e -> assertThat(e.kind()).isEqualTo(TargetException.Kind.PASSING));

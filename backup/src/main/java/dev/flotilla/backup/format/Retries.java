@@ -15,8 +15,11 @@ public final class Retries {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
 
-  /** These are made however long they take. Only later ones are worth a line for the operator. */
+  /** These are made however long they take. */
   private static final int FIRST_ATTEMPTS = 3;
+
+  /** The first attempts are worth no line for the operator, unless they take this long. */
+  private static final Duration QUIET = Duration.ofSeconds(10);
 
   private static final Duration TELL_EVERY = Duration.ofSeconds(30);
 
@@ -55,8 +58,8 @@ public final class Retries {
         if (!passing && e.kind() != TargetException.Kind.UNREACHED) {
           throw e;
         }
+        Duration spent = Duration.ofNanos(clock.nanoTime() - began);
         if (attempts >= FIRST_ATTEMPTS) {
-          Duration spent = Duration.ofNanos(clock.nanoTime() - began);
           if (!passing) {
             throw e;
           }
@@ -65,6 +68,8 @@ public final class Retries {
                 "%s (%d attempts in %d s)".formatted(e.getMessage(), attempts, spent.toSeconds()),
                 e);
           }
+        }
+        if (passing && (attempts >= FIRST_ATTEMPTS || spent.compareTo(QUIET) >= 0)) {
           tell(action, e);
         }
       }
