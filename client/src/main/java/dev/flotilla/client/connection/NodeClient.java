@@ -331,7 +331,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     outstanding.decrementAndGet();
     try {
       request.complete(reply);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
+      // The timer would swallow it, and no other request would time out.
       log.error("a caller's reply handler failed, node {}", address, e);
     }
   }

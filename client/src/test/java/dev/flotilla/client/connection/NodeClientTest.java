@@ -283,6 +283,21 @@ final class NodeClientTest {
   }
 
   @Test
+  void anErrorInOneHandlerDoesNotKeepOtherRequestsFromTimingOut() throws Exception {
+    NodeClient client = client(node(exchange -> {}).address());
+    CompletableFuture<Reply> later = client.command(1, bytes("b"), 200);
+    client.command(
+        1,
+        bytes("a"),
+        50,
+        reply -> {
+          throw new AssertionError("as the test wants it");
+        });
+
+    assertThat(get(later).getError()).isEqualTo(ErrorCode.ERROR_CODE_TIMEOUT);
+  }
+
+  @Test
   void anAnswerAfterTheDeadlineIsIgnored() throws Exception {
     List<ScriptedNode.Exchange> held = Collections.synchronizedList(new ArrayList<>());
     ScriptedNode node = node(ScriptedNode.Exchange::answerAll);
