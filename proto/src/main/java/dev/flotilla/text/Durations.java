@@ -26,6 +26,8 @@ public final class Durations {
   /** Exact as a number of JSON, and far from overflow when it is added to a time. */
   private static final Duration MAX_MILLIS = Duration.ofMillis(1L << 53);
 
+  private static final int MAX_TTL_DAYS = 36_600;
+
   private static final BigInteger MAX_NANOS =
       BigInteger.valueOf(Long.MAX_VALUE).multiply(BigInteger.valueOf(MILLISECOND));
 
@@ -81,12 +83,23 @@ public final class Durations {
   }
 
   /**
-   * Whole milliseconds, for a time to live or a timeout. Never zero, which would mean "none".
+   * Whole milliseconds, as for a timeout. Never zero, which would mean "none".
    *
    * @throws InvalidValueException for any other text
    */
   public static long parseMillis(String text) {
     return parse(text, ONE_MILLISECOND, MAX_MILLIS).toMillis();
+  }
+
+  /**
+   * Like {@link #parseMillis}, but a refusal names the limit of a time to live. A value between the
+   * two limits is left to its group, which refuses only that operation of a batch.
+   */
+  public static long parseTtlMillis(String text) {
+    if (parse(text).compareTo(MAX_MILLIS) > 0) {
+      throw invalid(text, "the most is " + MAX_TTL_DAYS + "d, about 100 years");
+    }
+    return parseMillis(text);
   }
 
   /** ISO's M means months before the T, and minutes after it. */

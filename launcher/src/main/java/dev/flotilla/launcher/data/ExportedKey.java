@@ -126,7 +126,7 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
       throw new IllegalArgumentException("it has both ttl and expires_at_millis");
     }
     try {
-      return OptionalLong.of(nowMillis + Durations.parseMillis(text(line, "ttl")));
+      return OptionalLong.of(nowMillis + Durations.parseTtlMillis(text(line, "ttl")));
     } catch (InvalidValueException e) {
       throw new IllegalArgumentException(
           "ttl is not a duration such as 30s, 2h or 7d, " + e.found(), e);

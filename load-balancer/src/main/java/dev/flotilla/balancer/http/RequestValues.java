@@ -14,7 +14,7 @@ public final class RequestValues {
   /** 1 or more. */
   public static long ttlMillis(String text) {
     return read(
-        "ttl", "a duration such as 500ms, 30s, 5m, 2h, 7d", () -> Durations.parseMillis(text));
+        "ttl", "a duration such as 500ms, 30s, 5m, 2h, 7d", () -> Durations.parseTtlMillis(text));
   }
 
   /** 1 or more. */

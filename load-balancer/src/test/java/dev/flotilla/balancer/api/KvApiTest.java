@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.kv.record.RecordFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.AccessRules;
@@ -294,6 +295,14 @@ final class KvApiTest {
     for (String wrong : List.of("30", "s", "-1s", "0s", "0.5ms", "1M", "99999999999999999s", "")) {
       assertBad(API.call("PUT", "/v1/kv/k?ttl=" + wrong, "v"));
     }
+  }
+
+  @Test
+  void aHugeTimeToLiveIsRefusedWithTheLimitThatGroupsHave() {
+    HttpResponse<String> refused = API.call("PUT", "/v1/kv/k?ttl=999999999d", "v");
+    assertBad(refused);
+    assertThat(refused.body())
+        .contains("the most is " + Duration.ofMillis(RecordFormat.MAX_TTL_MILLIS).toDays() + "d");
   }
 
   @Test
