@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.function.ToLongFunction;
 
 /**
  * Converts between the labels of a generation's cuts, which are in the objects' names, and their
@@ -20,6 +21,7 @@ import java.util.OptionalLong;
 public final class CutTimes {
   private final ObjectStore store;
   private final Generation generation;
+  private final ToLongFunction<ArchivedCut> time;
 
   /** The segments that have cuts, in the order of their labels. */
   private final List<SegmentName> segments;
@@ -27,6 +29,11 @@ public final class CutTimes {
   private final Map<Long, Long> timeByLabel = new HashMap<>();
 
   public CutTimes(ObjectStore store, Generation generation) {
+    this(store, generation, CutTime::of);
+  }
+
+  CutTimes(ObjectStore store, Generation generation, ToLongFunction<ArchivedCut> time) {
+    this.time = time;
     this.store = store;
     this.generation = generation;
     segments =
@@ -40,7 +47,7 @@ public final class CutTimes {
   }
 
   private void remember(ArchivedCut cut) {
-    timeByLabel.putIfAbsent(cut.getMillis(), CutTime.of(cut));
+    timeByLabel.putIfAbsent(cut.getMillis(), time.applyAsLong(cut));
   }
 
   /** The time of the cut with this label. If its segment is damaged, the time is estimated. */
@@ -66,7 +73,7 @@ public final class CutTimes {
     return generation.backups().reversed().stream()
         .map(BackupManifest::getCut)
         .filter(cut -> cut.getMillis() <= label)
-        .mapToLong(cut -> cut.getMillis() - CutTime.of(cut))
+        .mapToLong(cut -> cut.getMillis() - time.applyAsLong(cut))
         .findFirst()
         .orElse(0);
   }
@@ -141,14 +148,14 @@ public final class CutTimes {
       int middle = (low + high) >>> 1;
       List<ArchivedCut> cuts = cuts(within.get(middle));
       seen.addAll(cuts);
-      if (cuts.stream().anyMatch(cut -> CutTime.of(cut) <= millis)) {
+      if (cuts.stream().anyMatch(cut -> time.applyAsLong(cut) <= millis)) {
         low = middle + 1;
       } else {
         high = middle;
       }
     }
     return seen.stream()
-        .filter(cut -> labels.contains(cut.getMillis()) && CutTime.of(cut) <= millis)
+        .filter(cut -> labels.contains(cut.getMillis()) && time.applyAsLong(cut) <= millis)
         .mapToLong(ArchivedCut::getMillis)
         .reduce(labels.fromMillis(), Math::max);
   }

@@ -105,7 +105,33 @@ final class PointChoice {
                   "%s is taken as the cluster's time, which was ahead of the backup command's clock."
                       .formatted(Instant.ofEpochMilli(millis))));
     }
+    if (times.stream().allMatch(range -> millis < range.fromMillis() - LABEL_DISTANCE_MILLIS)) {
+      Optional<RestorePoint> point = byCommandsClock(generations, millis);
+      if (point.isPresent()) {
+        return point.get();
+      }
+    }
     throw notRestorable(generations, times, millis);
+  }
+
+  /** For an archive that was written while the nodes' clocks were far ahead. */
+  private Optional<RestorePoint> byCommandsClock(List<Generation> generations, long millis)
+      throws ArchiveException {
+    List<Generation> having = new ArrayList<>();
+    long label = 0;
+    for (Generation generation : generations) {
+      OptionalLong found = new CutTimes(store, generation, CutTime::byCommand).labelAt(millis);
+      if (found.isPresent()) {
+        having.add(generation);
+        label = found.getAsLong();
+      }
+    }
+    if (having.isEmpty()) {
+      return Optional.empty();
+    }
+    Instant time = Instant.ofEpochMilli(millis);
+    String notice = time + " is taken by the backup command's clock, which was behind the nodes'.";
+    return Optional.of(at(only(having, "the time " + time), label).with(List.of(notice)));
   }
 
   private RestorePoint label(List<Generation> generations, long label) throws ArchiveException {

@@ -4,7 +4,8 @@ import dev.flotilla.proto.archive.v1.ArchivedCut;
 
 /**
  * When a cut was taken. Its label is the time of the group {@code meta}, which stays ahead for long
- * once a node's clock was. So the clock of the command that took the cut counts if it is earlier.
+ * once a node's clock was. So an earlier time counts if two clocks confirm it: that of the command
+ * and that of the node that took the cut. One clock that is behind changes nothing.
  */
 public final class CutTime {
   /** Clocks that are set differ by less, and then the label is the more exact. */
@@ -14,7 +15,15 @@ public final class CutTime {
 
   /** In milliseconds since 1970. A cut of release 0.3 has only its label. */
   public static long of(ArchivedCut cut) {
-    long clock = cut.getClockMillis();
+    return earlier(cut, Math.max(cut.getClockMillis(), cut.getNodeClockMillis()));
+  }
+
+  /** The time if the command's clock alone was right. */
+  public static long byCommand(ArchivedCut cut) {
+    return earlier(cut, cut.getClockMillis());
+  }
+
+  private static long earlier(ArchivedCut cut, long clock) {
     return clock > 0 && clock < cut.getMillis() - TOLERANCE_MILLIS ? clock : cut.getMillis();
   }
 }

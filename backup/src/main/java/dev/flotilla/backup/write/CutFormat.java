@@ -10,7 +10,10 @@ public final class CutFormat {
   private CutFormat() {}
 
   public static ArchivedCut archived(Cut cut) {
-    ArchivedCut.Builder archived = ArchivedCut.newBuilder().setMillis(cut.getLabelMillis());
+    ArchivedCut.Builder archived =
+        ArchivedCut.newBuilder()
+            .setMillis(cut.getLabelMillis())
+            .setNodeClockMillis(cut.getClockMillis());
     for (CutGroup group : cut.getGroupsList()) {
       CutPosition.Builder position =
           archived

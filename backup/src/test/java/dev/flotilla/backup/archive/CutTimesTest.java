@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code --to} with the true time, when the cluster's time is ahead. */
 final class CutTimesTest {
@@ -77,5 +79,33 @@ final class CutTimesTest {
         .singleElement()
         .asString()
         .contains(Instant.ofEpochMilli(label).toString());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 30})
+  void aCommandWhoseClockGoesBehindMovesNoTime(int leadDays) throws IOException {
+    rig.cluster.lead = Duration.ofDays(leadDays);
+    rig.start();
+    rounds(3);
+    rig.clock.jump(Duration.ofHours(-1));
+    rounds(5);
+    assertEveryTimeRestores();
+    assertThat(new CutTimes(rig.archive.store(), rig.generation()).ranges().getLast().toMillis())
+        .isEqualTo(states.lastKey());
+  }
+
+  @Test
+  void whileTheNodesClocksAreFarAheadTheCommandsTimeIsTakenWithANotice() throws IOException {
+    rig.clock.jumpCluster(Duration.ofDays(30));
+    rig.start();
+    rounds(3);
+    RestoreGoal goal = new RestoreGoal.Time(rig.clock.wallMillis());
+    Map<Integer, Long> then = rig.cluster.hashes();
+    rounds(3);
+    assertThat(rig.restore(goal)).isEqualTo(then);
+    assertThat(rig.archive.choose(goal, (String) null).notices())
+        .singleElement()
+        .asString()
+        .contains("the backup command's clock");
   }
 }

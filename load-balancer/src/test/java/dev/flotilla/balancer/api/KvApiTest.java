@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.kv.record.RecordFormat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.AccessRules;
@@ -10,6 +9,7 @@ import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.kv.record.RecordFormat;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -48,7 +48,9 @@ final class MetaBackups implements AutoCloseable {
 
   CompletableFuture<Cut> cut(ClusterState state) {
     calls.retainOnly(state.addresses().values());
-    return leaderTime().thenCompose(_ -> coordinator.take(state));
+    return leaderTime()
+        .thenCompose(_ -> coordinator.take(state))
+        .thenApply(cut -> cut.toBuilder().setClockMillis(System.currentTimeMillis()).build());
   }
 
   /** Continues outside the agent's call, whose end would cancel the streams that it has opened. */
