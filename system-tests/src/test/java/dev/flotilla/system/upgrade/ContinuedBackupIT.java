@@ -47,8 +47,8 @@ final class ContinuedBackupIT {
     run(Release.THIS, "backup prune TARGET -c FILE --drop " + ofOld.getFirst());
     assertThat(backups()).hasSize(2).startsWith(ofOld.getLast());
     run(old, "backup verify TARGET --deep");
-    assertThat(restored(old, old, "latest")).containsExactly("old", "old-nodes", "upgraded");
-    assertThat(restored(Release.THIS, old, ofOld.getLast())).containsExactly("old");
+    assertThat(restored(old, old, "")).containsExactly("old", "old-nodes", "upgraded");
+    assertThat(restored(Release.THIS, old, " --to " + ofOld.getLast())).containsExactly("old");
     archive(old, "archiving", "back");
 
     run(Release.THIS, "upgrade finalize --force -c FILE");
@@ -56,7 +56,7 @@ final class ContinuedBackupIT {
     assertThat(backups()).hasSize(2).startsWith(ofOld.getLast());
     run(Release.THIS, "backup verify TARGET --deep");
     assertRefuses(old);
-    assertThat(restored(Release.THIS, Release.THIS, "latest"))
+    assertThat(restored(Release.THIS, Release.THIS, " --to latest"))
         .containsExactly("back", "finalized", "old", "old-nodes", "upgraded");
 
     run(Release.THIS, "backup create TARGET -c FILE");
@@ -103,12 +103,10 @@ final class ContinuedBackupIT {
   }
 
   /** The keys after one release's command has restored into another's node, which restarts. */
-  private List<String> restored(Release command, Release node, String point) throws Exception {
+  private List<String> restored(Release command, Release node, String options) throws Exception {
     try (ProcessCluster empty = oneNode("restored", node).withoutBootstrap().processes()) {
       empty.node(1).start();
-      run(
-          command,
-          "restore TARGET --open --timeout 2m --to %s -c %s".formatted(point, empty.file()));
+      run(command, "restore TARGET --open --timeout 2m -c " + empty.file() + options);
       empty.node(1).stop();
       empty.startAll();
       empty.awaitHealthy();
