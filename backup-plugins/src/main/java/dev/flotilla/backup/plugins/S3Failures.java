@@ -12,6 +12,7 @@ import java.nio.file.FileSystemException;
 import java.security.cert.CertificateException;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -58,6 +59,11 @@ final class S3Failures {
   /** The credentials are good, but lack a right. */
   static boolean isDenied(S3Exception e) {
     return e.statusCode() == 403 && code(e).matches("AccessDenied|Forbidden|") && !isFull(e);
+  }
+
+  /** The denial is about the key with which the server encrypts. */
+  static boolean concernsKms(S3Exception e) {
+    return mentions(e, "perform: kms:");
   }
 
   /** A rule of the bucket keeps the object as it is. */
@@ -111,15 +117,32 @@ final class S3Failures {
     if (status == 407) {
       return new IOException("the proxy asks for another user or password (status 407)", e);
     }
-    if (code(e).matches("PermanentRedirect|AuthorizationHeaderMalformed")) {
-      message +=
-          e.awsErrorDetails()
-              .sdkHttpResponse()
-              .firstMatchingHeader("x-amz-bucket-region")
-              .map(region -> ". Use --s3-region " + region)
-              .orElse("");
+    return new IOException(message + advice(e).map(text -> ". " + text).orElse(""), e);
+  }
+
+  private static Optional<String> advice(AwsServiceException e) {
+    if (!(e instanceof S3Exception)) {
+      return Optional.empty(); // the token service uses some of these codes for its own token
     }
-    return new IOException(message, e);
+    return switch (code(e)) {
+      case "PermanentRedirect", "AuthorizationHeaderMalformed" ->
+          Optional.of(
+              e.awsErrorDetails()
+                  .sdkHttpResponse()
+                  .firstMatchingHeader("x-amz-bucket-region")
+                  .map(region -> "Use --s3-region " + region)
+                  .orElse("Check --s3-region and --s3-endpoint"));
+      case "ExpiredToken", "TokenRefreshRequired", "InvalidToken" ->
+          Optional.of(
+              "Start the command again with new credentials and their AWS_SESSION_TOKEN. Only"
+                  + " those of a role are renewed while it runs; see --s3-credentials");
+      case "InvalidAccessKeyId" ->
+          Optional.of("Check AWS_ACCESS_KEY_ID, and that --s3-endpoint names the key's provider");
+      case "SignatureDoesNotMatch" ->
+          Optional.of("Check AWS_SECRET_ACCESS_KEY, and that no proxy changes the requests");
+      case "NoSuchBucket" -> Optional.of("Create the bucket, or check its name and --s3-endpoint");
+      default -> Optional.empty();
+    };
   }
 
   private static IOException ofConnection(RuntimeException failure, boolean reached) {

@@ -88,12 +88,20 @@ final class S3Target implements Target {
             throw new TargetException(
                 Kind.PROTECTED, S3Failures.describe(e) + ". The object may not be replaced", e);
           }
-          throw new IOException(lacks(e, "s3:PutObject"), e);
+          throw new IOException(lacks(e, "s3:PutObject") + sseAdvice(), e);
         });
+  }
+
+  /** The server does not tell a missing right from a policy that demands a header. */
+  private String sseAdvice() {
+    return settings.sse() == null
+        ? ". If a policy demands server-side encryption, ask for it with --s3-sse"
+        : ". A policy may also demand another --s3-sse or --s3-sse-kms-key";
   }
 
   /** Returns the answer if a right or a rule forbids the put. */
   private Optional<S3Exception> send(String name, byte[] content, boolean onlyIfAbsent) {
+    S3Settings.ServerSideEncryption sse = settings.sse();
     try {
       client.putObject(
           request ->
@@ -101,6 +109,8 @@ final class S3Target implements Target {
                   .bucket(settings.bucket())
                   .key(key(name))
                   .contentMD5(md5(content))
+                  .serverSideEncryption(sse == null ? null : sse.algorithm())
+                  .ssekmsKeyId(sse == null ? null : sse.kmsKey())
                   .ifNoneMatch(onlyIfAbsent ? "*" : null),
           RequestBody.fromContentProvider(
               () -> new ByteArrayInputStream(content), content.length, "application/octet-stream"));
@@ -125,7 +135,11 @@ final class S3Target implements Target {
   }
 
   private static String lacks(S3Exception denial, String right) {
-    return S3Failures.describe(denial) + ". This needs the right " + right;
+    return S3Failures.describe(denial)
+        + (S3Failures.concernsKms(denial)
+            ? ". This needs the rights kms:GenerateDataKey and kms:Decrypt for the key, besides "
+            : ". This needs the right ")
+        + right;
   }
 
   @Override

@@ -46,7 +46,16 @@ final class S3TargetTest {
     s3.close();
   }
 
+  private static S3Settings settings(URI endpoint) {
+    S3Settings.Login login = new S3Settings.AccessKey("id", "secret", null);
+    return new S3Settings(MockS3.BUCKET, "db/", "r", endpoint, true, login);
+  }
+
   private ObjectStore open(URI endpoint) throws IOException {
+    return open(settings(endpoint));
+  }
+
+  private ObjectStore open(S3Settings settings) throws IOException {
     Clock clock =
         new Clock() {
           @Override
@@ -59,9 +68,8 @@ final class S3TargetTest {
             return waited.toMillis();
           }
         };
-    S3Settings.Login login = new S3Settings.AccessKey("id", "secret", null);
     return new ObjectStore(
-        S3Target.open(new S3Settings(MockS3.BUCKET, "db/", "r", endpoint, true, login)),
+        S3Target.open(settings),
         null,
         new Retries(clock, pause -> waited = waited.plus(pause), log::add));
   }
@@ -154,6 +162,56 @@ final class S3TargetTest {
     s3.objects.put("db/g/ab", CONTENT);
     store.delete("g/a");
     assertFails(() -> store.get("g/a"), Reason.MISSING, "is missing");
+  }
+
+  @Test
+  void aPolicyThatDemandsServerSideEncryptionCanBeMet() throws IOException {
+    s3.fault =
+        request ->
+            request.action().equals("PUT")
+                    && !request.headers().containsKey("x-amz-server-side-encryption")
+                ? Answer.DENIED
+                : null;
+    assertFails(() -> store.put("g/a", CONTENT), Reason.UNAVAILABLE, "s3:PutObject", "--s3-sse");
+
+    var kms = new S3Settings.ServerSideEncryption("aws:kms", "alias/backups");
+    ObjectStore asking = open(settings(s3.endpoint()).withSse(kms).withPrefix("other/"));
+    asking.put("g/a", CONTENT);
+    var headers = s3.requests.getLast().headers();
+    assertThat(headers.getFirst("x-amz-server-side-encryption")).isEqualTo("aws:kms");
+    assertThat(headers.getFirst("x-amz-server-side-encryption-aws-kms-key-id"))
+        .isEqualTo("alias/backups");
+    assertThat(asking.get("g/a")).isEqualTo(CONTENT);
+  }
+
+  @Test
+  void aDeniedKeyOfKmsIsNotBlamedOnTheBucket() throws IOException {
+    store.put("g/a", CONTENT);
+    Answer denied =
+        new Answer(403, "AccessDenied", "User is not authorized to perform: kms:Decrypt");
+    s3.fault = request -> request.action().equals("LIST") ? null : denied;
+    assertFails(() -> store.get("g/a"), Reason.UNAVAILABLE, "kms:GenerateDataKey");
+    assertFails(() -> store.put("g/b", CONTENT), Reason.UNAVAILABLE, "kms:GenerateDataKey");
+  }
+
+  @Test
+  void badCredentialsAndAMissingBucketSayWhatToDo() {
+    s3.fault = _ -> new Answer(400, "ExpiredToken", "The provided token has expired.");
+    assertFails(
+        () -> store.put("g/a", CONTENT),
+        Reason.UNAVAILABLE,
+        "ExpiredToken",
+        "AWS_SESSION_TOKEN",
+        "--s3-credentials");
+    s3.fault = _ -> new Answer(400, "InvalidToken", "The provided token is malformed.");
+    assertFails(store::folders, Reason.UNAVAILABLE, "AWS_SESSION_TOKEN");
+    s3.fault = _ -> new Answer(403, "InvalidAccessKeyId", "No such key id.");
+    assertFails(store::folders, Reason.UNAVAILABLE, "AWS_ACCESS_KEY_ID", "--s3-endpoint");
+    s3.fault = _ -> new Answer(403, "SignatureDoesNotMatch", "Check your key.");
+    assertFails(store::folders, Reason.UNAVAILABLE, "AWS_SECRET_ACCESS_KEY");
+    s3.fault = _ -> new Answer(404, "NoSuchBucket", "The specified bucket does not exist");
+    assertFails(store::folders, Reason.UNAVAILABLE, "Create the bucket");
+    assertThat(waited).isZero();
   }
 
   @Test

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param prefix empty, or ends with {@code /}
  * @param endpoint of a server other than Amazon's
  * @param pathStyle whether the bucket is part of the path instead of the host name
+ * @param sse null to leave it to the bucket how it encrypts new objects
  */
 public record S3Settings(
     String bucket,
@@ -18,7 +19,8 @@ public record S3Settings(
     @Nullable URI endpoint,
     boolean pathStyle,
     Login login,
-    Route route) {
+    Route route,
+    @Nullable ServerSideEncryption sse) {
 
   public S3Settings(
       String bucket,
@@ -27,8 +29,26 @@ public record S3Settings(
       @Nullable URI endpoint,
       boolean pathStyle,
       Login login) {
-    this(bucket, prefix, region, endpoint, pathStyle, login, new Route("", "", "", ""));
+    this(bucket, prefix, region, endpoint, pathStyle, login, new Route("", "", "", ""), null);
   }
+
+  public S3Settings(
+      String bucket,
+      String prefix,
+      String region,
+      @Nullable URI endpoint,
+      boolean pathStyle,
+      Login login,
+      Route route) {
+    this(bucket, prefix, region, endpoint, pathStyle, login, route, null);
+  }
+
+  /**
+   * What each upload asks of the server, because a policy may deny those that ask for nothing.
+   *
+   * @param kmsKey null for the server's default key
+   */
+  public record ServerSideEncryption(String algorithm, @Nullable String kmsKey) {}
 
   /**
    * What lies between the command and the server. Each part may be empty.
@@ -46,7 +66,11 @@ public record S3Settings(
 
   /** Another prefix of the same bucket. */
   public S3Settings withPrefix(String other) {
-    return new S3Settings(bucket, other, region, endpoint, pathStyle, login, route);
+    return new S3Settings(bucket, other, region, endpoint, pathStyle, login, route, sse);
+  }
+
+  public S3Settings withSse(@Nullable ServerSideEncryption other) {
+    return new S3Settings(bucket, prefix, region, endpoint, pathStyle, login, route, other);
   }
 
   /** Where the credentials come from. */

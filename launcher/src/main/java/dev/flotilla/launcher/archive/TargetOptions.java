@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -69,6 +70,20 @@ public final class TargetOptions {
       description =
           "environment (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE), or the role of the instance or the container. Default: environment.")
   private CredentialSource credentials = CredentialSource.environment;
+
+  @Option(
+      names = "--s3-sse",
+      paramLabel = "ALGORITHM",
+      description =
+          "Asks the server to encrypt each upload, where a policy demands that: AES256, aws:kms or aws:kms:dsse. Default: FLOTILLA_BACKUP_SSE if set.")
+  private @Nullable String sse;
+
+  @Option(
+      names = "--s3-sse-kms-key",
+      paramLabel = "KEY",
+      description =
+          "The id or ARN of the server's key for that; alone it means aws:kms. Default: FLOTILLA_BACKUP_SSE_KMS_KEY if set.")
+  private @Nullable String kmsKey;
 
   private final Map<String, String> environment;
 
@@ -169,9 +184,7 @@ public final class TargetOptions {
             .map(TargetOptions::server);
     server.ifPresent(url -> requireNoBucket(url, bucket));
     String chosenRegion =
-        Optional.ofNullable(region)
-            .filter(name -> !name.isBlank())
-            .or(() -> variable("AWS_REGION"))
+        given(region, "AWS_REGION")
             .or(() -> server.map(_ -> "us-east-1"))
             .orElseThrow(() ->
                 CommandFailure.usage(
@@ -188,7 +201,33 @@ public final class TargetOptions {
             variable("AWS_CA_BUNDLE").orElse(""),
             inEitherCase("http_proxy"),
             inEitherCase("https_proxy"),
-            inEitherCase("no_proxy")));
+            inEitherCase("no_proxy")),
+        serverSideEncryption());
+  }
+
+  private S3Settings.@Nullable ServerSideEncryption serverSideEncryption() {
+    String serversKey = given(kmsKey, "FLOTILLA_BACKUP_SSE_KMS_KEY").orElse(null);
+    Optional<String> named = given(sse, "FLOTILLA_BACKUP_SSE");
+    if (named.isEmpty() && serversKey == null) {
+      return null;
+    }
+    String wanted = named.orElse("aws:kms");
+    String algorithm =
+        Stream.of("AES256", "aws:kms", "aws:kms:dsse")
+            .filter(wanted::equalsIgnoreCase)
+            .findFirst()
+            .orElseThrow(() ->
+                CommandFailure.usage(
+                    "--s3-sse: expected AES256, aws:kms or aws:kms:dsse, found " + wanted, ""));
+    if (serversKey != null && algorithm.equals("AES256")) {
+      throw CommandFailure.usage(
+          "--s3-sse AES256 takes no --s3-sse-kms-key.", "Write aws:kms, or leave out the key.");
+    }
+    return new S3Settings.ServerSideEncryption(algorithm, serversKey);
+  }
+
+  private Optional<String> given(@Nullable String option, String variable) {
+    return Optional.ofNullable(option).filter(text -> !text.isBlank()).or(() -> variable(variable));
   }
 
   /** A default of plain HTTP would be a surprise here. */
@@ -280,6 +319,12 @@ public final class TargetOptions {
     }
     if (credentials != CredentialSource.environment) {
       arguments.add("--s3-credentials=" + credentials);
+    }
+    if (sse != null) {
+      arguments.add("--s3-sse=" + sse);
+    }
+    if (kmsKey != null) {
+      arguments.add("--s3-sse-kms-key=" + kmsKey);
     }
     return arguments;
   }

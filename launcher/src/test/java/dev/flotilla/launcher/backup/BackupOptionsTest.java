@@ -11,6 +11,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -76,6 +77,21 @@ final class BackupOptionsTest {
         .isEqualTo(
             new S3Settings.WebIdentity("arn:r", "flotilla-backup", "/token", other.endpoint()));
     assertThat(other.toString()).doesNotContain("hidden");
+  }
+
+  @Test
+  void serverSideEncryptionIsAskedForByOptionOrVariable() {
+    String server = "--s3-endpoint=http://127.0.0.1:1";
+    assertThat(settings(KEYS, "s3://bucket", server, "--s3-sse=aes256").sse())
+        .isEqualTo(new S3Settings.ServerSideEncryption("AES256", null));
+    Map<String, String> pod = new HashMap<>(KEYS);
+    pod.put("FLOTILLA_BACKUP_SSE_KMS_KEY", "alias/backups\n");
+    assertThat(settings(pod, "s3://bucket", server).sse())
+        .isEqualTo(new S3Settings.ServerSideEncryption("aws:kms", "alias/backups"));
+    assertThatThrownBy(() -> settings(pod, "s3://bucket", server, "--s3-sse=AES256"))
+        .hasMessageContaining("takes no --s3-sse-kms-key");
+    assertThatThrownBy(() -> settings(KEYS, "s3://bucket", server, "--s3-sse=yes"))
+        .hasMessageContaining("expected AES256");
   }
 
   private void assertRefused(int exitCode, String message, String command) {
