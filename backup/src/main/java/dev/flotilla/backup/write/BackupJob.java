@@ -69,6 +69,9 @@ public final class BackupJob {
   private final ProgressMeter progress;
   private final boolean readBack;
 
+  /** Whether the attempt has its cut, and depends on the single nodes that keep its checkpoints. */
+  private boolean copying;
+
   /**
    * @param readBack whether objects that the target has are checked before the backup shares them
    */
@@ -85,7 +88,7 @@ public final class BackupJob {
     this(session, new NoLogArchive(session), progress, readBack);
   }
 
-  /** Begins again when a node restarts, compacts its log or loses a group meanwhile. */
+  /** Begins again when a node dies, restarts, compacts its log or loses a group meanwhile. */
   public Result run() throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -94,7 +97,8 @@ public final class BackupJob {
         boolean passing =
             switch (e.reason()) {
               case CHECKPOINT_LOST, COMPACTED, NO_SUCH_GROUP -> true;
-              case UNAVAILABLE, REFUSED, LEASE_TAKEN, LEASE_LOST -> false;
+              case UNAVAILABLE -> copying && !Thread.currentThread().isInterrupted();
+              case REFUSED, LEASE_TAKEN, LEASE_LOST -> false;
             };
         if (!passing || attempt == ATTEMPTS) {
           throw e;
@@ -106,6 +110,7 @@ public final class BackupJob {
   }
 
   private Result attempt() throws IOException {
+    copying = false;
     Generation found = session.read();
     session.completeInventory(found);
     ObjectUpload upload = new ObjectUpload(session, found, readBack);
@@ -117,7 +122,9 @@ public final class BackupJob {
       try {
         manifest = capture(found, checkpoints, upload);
         markers.start(manifest.getId());
+        copying = true;
         copyFiles(manifest, checkpoints, upload);
+        copying = false;
       } catch (ArchiveException e) {
         // What was sent stays for the repeat, unless it leaves the log archive no room.
         if (e.isFull()) {

@@ -136,6 +136,28 @@ final class BackupJobTest {
   }
 
   @Test
+  void aBackupOutlivesTheNodeThatItReadsFrom() throws IOException {
+    // The first backup meets the loss when it reads a file, the second when it asks for a hash.
+    for (int backups = 1; backups <= 2; backups++) {
+      rig.cluster.doomedCheckpoints = 1;
+      rig.create();
+      assertThat(rig.generation().backups()).hasSize(backups);
+    }
+    assertThat(rig.cluster.openCheckpoints).isZero();
+    rig.assertIntact();
+  }
+
+  @Test
+  void nodesThatKeepDyingEndTheBackupAsUnavailable() {
+    rig.cluster.doomedCheckpoints = Integer.MAX_VALUE;
+    assertThatThrownBy(rig::create)
+        .isInstanceOfSatisfying(
+            SourceException.class,
+            e -> assertThat(e.reason()).isEqualTo(SourceException.Reason.UNAVAILABLE));
+    assertThat(rig.cluster.openCheckpoints).isZero();
+  }
+
+  @Test
   void aLaterFormatIsRefusedByReadersAndWriters() throws IOException {
     rig.create();
     for (String name : rig.target.names()) {

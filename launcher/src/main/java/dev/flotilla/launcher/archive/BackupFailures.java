@@ -4,6 +4,7 @@ import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.raft.env.DiskFullException;
 import java.io.IOException;
 import java.util.Objects;
 
@@ -22,6 +23,22 @@ public final class BackupFailures {
           CommandFailure.failed(text, "flotilla backup verify names all damage.", failure);
       default -> CommandFailure.failed(text, "", failure);
     };
+  }
+
+  /**
+   * For a command that writes only to its {@link WorkFolder}, so that a full disk is that one.
+   *
+   * @param room what the folder must hold, such as "twice the data"
+   */
+  public static CommandFailure ofRebuilding(Exception failure, String room) {
+    if (DiskFullException.isCauseOf(failure)) {
+      return CommandFailure.failed(
+          "There is no room to rebuild the groups.",
+          "Name a folder with room for " + room + " with --work-dir.",
+          failure);
+    }
+    return of(
+        failure instanceof IOException io ? io : new IOException(failure.toString(), failure));
   }
 
   /** Only a lower-case word is capitalized, so that a path or an object's name stays as it is. */

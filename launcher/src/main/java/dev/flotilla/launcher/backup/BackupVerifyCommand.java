@@ -16,6 +16,7 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -78,8 +79,8 @@ final class BackupVerifyCommand implements Callable<Integer> {
               deep ? point -> replay(archive, point, progress) : null,
               progress);
       forecast = Forecast.of(archive, found.generations());
-    } catch (IOException e) {
-      throw BackupFailures.of(e);
+    } catch (IOException | StateStorageException e) {
+      throw BackupFailures.ofRebuilding(e, "twice a backup");
     }
     if (found.backups() == 0 && found.problems().isEmpty()) {
       throw CommandFailure.notFound(target + " has no complete backup.", "");

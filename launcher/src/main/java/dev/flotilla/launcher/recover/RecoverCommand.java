@@ -21,6 +21,7 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.FileLayout;
 import java.io.IOException;
@@ -172,8 +173,8 @@ public final class RecoverCommand implements Callable<Integer> {
       return ExitCode.DONE;
     } catch (RecoveryRefused e) {
       throw CommandFailure.failed(String.valueOf(e.getMessage()), e.advice(), e);
-    } catch (IOException e) {
-      throw BackupFailures.of(e);
+    } catch (IOException | StateStorageException e) {
+      throw BackupFailures.ofRebuilding(e, "three times the group's data");
     }
   }
 

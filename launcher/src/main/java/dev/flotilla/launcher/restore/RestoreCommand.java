@@ -28,7 +28,6 @@ import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.restore.v1.Seed;
-import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Overrides;
@@ -145,13 +144,7 @@ public final class RestoreCommand implements Callable<Integer> {
     } catch (FounderException e) {
       throw new CommandFailure(ExitCode.NO_QUORUM, e.getMessage() + ".", REPEAT, e);
     } catch (IOException | StateStorageException e) {
-      if (DiskFullException.isCauseOf(e)) {
-        throw CommandFailure.failed(
-            "There is no room to rebuild the groups.",
-            "Name a folder with room for twice the data with --work-dir.",
-            e);
-      }
-      throw BackupFailures.of(e instanceof IOException io ? io : new IOException(e.toString(), e));
+      throw BackupFailures.ofRebuilding(e, "twice the data");
     }
   }
 
