@@ -183,12 +183,18 @@ public final class Pruner {
           RetentionPlan all = RetentionPlan.without(found, ids, liveChain, marker);
           return found.hasInventory() ? all : all.onlyWhatItsBackupsName(found);
         };
+    // Without an inventory, only the listing says who shares an object. The next round has both.
+    Function<SortedSet<String>, RetentionPlan> careful =
+        found.hasInventory() ? planner : planner.andThen(RetentionPlan::onlyManifests);
     RetentionPlan plan = planner.apply(expired);
     if (dryRun || found.objects().isEmpty()) {
-      return planned(plan, spared, found.damage());
+      return planned(careful.apply(expired), spared, found.damage());
     }
     try {
       session.withdraw(found, plan.backups(), plan.chains());
+      if (!found.hasInventory()) {
+        enterReportedBackup(found);
+      }
     } catch (ArchiveException e) {
       if (e.reason() == ArchiveException.Reason.PROTECTED
           || (plan.backups().isEmpty() && plan.objects().isEmpty())) {
@@ -196,11 +202,27 @@ public final class Pruner {
       }
       // A full target has no room for a new inventory, and the old one would soon be wrong.
       session.discardInventory();
+      careful = planner;
     }
-    Pruned pruned = delete(found, expired, spared, planner);
+    Pruned pruned = delete(found, expired, spared, careful);
     // This also enters again the backups that the target has not let go.
     session.withdraw(found, pruned.backups(), planner.apply(pruned.backups()).chains());
     return pruned;
+  }
+
+  /** The cluster knows the newest backup, so that one needs no listing. */
+  private void enterReportedBackup(Generation found) throws IOException {
+    String id = ObjectNames.backupId(session.earlierProgress().getBackupMillis());
+    if (!found.backupIds().contains(id)) {
+      String manifest = ObjectNames.backups(found.name()) + id;
+      try {
+        session.enterBackup(session.archive().store().get(manifest, BackupManifest.parser()));
+      } catch (ArchiveException e) {
+        if (!e.concernsOneObject()) {
+          throw e;
+        }
+      }
+    }
   }
 
   private static Pruned planned(

@@ -104,6 +104,10 @@ record RetentionPlan(
     return new RetentionPlan(backups, new TreeSet<>(), certain, unreadable);
   }
 
+  RetentionPlan onlyManifests() {
+    return new RetentionPlan(backups, new TreeSet<>(), List.of(), unreadable);
+  }
+
   private static Set<String> namedObjects(Generation found) {
     Set<String> named = new HashSet<>();
     for (BackupManifest backup : found.backups()) {

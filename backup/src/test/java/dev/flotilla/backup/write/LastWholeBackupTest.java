@@ -14,6 +14,8 @@ import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -236,5 +238,48 @@ final class LastWholeBackupTest {
     rig.target.beforeWrite = () -> writes[0]++;
     assertThat(catchThrowable(() -> rig.prune(DAY))).hasMessageContaining("AccessDenied");
     assertThat(writes[0]).isLessThan(30);
+  }
+
+  @Test
+  void withoutAnInventoryAnUnlistedBackupKeepsWhatItSharesWithAnExpiredOne() throws IOException {
+    backUp();
+    BackupManifest unlisted = backUp();
+    backUp();
+    List<String> objects =
+        rig.target.names().stream().filter(it -> it.contains("/objects/")).toList();
+    rig.target.flipBit(ObjectNames.inventory(rig.generation().name()));
+    rig.target.unlisted = name -> name.endsWith(unlisted.getId());
+    rig.prune(SECOND);
+    assertThat(rig.target.names()).containsAll(objects);
+    rig.target.unlisted = _ -> false;
+    assertRestores(unlisted);
+    rig.prune(SECOND);
+    assertThat(rig.target.names())
+        .filteredOn(it -> it.contains("/objects/"))
+        .hasSizeLessThan(objects.size());
+  }
+
+  @Test
+  void theNewestBackupOutlastsALostInventoryAndListingsThatKeepLackingIt() throws IOException {
+    backUp();
+    BackupManifest newest = backUp();
+    rig.target.flipBit(ObjectNames.inventory(rig.generation().name()));
+    rig.target.unlisted = name -> name.endsWith(newest.getId());
+    for (int round = 0; round < 2; round++) {
+      var _ = catchThrowable(() -> rig.prune(SECOND));
+    }
+    rig.target.unlisted = _ -> false;
+    assertRestores(newest);
+  }
+
+  @Test
+  void theCutOffIsToldByTheEarlierClock() throws IOException {
+    backUp();
+    rig.cluster.lead = Duration.ofDays(30);
+    List<Instant> told = new ArrayList<>();
+    try (WriterSession session = rig.session()) {
+      new Pruner(session, ArchiveRig.SILENT, true).prune(HOUR, told::add);
+    }
+    assertThat(told).containsExactly(Instant.ofEpochMilli(rig.clock.wallMillis()).minus(HOUR));
   }
 }

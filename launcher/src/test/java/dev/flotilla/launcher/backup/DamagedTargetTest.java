@@ -71,7 +71,7 @@ final class DamagedTargetTest {
           .atMost(Duration.ofMinutes(1))
           .untilAsserted(() ->
               assertThat(run(ExitCode.FAILED, "backup prune --keep 1s" + on))
-                  .contains(older + " stays"));
+                  .contains(older + " stays", "The cut-off is "));
       assertThat(run(ExitCode.FAILED, "backup prune --drop " + older + on))
           .contains("--allow-last");
       String restore = "restore --dry-run --open --work-dir DIR" + on;
