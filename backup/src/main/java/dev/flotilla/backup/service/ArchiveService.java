@@ -1,5 +1,6 @@
 package dev.flotilla.backup.service;
 
+import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.backup.write.WriterSession;
@@ -41,6 +42,12 @@ public final class ArchiveService {
       ProgressMeter progress,
       Consumer<String> log)
       throws IOException {
+    if (session.wasEmptied()) {
+      throw ArchiveException.refused(
+          session.archive().store().place()
+              + " is empty, but the cluster has had backups there. Is its disk mounted? To begin"
+              + " anew, run `flotilla backup create` on it once");
+    }
     this.log = log;
     start =
         (writer, reason, gaps) ->

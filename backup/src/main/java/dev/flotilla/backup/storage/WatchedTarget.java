@@ -95,8 +95,8 @@ public final class WatchedTarget implements Target {
     }
     if (isWitness(witness.get())) { // else this writer has deleted it meanwhile
       throw new IOException(
-          "its objects have vanished, as after an unmount. Put them back, or start the command"
-              + " again to begin with a new backup");
+          "its objects have vanished, as after an unmount. Put them back, or stop the command"
+              + " and begin anew with `flotilla backup create`");
     }
   }
 

@@ -249,6 +249,20 @@ public final class WriterSession implements AutoCloseable {
     return entry().getProgress();
   }
 
+  /** Whether the target has nothing, although its last writer reported a restorable point. */
+  public boolean wasEmptied() throws ArchiveException {
+    if (earlierProgress().getRestorableMillis() <= NOTHING_RESTORABLE) {
+      return false;
+    }
+    for (String name : archive.generationNames()) {
+      if (!StoredInventory.cluster(archive.store(), name).isEmpty()
+          || !archive.generation(name).backupIds().isEmpty()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   public void report(ArchiveProgress progress) throws SourceException {
     use.readLock().lock();
     try {

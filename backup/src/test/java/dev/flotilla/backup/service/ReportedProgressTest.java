@@ -1,9 +1,11 @@
 package dev.flotilla.backup.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.fixture.ArchiveRig;
+import dev.flotilla.backup.storage.MemoryTarget;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -88,5 +90,23 @@ final class ReportedProgressTest {
     rig.spool.beforeWrite = () -> {};
     rig.rounds(2);
     assertThat(rig.restore(new RestoreGoal.End())).isEqualTo(rig.cluster.hashes());
+  }
+
+  @Test
+  void aServiceDoesNotStartAnewInAnEmptiedTargetUntilABackupIsCreatedThere() throws IOException {
+    ArchiveRig mounted = new ArchiveRig();
+    mounted.start();
+    mounted.rounds(2);
+    long restorable = mounted.cluster.reported().getRestorableMillis();
+    ArchiveRig unmounted = new ArchiveRig(mounted.cluster, new MemoryTarget());
+    assertThatThrownBy(unmounted::start).hasMessageContainingAll("is empty", "backup create");
+    assertThat(unmounted.target.names()).isEmpty();
+    assertThat(mounted.cluster.reported().getRestorableMillis()).isEqualTo(restorable);
+
+    mounted.cluster.expireLeases();
+    unmounted.create();
+    unmounted.start();
+    unmounted.rounds(2);
+    unmounted.assertIntact();
   }
 }

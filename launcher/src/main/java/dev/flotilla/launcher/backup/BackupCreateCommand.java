@@ -50,6 +50,10 @@ final class BackupCreateCommand implements Callable<Integer> {
     try (OpenArchive open = writeOptions.open(targetOptions, target);
         AgentConnection agent = new AgentConnection(cluster);
         WriterSession session = agent.write(open.archive(), "create", text)) {
+      if (session.wasEmptied()) {
+        terminal.problem(
+            "The target is empty, but the cluster has had backups there. Is its disk mounted?");
+      }
       BackupJob.Result made =
           new BackupJob(session, ProgressDisplay.meter(text), writeOptions.readBack()).run();
       BackupManifest backup = made.manifest();
