@@ -7,6 +7,8 @@ import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.archive.v1.Descent;
 import dev.flotilla.proto.archive.v1.GenerationExtent;
+import dev.flotilla.proto.source.v1.BackupRecord;
+import dev.flotilla.proto.source.v1.TargetRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -169,5 +171,20 @@ public final class Lineage {
 
   private static boolean isSame(Generation one, Generation other) {
     return one.name().equals(other.name());
+  }
+
+  /**
+   * The record is in {@code meta}, so it goes back with the nodes' folders. Nothing was written
+   * after the last lease that it knows had ended, unless by a history that is now lost.
+   */
+  public static boolean isBeyond(Generation found, BackupRecord record, String lease) {
+    TargetRecord target = record.getTargetsMap().get(lease);
+    if (target == null) {
+      return false;
+    }
+    long reported =
+        Math.max(
+            target.getProgress().getRestorableMillis(), target.getProgress().getBackupMillis());
+    return lastLabel(found) > Math.max(target.getWriter().getExpiresAtMillis(), reported);
   }
 }

@@ -5,7 +5,9 @@ import dev.flotilla.backup.recover.RecoveryPorts;
 import dev.flotilla.backup.seed.GrpcSeedNode;
 import dev.flotilla.backup.seed.SeedNode;
 import dev.flotilla.client.meta.MetaConnection;
+import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.cluster.NodeAnswer;
@@ -26,6 +28,7 @@ import dev.flotilla.proto.recovery.v1.ReadSlotsRequest;
 import dev.flotilla.proto.recovery.v1.RecoveryGrpc;
 import dev.flotilla.proto.recovery.v1.RecoveryGrpc.RecoveryBlockingStub;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.proto.source.v1.BackupRecord;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -166,16 +169,21 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
 
   @Override
   public ClusterState readMeta() throws IOException {
-    return inMeta(store().read());
+    return inMeta(StateStore.in(store()).read());
+  }
+
+  @Override
+  public BackupRecord readBackupRecord() throws IOException {
+    return BackupRecords.parse(inMeta(store().get(BackupRecords.KEY)));
   }
 
   @Override
   public boolean commit(StateChange change) throws IOException {
-    return inMeta(store().commit(change)).isPresent();
+    return inMeta(StateStore.in(store()).commit(change)).isPresent();
   }
 
   /** After its own recovery, {@code meta} may be on none of the nodes that the file names. */
-  private StateStore store() {
+  private MetaStore store() {
     if (meta == null) {
       MetaConnection made = new MetaConnection(file, network);
       meta = made;
@@ -187,7 +195,7 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
           .toList()
           .forEach(CompletableFuture::join);
     }
-    return StateStore.in(meta.store());
+    return meta.store();
   }
 
   private static <T> T inMeta(CompletableFuture<T> answer) throws IOException {

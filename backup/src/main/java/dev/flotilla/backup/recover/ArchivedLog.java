@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Detour;
 import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.Lineage;
 import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.ReplayedGroups;
@@ -19,6 +21,7 @@ import dev.flotilla.proto.archive.v1.GroupBackup;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.recovery.v1.LogPosition;
+import dev.flotilla.proto.source.v1.BackupRecord;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -93,6 +96,28 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
               .formatted(location),
           "If every disk was replaced since, name their generation with --generation.");
     }
+  }
+
+  /** Refuses an archive that went on after the state to which {@code meta} was put back. */
+  void requireKnownTo(RecoveryPorts ports) throws IOException {
+    if (isNamed) {
+      return;
+    }
+    // In this order, the record covers all that a running service has written.
+    Generation found = archive.generation(end.generation());
+    BackupRecord record = ports.readBackupRecord();
+    if (ObjectNames.generation(record.getGeneration()).equals(found.name())
+        && Lineage.isBeyond(found, record, found.inventory().getLease())) {
+      throw otherHistory("has cuts that this cluster does not know");
+    }
+  }
+
+  RecoveryRefused otherHistory(String sign) {
+    return new RecoveryRefused(
+        "The archive in %s %s, as after the nodes' folders were put back from a copy."
+            .formatted(archive.store().place(), sign),
+        "Leave out --archive. To use it all the same, add --generation %s."
+            .formatted(end.generation()));
   }
 
   private <R> R read(Detour.Reader<R> reader) throws IOException {

@@ -58,6 +58,9 @@ public record GroupRecovery(
     if (archive != null) {
       String cluster = survey.reports().nodes().firstEntry().getValue().getCluster();
       archive.requireOf(cluster, survey.state(), workspace);
+      if (!isMeta) {
+        archive.requireKnownTo(ports);
+      }
     }
     Remains remains = new Remains(ports, survey, archive, workspace, progress);
     try {
@@ -190,7 +193,7 @@ public record GroupRecovery(
       this.remains = remains;
       this.request = request;
       logs = remains.logs(group.getId());
-      Replay own = logs.isEmpty() ? null : remains.replay(group, logs.getFirst());
+      Replay own = logs.isEmpty() ? null : remains.replayNewest(group, logs);
       stateMillis = own == null ? 0 : own.machine().clockMillis();
       long bytes = own == null ? 0 : own.machine().size().bytes();
       founders = founders(survey, standing, request.founders(), bytes);

@@ -9,6 +9,7 @@ import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.proto.recovery.v1.Inspection;
 import dev.flotilla.proto.recovery.v1.ReadCopyRequest;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.proto.source.v1.BackupRecord;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.SortedMap;
@@ -43,6 +44,9 @@ public interface RecoveryPorts {
 
   /** Reads linearizably. */
   ClusterState readMeta() throws IOException;
+
+  /** The record of backups in {@code meta}. */
+  BackupRecord readBackupRecord() throws IOException;
 
   /** Returns false if a record has changed, and nothing was written. */
   boolean commit(StateChange change) throws IOException;

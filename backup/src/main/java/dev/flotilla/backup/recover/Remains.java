@@ -96,6 +96,31 @@ final class Remains implements AutoCloseable {
     return new SurvivorLog(description, copy, request -> ports.read(survey.address(node), request));
   }
 
+  /**
+   * Replays the first of {@link #logs}. A group's time never goes back along its log, so a survivor
+   * with a shorter log and a later time is of another history than the archive.
+   */
+  Replay replayNewest(GroupSpec group, List<LogSource> logs) throws IOException {
+    if (archive == null
+        || archive.isNamed()
+        || logs.size() == 1
+        || logs.getFirst() instanceof SurvivorLog) {
+      return replay(group, logs.getFirst());
+    }
+    LogSource survivor = logs.get(1);
+    long survivorMillis = 0;
+    try {
+      survivorMillis = replay(group, survivor).machine().clockMillis();
+    } catch (IOException e) {
+      LOG.warn("{} is not compared with the archive: {}", survivor.description(), e.getMessage());
+    }
+    Replay archived = replay(group, logs.getFirst());
+    if (survivorMillis > archived.machine().clockMillis()) {
+      throw archive.otherHistory("lacks a later write of " + survivor.description());
+    }
+    return archived;
+  }
+
   /** Closes the group's earlier replay. */
   Replay replay(GroupSpec group, LogSource log) throws IOException {
     Optional.ofNullable(replays.remove(group.getId())).ifPresent(Replay::close);

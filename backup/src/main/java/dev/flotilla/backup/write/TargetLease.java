@@ -111,18 +111,11 @@ record TargetLease(
     return label == WriterSession.NOTHING_RESTORABLE ? 0 : label;
   }
 
-  /**
-   * The record is in {@code meta}, so it goes back with the nodes' folders. Nothing was written
-   * after the last lease that it knows had ended, unless by a history that is now lost.
-   */
   private static boolean isAhead(Generation found, RecordReply reply, String name) {
     long label = Lineage.lastLabel(found);
     if (label > reply.getMetaMillis() + TIME_TOLERANCE.toMillis()) {
       return true;
     }
-    TargetRecord target = reply.getRecord().getTargetsMap().get(name);
-    return target != null
-        && label
-            > Math.max(target.getWriter().getExpiresAtMillis(), reported(reply.getRecord(), name));
+    return Lineage.isBeyond(found, reply.getRecord(), name);
   }
 }

@@ -7,6 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.archive.RestorePoint;
+import dev.flotilla.backup.fixture.ArchiveRig;
+import dev.flotilla.backup.fixture.FakeSource;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.backup.storage.MemoryTarget;
 import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
@@ -259,6 +265,52 @@ final class GroupRecoveryTest {
     meta.put(StateKeys.GENERATION, ByteString.copyFromUtf8("abc"));
     assertThatThrownBy(() -> ArchivedLog.requireHistory(archived, state, "/b", true))
         .hasMessageContaining("A restore lies between");
+  }
+
+  private RecoveryPlan planWith(ArchiveRig rig) throws IOException {
+    RestorePoint end = rig.archive.choose(new RestoreGoal.End(), (String) null);
+    return new GroupRecovery(
+            nodes,
+            new ArchivedLog(rig.archive, end, false),
+            Workspace.inMemory(ArchiveRig.disk()),
+            ArchiveRig.SILENT)
+        .plan(request("g1", "n2", "n3"));
+  }
+
+  /** The model's cluster has no name. */
+  private static ArchiveRig archiving() throws IOException {
+    ArchiveRig rig = new ArchiveRig(new FakeSource("", 1), new MemoryTarget());
+    rig.start();
+    rig.rounds(2);
+    return rig;
+  }
+
+  private void putRecordOf(ArchiveRig rig) {
+    ByteString record = rig.cluster.record().getRecord().toByteString();
+    cluster.write(new MetaTransaction().put(BackupRecords.KEY, record));
+  }
+
+  @Test
+  void anArchiveWithCutsThatMetaDoesNotKnowIsRefused() throws IOException {
+    ArchiveRig rig = archiving();
+    putRecordOf(rig);
+    RestorePoint known = rig.archive.choose(new RestoreGoal.End(), (String) null);
+    new ArchivedLog(rig.archive, known, false).requireKnownTo(nodes);
+    rig.rounds(5);
+    nodes.loseMajority(SOURCE, 0);
+    assertThatThrownBy(() -> planWith(rig))
+        .hasMessageContainingAll("cuts that this cluster does not know", "put back");
+  }
+
+  @Test
+  void aLongerArchiveIsRefusedIfASurvivorWasWrittenToLater() throws IOException {
+    ArchiveRig rig = archiving();
+    rig.rounds(8);
+    putRecordOf(rig);
+    cluster.runUntil(Duration.ofMinutes(2), () -> false);
+    cluster.put("a", "1");
+    nodes.loseMajority(SOURCE, 0);
+    assertThatThrownBy(() -> planWith(rig)).hasMessageContainingAll("later write", "put back");
   }
 
   // ---- which log ----

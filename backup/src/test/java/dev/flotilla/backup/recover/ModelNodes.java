@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.backup.seed.SeedNode;
+import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.kv.KvOptions;
@@ -22,6 +23,7 @@ import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.proto.restore.v1.SeedChunk;
 import dev.flotilla.proto.restore.v1.SeedId;
 import dev.flotilla.proto.restore.v1.SeedList;
+import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.replica.ReplicaCopies;
@@ -312,6 +314,12 @@ final class ModelNodes implements RecoveryPorts {
       throw new IOException("meta has no leader");
     }
     return cluster.state();
+  }
+
+  @Override
+  public BackupRecord readBackupRecord() {
+    return BackupRecords.parse(
+        Optional.ofNullable(cluster.readMeta(BackupRecords.KEY).entries().get(BackupRecords.KEY)));
   }
 
   @Override
