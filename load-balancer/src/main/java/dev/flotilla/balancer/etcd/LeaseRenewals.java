@@ -63,7 +63,7 @@ final class LeaseRenewals {
       renew.addIds(next.lease);
     }
     loop.whenDone(
-        store.execute(Command.newBuilder().setRenewLeases(renew).build(), CallOptions.DEFAULT),
+        execute(renew.build()),
         (answer, error) -> {
           if (error != null && isOverloaded(error) && ++attempts < MAX_ATTEMPTS) {
             // Retries, because an error would end the streams and all clients would reconnect at
@@ -75,6 +75,19 @@ final class LeaseRenewals {
           attempts = 0;
           answer(batch, answer, error);
           sendNext();
+        });
+  }
+
+  /** Never throws, because the renewals of all clients wait for this command's end. */
+  private CompletableFuture<MvccAnswer.Executed> execute(RenewLeases renew) {
+    Command command = Command.newBuilder().setRenewLeases(renew).build();
+    return CompletableFuture.completedFuture(command)
+        .thenCompose(it -> store.execute(it, CallOptions.DEFAULT))
+        .thenApply(answer -> {
+          if (answer.result().getTtlSecondsCount() != renew.getIdsCount()) {
+            throw new IllegalStateException("the answer does not have every lease");
+          }
+          return answer;
         });
   }
 

@@ -11,9 +11,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** State shared by all {@link LockWaiter}s. Confined to the event loop. */
 final class LockQueues {
+  private static final Logger LOG = LoggerFactory.getLogger(LockQueues.class);
   private static final int MAX_GRANTED = 10_000;
   private static final int MAX_REMOVALS = 60;
 
@@ -66,6 +69,8 @@ final class LockQueues {
             .handle((answer, error) -> {
               if (error != null && attemptsLeft > 1) {
                 calls.loop.after(RETRY_NANOS, () -> removeKey(delete, attemptsLeft - 1));
+              } else if (error != null) {
+                LOG.warn("event=lock-key-not-removed why=\"{}\"", error.toString());
               }
               return error == null;
             });

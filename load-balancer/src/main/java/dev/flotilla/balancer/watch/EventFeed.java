@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -64,7 +65,9 @@ public final class EventFeed {
   private final Deque<Watcher> behind = new ArrayDeque<>();
   private final Set<Runnable> listeners = new LinkedHashSet<>();
 
-  private int watchers;
+  private final Set<Watcher> watchers = new LinkedHashSet<>();
+  private final PeriodicTask steps;
+
   private int watchersOfPrevious;
   private int readers;
   private boolean catchingUp;
@@ -104,6 +107,7 @@ public final class EventFeed {
     this.history = new HistoryReader(service, group, CallOptions.DEFAULT);
     this.smallPolls = smallPolls;
     this.loop = loop;
+    this.steps = loop.environment().task("watch-feed");
     this.live = new IntervalIndex<>(loop.environment().random());
   }
 
@@ -129,20 +133,20 @@ public final class EventFeed {
    * @param now a fresh read of the store's state; an idle feed starts from it
    */
   public void add(Watcher watcher, MvccAnswer.Read now) {
-    if (watchers == 0 && !reading) {
+    if (watchers.isEmpty() && !reading) {
       cursor = Cursor.after(now);
       scope = null;
     }
     scope = scope == null ? watcher.interval : scope.span(watcher.interval);
     term = Math.max(term, now.term());
-    watchers++;
+    watchers.add(watcher);
     watchersOfPrevious += watcher.previous ? 1 : 0;
     long oldest = Math.max(1, now.result().getCompactRevision());
     if (watcher.next < oldest) {
       loop.execute(() -> cancelCompacted(watcher, oldest));
     } else {
       resume(watcher);
-      read();
+      step(this::read);
     }
   }
 
@@ -152,7 +156,7 @@ public final class EventFeed {
     }
     leave(watcher);
     watcher.state = Watcher.State.GONE;
-    watchers--;
+    watchers.remove(watcher);
     watchersOfPrevious -= watcher.previous ? 1 : 0;
   }
 
@@ -175,7 +179,7 @@ public final class EventFeed {
         new Runnable() {
           @Override
           public void run() {
-            if (watchers == 0 || nextRevision() >= revision || reached.isDone()) {
+            if (watchers.isEmpty() || nextRevision() >= revision || reached.isDone()) {
               ignore(this);
               reached.complete(null);
             }
@@ -205,21 +209,49 @@ public final class EventFeed {
     listeners.remove(listener);
   }
 
+  /**
+   * After a bug, going on could skip events. So all watchers fail, and their clients begin again at
+   * their own positions.
+   */
+  private void step(PeriodicTask.Work work) {
+    boolean done = false;
+    try {
+      done = steps.run(work);
+    } finally {
+      if (!done) {
+        catchingUp = false;
+        behind.clear();
+        List.copyOf(watchers).forEach(this::fail);
+      }
+    }
+  }
+
+  private <T> void whenRead(CompletableFuture<T> answer, Consumer<T> then) {
+    loop.whenDone(answer, (result, _) -> step(() -> then.accept(result)));
+  }
+
+  private void fail(Watcher watcher) {
+    remove(watcher);
+    loop.execute(watcher::failed);
+  }
+
   // ---- the feed ----
 
   private void read() {
-    if (reading || watchers == 0) {
+    if (reading || watchers.isEmpty()) {
       return;
     }
-    reading = true;
     withPrevious = watchersOfPrevious > 0;
     readScope = scope == null ? EVERYTHING : scope;
     long startNanos = loop.nanoTime();
-    loop.whenDone(
+    var answer =
         smallPolls
             ? history.next(cursor, readScope, withPrevious, CallOptions.DEFAULT)
-            : history.read(cursor, readScope, withPrevious),
-        (result, _) -> {
+            : history.read(cursor, readScope, withPrevious);
+    reading = true;
+    whenRead(
+        answer,
+        result -> {
           reading = false;
           if (result instanceof HistoryReader.Batch batch) {
             advance(batch);
@@ -228,7 +260,7 @@ public final class EventFeed {
             skipCompactedHistory(gone.oldest());
             read();
           } else {
-            loop.retrySince(startNanos, this::read);
+            loop.retrySince(startNanos, () -> step(this::read));
           }
         });
   }
@@ -346,8 +378,7 @@ public final class EventFeed {
       return watcher.take(events, upTo);
     } catch (Throwable e) {
       log.error("a watcher failed", e);
-      remove(watcher);
-      loop.execute(watcher::failed);
+      fail(watcher);
       return true;
     }
   }
@@ -380,7 +411,7 @@ public final class EventFeed {
   private void catchUpSoon() {
     if (!catchingUp && readers < MAX_READING && !behind.isEmpty()) {
       catchingUp = true;
-      loop.execute(this::catchUp);
+      loop.execute(() -> step(this::catchUp));
     }
   }
 
@@ -408,7 +439,6 @@ public final class EventFeed {
     RecentEvents.Missed missed = recent.missedBy(watcher);
     if (missed == null) {
       watcher.state = Watcher.State.READING;
-      readers++;
       readForCatchUp(watcher);
     } else {
       watcher.state = Watcher.State.PAUSED;
@@ -417,9 +447,11 @@ public final class EventFeed {
   }
 
   private void readForCatchUp(Watcher watcher) {
-    loop.whenDone(
-        history.read(cursor.at(watcher.next), watcher.interval, watcher.previous),
-        (result, _) -> {
+    var answer = history.read(cursor.at(watcher.next), watcher.interval, watcher.previous);
+    readers++;
+    whenRead(
+        answer,
+        result -> {
           readers--;
           if (watcher.state == Watcher.State.READING) {
             watcher.state = Watcher.State.PAUSED;

@@ -62,7 +62,10 @@ public abstract class Watcher {
    */
   protected abstract boolean take(List<Event> events, long upTo);
 
-  /** Called after {@link #take} threw and the watcher was removed. Must notify the client. */
+  /**
+   * Called after {@link #take} or the feed threw and the watcher was removed. Must notify the
+   * client.
+   */
   protected abstract void failed();
 
   /** Called after the watcher was removed because its position was compacted. */

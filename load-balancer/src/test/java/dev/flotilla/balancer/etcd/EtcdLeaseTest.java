@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.LocalKeyspace.Trouble;
+import dev.flotilla.client.routing.MvccService;
 import dev.flotilla.proto.etcd.v3.LeaseGrantRequest;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
@@ -21,6 +22,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -146,6 +148,27 @@ final class EtcdLeaseTest {
     CompletableFuture<?> third = renewals.renew(3);
     world.pass(2_000_000_000L);
     assertThat(third).isCompletedExceptionally();
+  }
+
+  @Test
+  void aBugFailsOneCommandOfRenewalsAndNotAllLaterOnes() {
+    AtomicBoolean broken = new AtomicBoolean(true);
+    MvccService service =
+        (request, options) -> {
+          if (broken.getAndSet(false)) {
+            throw new IllegalStateException("as the test wants it");
+          }
+          return etcd.keyspace.execute(request, options);
+        };
+    LeaseRenewals renewals =
+        new LeaseRenewals(
+            new EtcdStore(service, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here")),
+            world.loop(1));
+    CompletableFuture<?> first = renewals.renew(1);
+    CompletableFuture<?> second = renewals.renew(2);
+    world.run();
+    assertThat(first).isCompletedExceptionally();
+    assertThat(second).isCompleted();
   }
 
   private LeaseRenewals renewals() {

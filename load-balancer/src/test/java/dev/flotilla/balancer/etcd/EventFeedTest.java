@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.watch.EventFeed;
@@ -363,5 +364,26 @@ final class EventFeedTest {
       }
       write(puts);
     }
+  }
+
+  @Test
+  void aBugInTheFeedFailsItsWatchersAndLaterOnesAreServed() {
+    Recorder first = watch(everything(), false, 0);
+    world.run();
+    Runnable bug =
+        () -> {
+          throw new IllegalStateException("as the test wants it");
+        };
+    feed.listen(bug);
+    write(put("a", "1"));
+    assertThatIllegalStateException().isThrownBy(world::run);
+    feed.ignore(bug);
+    world.run();
+    assertThat(first.broken).isTrue();
+
+    Recorder second = watch(everything(), false, 0);
+    write(put("a", "2"));
+    world.run();
+    assertThat(second.seen).hasSize(1);
   }
 }
