@@ -90,9 +90,11 @@ final class CallTimeouts {
     }
   }
 
-  /** An answer that has begun is left to gRPC. */
+  /** Trailers cannot pass data that the client does not take, so gRPC resets such a stream. */
   private void end(ChannelHandlerContext context, Http2Stream stream) {
-    if (stream.isHeadersSent() || stream.isResetSent()) {
+    if (!stream.state().localSideOpen()
+        || stream.isResetSent()
+        || grpc.encoder().flowController().hasFlowControlled(stream)) {
       return;
     }
     try {
@@ -102,7 +104,7 @@ final class CallTimeouts {
       return;
     }
     boolean clientStillSends = stream.state() == Http2Stream.State.OPEN;
-    var _ = answers.write(context, stream.id(), null, SmallCall.TOO_LATE);
+    answers.fail(context, stream, SmallCall.TOO_LATE);
     if (clientStillSends) {
       var _ =
           grpc.resetStream(context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());

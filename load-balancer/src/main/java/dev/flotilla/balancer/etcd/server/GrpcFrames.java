@@ -11,8 +11,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.EmptyHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
 import java.io.IOException;
@@ -69,7 +71,16 @@ final class GrpcFrames {
       encoder.writeHeaders(context, stream, HEAD, 0, false, context.newPromise());
       encoder.writeData(context, stream, withPrefix(answer), 0, false, context.newPromise());
     }
-    Http2Headers last = answer == null ? failure(status) : OK;
+    return end(context, stream, answer == null ? failure(HEAD, status) : OK);
+  }
+
+  /** Ends a call whose answer may have begun. */
+  void fail(ChannelHandlerContext context, Http2Stream stream, Status status) {
+    Http2Headers head = stream.isHeadersSent() ? EmptyHttp2Headers.INSTANCE : HEAD;
+    var _ = end(context, stream.id(), failure(head, status));
+  }
+
+  private ChannelFuture end(ChannelHandlerContext context, int stream, Http2Headers last) {
     ChannelFuture written =
         encoder.writeHeaders(context, stream, last, 0, true, context.newPromise());
     if (!flushDue) {
@@ -95,9 +106,9 @@ final class GrpcFrames {
     return Unpooled.wrappedBuffer(bytes).setInt(1, size);
   }
 
-  private static Http2Headers failure(Status status) {
+  private static Http2Headers failure(Http2Headers head, Status status) {
     Http2Headers headers =
-        new DefaultHttp2Headers().add(HEAD).addInt(STATUS, status.getCode().value());
+        new DefaultHttp2Headers().add(head).addInt(STATUS, status.getCode().value());
     String text = status.getDescription();
     return text == null ? headers : headers.add(MESSAGE, percentEncoded(text));
   }

@@ -189,6 +189,16 @@ final class DirectCallsTest {
   }
 
   @Test
+  void aStreamThatIsAnsweringGetsDeadlineExceededToo() throws Exception {
+    byte[] watchOfK = {0, 0, 0, 0, 5, 0x0a, 3, 0x0a, 1, 'k'};
+    int watch = client.headers("", ":path", "/etcdserverpb.Watch/Watch", "grpc-timeout", "1S");
+    client.data(watch, watchOfK, false);
+    assertThat(client.await(watch).headers).containsEntry("grpc-status", "4");
+    assertThat(call("Range", GET).headers).containsEntry("grpc-status", "0");
+    awaitInFlight(0);
+  }
+
+  @Test
   void aCallInJsonGetsDeadlineExceededToo() {
     etcd.keyspace.trouble(Trouble.SILENT);
     String request =
