@@ -26,6 +26,13 @@ public record HealthSummary(
         health.isAlive() ? mark.getDegradedSinceMillis() : mark.getSilentSinceMillis());
   }
 
+  /** The score only compares nodes, so it misses what most of them suffer, and a full disk. */
+  public HealthSummary withFinding(String cause) {
+    return "healthy".equals(state)
+        ? new HealthSummary(score, "troubled", symptom, cause, sinceMillis)
+        : this;
+  }
+
   /** Whether that is its symptom now. */
   public boolean suffers(Symptom other) {
     return symptom.equals(name(other)) && !new Score(score, other, reason).isGood();

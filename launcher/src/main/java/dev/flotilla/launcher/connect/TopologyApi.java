@@ -9,9 +9,11 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.json.Json;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
 
 /** {@code /api/groups}, {@code /api/nodes} and {@code /api/placement} of a balancer. */
 public final class TopologyApi {
@@ -27,6 +29,17 @@ public final class TopologyApi {
 
   public Overview overview() {
     return read(http.send("GET", GROUPS), Overview.class);
+  }
+
+  /** The cause of the worst finding about each subject. Release 0.3 names no subjects. */
+  public Map<String, String> troubles() {
+    Map<String, String> causes = new HashMap<>();
+    for (JsonNode finding : http.send("GET", "/api/status").document().path("findings")) {
+      for (JsonNode subject : finding.path("subjects")) {
+        causes.putIfAbsent(subject.asString(), finding.path("cause").asString());
+      }
+    }
+    return causes;
   }
 
   public ChangeResult addGroup(NewGroup group, ChangeOptions options) {

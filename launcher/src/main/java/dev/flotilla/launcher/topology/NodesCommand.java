@@ -12,6 +12,7 @@ import dev.flotilla.launcher.status.GroupTable;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -47,7 +48,9 @@ public final class NodesCommand implements Callable<Integer> {
 
   @Command(name = "list", description = "The same as flotilla nodes.")
   int list(@Mixin ClientOptions options) {
-    Overview overview = new TopologyApi(options.client()).overview();
+    TopologyApi api = new TopologyApi(options.client());
+    Overview overview = api.overview();
+    Map<String, String> troubles = options.json() ? Map.of() : api.troubles();
     Table table =
         new Table(
             "NODE",
@@ -62,6 +65,10 @@ public final class NodesCommand implements Callable<Integer> {
     StringBuilder reasons = new StringBuilder();
     for (Overview.Node node : overview.nodes()) {
       HealthSummary health = node.health();
+      String trouble = troubles.get(node.name());
+      if (health != null && trouble != null) {
+        health = health.withFinding(trouble);
+      }
       if (health != null && !health.reason().isEmpty()) {
         reasons.append(System.lineSeparator()).append(node.name() + ": " + health.reason());
       }
@@ -84,7 +91,7 @@ public final class NodesCommand implements Callable<Integer> {
   private Table.Cell cell(HealthSummary health) {
     return switch (health.state()) {
       case "healthy" -> new Table.Cell(health.state(), terminal::green);
-      case "slow" -> new Table.Cell(health.state(), terminal::yellow);
+      case "slow", "troubled" -> new Table.Cell(health.state(), terminal::yellow);
       default -> new Table.Cell(health.state(), terminal::red);
     };
   }

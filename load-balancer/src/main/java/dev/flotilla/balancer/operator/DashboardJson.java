@@ -82,8 +82,10 @@ record DashboardJson(KvService service, OperatorServices operator) {
               .addObject()
               .put("severity", finding.severity().text())
               .put("text", finding.text())
+              .put("cause", finding.cause())
               .put("runbook", finding.runbook().heading())
               .put("since", finding.sinceMillis() == 0 ? null : finding.sinceMillis());
+      finding.subjects().forEach(json.putArray("subjects")::add);
       finding.groups().forEach(json.putArray("groups")::add);
       finding.commands().forEach(json.putArray("commands")::add);
     }

@@ -46,16 +46,13 @@ final class MaintenanceJson {
     node.groups().forEach(json.putArray("groups")::add);
     HealthSummary health = node.health();
     if (health != null) {
-      json.put("health", health.state())
-          .put("score", health.score())
-          .put("reason", health.reason());
-    }
-    if (health != null && health.state().equals("healthy")) {
-      // The score only compares nodes, so it misses what most of them suffer, and a full disk.
-      snapshot.diagnosis().findings().stream()
-          .filter(finding -> finding.subjects().contains(node.name()))
-          .findFirst()
-          .ifPresent(finding -> json.put("health", "troubled").put("reason", finding.cause()));
+      HealthSummary shown =
+          snapshot.diagnosis().findings().stream()
+              .filter(finding -> finding.subjects().contains(node.name()))
+              .findFirst()
+              .map(finding -> health.withFinding(finding.cause()))
+              .orElse(health);
+      json.put("health", shown.state()).put("score", shown.score()).put("reason", shown.reason());
     }
     ArrayNode orders = json.putArray("orders");
     if (!node.state().equals("active")) {

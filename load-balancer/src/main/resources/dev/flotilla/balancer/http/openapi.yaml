@@ -543,6 +543,8 @@ paths:
                       properties:
                         severity: {type: string, enum: [warn, bad]}
                         text: {type: string}
+                        cause: {type: string}
+                        subjects: {type: array, items: {type: string}}
                         groups: {type: array, items: {type: string}}
                         commands: {type: array, items: {type: string}}
                         runbook: {type: string, description: Section of docs/runbook.md.}
