@@ -6,10 +6,17 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.HostPort;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /** Restarts a node by the operator's shell command. */
@@ -25,11 +32,21 @@ final class ShellRestarter implements RollingRestart.Restarter {
 
   private final String template;
   private final Duration timeout;
+  private final Function<String, List<InetAddress>> resolver;
+  private final Map<String, List<InetAddress>> addresses = new HashMap<>();
 
   /**
    * @throws CommandFailure when the command would be the same for every node
    */
   ShellRestarter(String template, Duration timeout) {
+    this(template, timeout, ShellRestarter::lookUp);
+  }
+
+  /**
+   * @param resolver gives the addresses of a host; none if it is unknown
+   */
+  ShellRestarter(String template, Duration timeout, Function<String, List<InetAddress>> resolver) {
+    this.resolver = resolver;
     if (!template.contains(NODE) && !template.contains(HOST)) {
       throw CommandFailure.usage(
           "The command of --exec needs {node} or {host}, or it would be the same for every node.",
@@ -46,7 +63,25 @@ final class ShellRestarter implements RollingRestart.Restarter {
 
   @Override
   public boolean alsoStops(Node restarted, Node other) {
-    return !template.contains(NODE) && host(restarted).equalsIgnoreCase(host(other));
+    return !template.contains(NODE) && isOneMachine(host(restarted), host(other));
+  }
+
+  private boolean isOneMachine(String one, String other) {
+    return one.equalsIgnoreCase(other) || !Collections.disjoint(addresses(one), addresses(other));
+  }
+
+  private List<InetAddress> addresses(String host) {
+    return addresses.computeIfAbsent(host, resolver).stream()
+        .map(address -> address.isLoopbackAddress() ? InetAddress.getLoopbackAddress() : address)
+        .toList();
+  }
+
+  private static List<InetAddress> lookUp(String host) {
+    try {
+      return List.of(InetAddress.getAllByName(host));
+    } catch (UnknownHostException _) {
+      return List.of();
+    }
   }
 
   private static String host(Node node) {

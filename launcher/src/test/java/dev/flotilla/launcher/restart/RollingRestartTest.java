@@ -143,7 +143,7 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
 
   @Test
   void aCommandThatIsTheSameForSeveralVotersIsRefusedAtOnce() {
-    restarter = new ShellRestarter(": {host}", Duration.ofMinutes(1));
+    restarter = new ShellRestarter(": {host}", Duration.ofMinutes(1), _ -> List.of());
 
     for (CommandFailure failure : List.of(failure(), failure("n2"))) {
       assertThat(failure.exitCode()).isEqualTo(ExitCode.USAGE);
@@ -156,7 +156,7 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
   void aCommandThatStopsAWholeHostWaitsForEveryGroupOnIt() {
     secondGroup = true;
     backAtMillis[6] = NEVER;
-    restarter = new ShellRestarter(": {host}", Duration.ofMinutes(1));
+    restarter = new ShellRestarter(": {host}", Duration.ofMinutes(1), _ -> List.of());
 
     assertThat(failure("n2").text()).contains("n5", "g2 would lose its majority: n6");
     assertThat(state.restart()).isEmpty();

@@ -69,4 +69,13 @@ final class ShellRestarterTest {
     assertThat(run.run(arguments)).as(run::err).isEqualTo(ExitCode.USAGE);
     assertThat(run.err()).contains(advice);
   }
+
+  @Test
+  void oneHostUnderTwoNamesStopsBothNodes() {
+    ShellRestarter shell = new ShellRestarter("reboot {host}", PATIENCE);
+    Node first = node("n1", "localhost:1");
+    assertThat(shell.alsoStops(first, node("n2", "127.0.0.1:2"))).isTrue();
+    assertThat(shell.alsoStops(first, node("n2", "[::1]:2"))).isTrue();
+    assertThat(shell.alsoStops(first, node("n2", "192.0.2.1:2"))).isFalse();
+  }
 }
