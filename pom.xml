@@ -360,7 +360,6 @@
             <detectOfflineLinks>false</detectOfflineLinks>
             <additionalJOptions>
               <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
-              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
             </additionalJOptions>
             <additionalOptions>--no-fonts</additionalOptions>
           </configuration>
@@ -669,7 +668,6 @@
               <compilerArgs>
                 <!-- Under an older Java, Maven forks the compiler. It runs for seconds: optimising it costs more than it saves. -->
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
-                <arg>-J-XX:+UseSerialGC</arg>
                 <!-- Warnings about sun.misc.Signal cannot be switched off, and the JDK has no other way to handle signals. -->
                 <arg>-Xmaxwarns</arg>
                 <arg>${compiler.maxWarnings}</arg>

@@ -119,4 +119,11 @@ final class StartScriptOptionsTest {
         .contains(collector, "Runtime Environment")
         .doesNotContain("[warning]");
   }
+
+  /** They inherit JAVA_TOOL_OPTIONS, and a JVM with two collectors does not start. */
+  @Test
+  void theToolsThatTheBuildForksGetNoCollector() throws IOException {
+    assertThat(Files.readAllLines(Path.of("..", "pom.xml")))
+        .noneMatch(line -> line.matches(".*-J-XX:\\+Use\\w+GC.*"));
+  }
 }
