@@ -58,6 +58,11 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   @Override
+  public String place() {
+    return archive.store().place();
+  }
+
+  @Override
   public String cluster() {
     return point.backup().getCluster();
   }

@@ -11,6 +11,9 @@ public interface RestoreSource extends AutoCloseable {
   /** Names the point. Two runs have the same text exactly if they restore the same. */
   String description();
 
+  /** The absolute path, or the bucket and its server. */
+  String place();
+
   String cluster();
 
   /** By the cluster's own time, from which its deadlines count. */

@@ -52,6 +52,11 @@ public final class SnapshotSource implements RestoreSource {
   }
 
   @Override
+  public String place() {
+    return file.toAbsolutePath().normalize().toString();
+  }
+
+  @Override
   public String cluster() {
     return header.getCluster();
   }

@@ -58,7 +58,9 @@ final class BackupListCommand implements Callable<Integer> {
     List<Generation> generations;
     List<Coverage> covered = new ArrayList<>();
     Forecast forecast;
+    String place;
     try (OpenArchive open = targetOptions.open(target)) {
+      place = open.archive().store().place();
       generations = open.generations(only);
       for (Generation generation : generations) {
         covered.add(Coverage.of(open.archive().store(), generation));
@@ -70,12 +72,14 @@ final class BackupListCommand implements Callable<Integer> {
     output.print(
         terminal,
         Json.object(
+            "place",
+            place,
             "generations",
             covered.stream().map(BackupListCommand::document).toList(),
             "restore",
             forecast.document()),
         covered.stream()
-            .map(this::text)
+            .map(coverage -> text(coverage, place))
             .collect(Collectors.joining(System.lineSeparator().repeat(2))),
         forecast.text());
     return !forecast.damaged() && generations.stream().allMatch(it -> it.allProblems().isEmpty())
@@ -83,16 +87,17 @@ final class BackupListCommand implements Callable<Integer> {
         : ExitCode.FAILED;
   }
 
-  private String text(Coverage coverage) {
+  private String text(Coverage coverage, String place) {
     Generation generation = coverage.generation();
     List<String> lines = new ArrayList<>();
     lines.add(
         terminal.bold(
-            "Generation %s of the cluster %s: %s stored"
+            "Generation %s of the cluster %s: %s stored in %s"
                 .formatted(
                     generation.name(),
                     generation.cluster(),
-                    Amounts.bytes(generation.storedBytes()))));
+                    Amounts.bytes(generation.storedBytes()),
+                    place)));
     Lineage.parent(generation).ifPresent(parent -> lines.add("It descends from " + parent + "."));
     Table backups = new Table("BACKUP", "TIME", ">GROUPS", ">SIZE", "");
     for (BackupManifest backup : generation.backups()) {

@@ -4,6 +4,7 @@ import dev.flotilla.text.Booleans;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
 import dev.flotilla.text.Sizes;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Function;
 import picocli.CommandLine;
@@ -14,10 +15,22 @@ import picocli.CommandLine.TypeConversionException;
 public final class FlagValues {
   private FlagValues() {}
 
-  /** Gives every boolean its parser, in the subcommands that were added so far. */
+  /** Gives every boolean and path its parser, in the subcommands that were added so far. */
   public static void register(CommandLine root) {
     root.registerConverter(boolean.class, text -> read(text, Booleans::parse));
     root.registerConverter(Boolean.class, text -> read(text, Booleans::parse));
+    root.registerConverter(Path.class, text -> read(text, FlagValues::path));
+  }
+
+  /** No shell expands a ~ after {@code =}, in quotes, or in a service's unit. */
+  private static Path path(String text) {
+    if (text.matches("~|~[^/]*/.*")) {
+      throw new InvalidValueException(
+          "a path",
+          text,
+          "no shell has expanded the ~, so write $HOME" + text.replaceFirst("^~[^/]*", ""));
+    }
+    return Path.of(text);
   }
 
   /** For a timeout or an interval. */

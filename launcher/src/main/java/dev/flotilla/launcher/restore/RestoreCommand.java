@@ -150,15 +150,18 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private void run(ClusterConfig config) throws IOException, InterruptedException {
     ClusterState founded = FileLayout.genesis(config).state();
+    String place;
     try (WorkFolder work = new WorkFolder(workDirectory);
         RestoreSource source = restore.open(target)) {
       Rebuild.requireKeyspaces(source.keyspaces(), founded);
       document.put("cluster", config.clusterId());
       document.put("source", source.description());
+      place = source.place();
+      document.put("place", place);
       document.put("time", Instant.ofEpochMilli(source.trueMillis()).toString());
       document.put("dryRun", dryRun);
       source.notices().forEach(terminal::problem);
-      say((dryRun ? "Dry run of " : "Restoring ") + source.description() + ".");
+      say((dryRun ? "Dry run of " : "Restoring ") + source.description() + " from " + place + ".");
       if (dryRun) {
         try (RestoredCluster built =
             build(source, founded, work.workspace(), ProgressDisplay.meter(text()))) {
@@ -188,11 +191,12 @@ public final class RestoreCommand implements Callable<Integer> {
     options.print(
         terminal,
         document,
-        "Cluster %s is restored: %d nodes, groups %s."
+        "Cluster %s is restored: %d nodes, groups %s. Its data is from %s."
             .formatted(
                 config.clusterId(),
                 config.nodes().size(),
-                ClusterConfig.Group.names(config.groups(), " ")));
+                ClusterConfig.Group.names(config.groups(), " "),
+                place));
   }
 
   private void restore(

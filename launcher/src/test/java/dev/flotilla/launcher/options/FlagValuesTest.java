@@ -58,6 +58,8 @@ final class FlagValuesTest {
     "backup prune b --keep=1M, may mean months",
     "backup prune b --keep=0.5s, the least is 1s",
     "backup run b --spool-limit=0, such as 4KiB",
+    "backup run b --spool=~/x, $HOME/x",
+    "backup create b --key=~/k, $HOME/k",
     "up --fresh=maybe, true or false"
   })
   void aRefusalNamesTheFlagAndItsValue(String command, String why) {

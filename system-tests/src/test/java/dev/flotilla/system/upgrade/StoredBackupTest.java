@@ -81,7 +81,8 @@ final class StoredBackupTest {
     String command =
         "restore %1$s/target -c %1$s/cluster.yaml --work-dir %1$s --dry-run".formatted(temp);
     assertThat(restore.run(command.split(" "))).as(restore::err).isEqualTo(ExitCode.DONE);
-    assertThat(restore.out()).contains("ann", "shop");
+    assertThat(restore.out())
+        .contains("ann", "shop", "from " + temp.toRealPath().resolve("target"));
   }
 
   @ParameterizedTest
@@ -97,6 +98,9 @@ final class StoredBackupTest {
     assertThat(Instant.parse(generation.at("/restorable/0/to").asString()))
         .isAfter(Instant.parse(generation.at("/backups/0/time").asString()));
 
+    CommandRun list = new CommandRun();
+    assertThat(list.run("backup", "list", temp + "/./target")).isZero();
+    assertThat(list.out()).contains(" stored in " + target.toRealPath());
     json("backup", "verify", target.toString(), "--deep");
     assertThat(RecordedData.checksums(target)).isEqualTo(before);
   }
