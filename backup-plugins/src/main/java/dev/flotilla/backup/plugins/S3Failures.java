@@ -124,6 +124,9 @@ final class S3Failures {
     if (!(e instanceof S3Exception)) {
       return Optional.empty(); // the token service uses some of these codes for its own token
     }
+    if (mentions(e, "x-amz-server-side-encryption")) {
+      return Optional.of("Set --s3-sse and --s3-sse-kms-key as the server demands");
+    }
     return switch (code(e)) {
       case "PermanentRedirect", "AuthorizationHeaderMalformed" ->
           Optional.of(

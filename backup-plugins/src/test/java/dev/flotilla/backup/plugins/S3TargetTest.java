@@ -185,6 +185,12 @@ final class S3TargetTest {
   }
 
   @Test
+  void aServerThatMissesTheHeaderOfEncryptionLeadsToTheOption() {
+    s3.fault = _ -> new Answer(400, "InvalidArgument", "requires x-amz-server-side-encryption");
+    assertFails(() -> store.put("g/a", CONTENT), Reason.UNAVAILABLE, "InvalidArgument", "--s3-sse");
+  }
+
+  @Test
   void aDeniedKeyOfKmsIsNotBlamedOnTheBucket() throws IOException {
     store.put("g/a", CONTENT);
     Answer denied =
