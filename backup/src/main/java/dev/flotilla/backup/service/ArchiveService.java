@@ -82,6 +82,9 @@ public final class ArchiveService {
       }
       if (!cutShort) {
         current.session().flushInventory();
+        if (!current.logHasBackup()) {
+          throw new IOException("the newest log has no complete backup to start from");
+        }
         return;
       }
     }

@@ -122,6 +122,11 @@ final class GenerationArchiver {
     return state.gaps();
   }
 
+  /** Whether the chain that is being collected can be restored. */
+  boolean logHasBackup() {
+    return state.hasBackup(collector.newestChain());
+  }
+
   /** For the collecting task. */
   void endChain(String reason) {
     collector.endChain(reason);

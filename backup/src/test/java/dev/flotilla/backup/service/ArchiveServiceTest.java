@@ -263,6 +263,14 @@ final class ArchiveServiceTest {
   }
 
   @Test
+  void aStopBeforeTheLogHasItsBackupIsNoSuccess() throws IOException {
+    ArchiveService service = rig.start();
+    rig.cluster.write();
+
+    assertThatThrownBy(service::finish).hasMessageContaining("no complete backup");
+  }
+
+  @Test
   void aStopArchivesWhatAFullSpoolHadNoRoomFor() throws IOException {
     ArchiveService service = rig.start(Duration.ofDays(1), Duration.ofDays(14), 100_000);
     rig.rounds(1);

@@ -33,6 +33,7 @@ final class ContinuedBackupIT {
     cluster = oneNode("cluster", old).processes();
     cluster.startAndAwait(cluster::awaitHealthy);
     cluster.endBootstrap();
+    run(Release.THIS, "set first value -c FILE");
     archive(old, "is complete", "old");
     run(old, "backup create TARGET -c FILE");
     List<String> ofOld = backups();
@@ -44,20 +45,21 @@ final class ContinuedBackupIT {
     cluster.awaitHealthy();
     archive(Release.THIS, "archiving", "upgraded");
     run(Release.THIS, "backup create TARGET -c FILE");
-    run(Release.THIS, "backup prune TARGET -c FILE --drop " + ofOld.getFirst());
-    assertThat(backups()).hasSize(2).startsWith(ofOld.getLast());
+    // The log follows the service's backup, which is the first.
+    run(Release.THIS, "backup prune TARGET -c FILE --drop " + ofOld.getLast());
+    assertThat(backups()).hasSize(2).startsWith(ofOld.getFirst());
     run(old, "backup verify TARGET --deep");
-    assertThat(restored(old, old, "")).containsExactly("old", "old-nodes", "upgraded");
-    assertThat(restored(Release.THIS, old, " --to " + ofOld.getLast())).containsExactly("old");
+    assertThat(restored(old, old, "")).containsExactly("first", "old", "old-nodes", "upgraded");
+    assertThat(restored(Release.THIS, old, " --to " + ofOld.getFirst())).containsExactly("first");
     archive(old, "archiving", "back");
 
     run(Release.THIS, "upgrade finalize --force -c FILE");
     archive(Release.THIS, "archiving", "finalized");
-    assertThat(backups()).hasSize(2).startsWith(ofOld.getLast());
+    assertThat(backups()).hasSize(2).startsWith(ofOld.getFirst());
     run(Release.THIS, "backup verify TARGET --deep");
     assertRefuses(old);
     assertThat(restored(Release.THIS, Release.THIS, " --to latest"))
-        .containsExactly("back", "finalized", "old", "old-nodes", "upgraded");
+        .containsExactly("back", "finalized", "first", "old", "old-nodes", "upgraded");
 
     run(Release.THIS, "backup create TARGET -c FILE");
     String newest = backups().getLast();
