@@ -4,10 +4,12 @@
  */
 open module dev.flotilla.client {
   requires java.logging;
+  requires java.management;
   requires java.naming;
+  requires java.net.http;
+  requires jdk.management;
   requires jdk.unsupported;
   requires org.slf4j;
-  requires static java.management;
   requires static java.sql;
   requires static jdk.jfr;
   requires static micrometer.core;
