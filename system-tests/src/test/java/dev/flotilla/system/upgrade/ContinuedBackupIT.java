@@ -62,6 +62,9 @@ final class ContinuedBackupIT {
         .containsExactly("back", "finalized", "first", "old", "old-nodes", "upgraded");
 
     run(Release.THIS, "backup create TARGET -c FILE");
+    assertThat(restored(Release.THIS, old, ""))
+        .as("a backup of level 5 in a node of release 0.3")
+        .containsExactly("back", "finalized", "first", "old", "old-nodes", "upgraded");
     String newest = backups().getLast();
     Awaitility.await("the earlier backups are old enough")
         .atMost(UpgradedCluster.PATIENCE)
