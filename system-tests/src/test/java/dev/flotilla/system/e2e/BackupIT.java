@@ -9,6 +9,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.TestCluster;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.SeaweedServer;
@@ -194,6 +195,26 @@ final class BackupIT {
           up.destroyForcibly();
         }
       }
+    }
+  }
+
+  @Test
+  void aSecureStartFromABackupWithoutUsersLeavesARootToken() throws Exception {
+    String target = temp.resolve("without-users").toString();
+    String restored = temp.resolve("secure").toString();
+    set("open");
+    inJvm(ExitCode.DONE, "backup", "create", target, "-c", cluster.directory().toString());
+    String start =
+        "start --groups 1 --nodes-per-group 1 --secure --restore %s --data-dir %s --base-port %d"
+            .formatted(target, restored, FreePorts.base());
+    try {
+      Release.Ran started = TestCluster.run(List.of(start.split(" ")));
+
+      assertThat(started.exitCode()).as(started.output()).isEqualTo(ExitCode.DONE);
+      assertThat(Path.of(restored)).isDirectoryRecursivelyContaining("glob:**/root.token");
+      assertThat(inJvm(ExitCode.DONE, "get", "open", "-c", restored).out()).contains("is secret");
+    } finally {
+      TestCluster.run(List.of("stop", "--data-dir", restored));
     }
   }
 

@@ -152,7 +152,13 @@ class DistributionIT {
     assertThat(libraries)
         .allMatch(library -> jars.stream().anyMatch(jar -> jar.startsWith(library)))
         .noneMatch(library -> ALLOWED.stream().anyMatch(library::startsWith));
-    assertThat(jars).noneMatch(jar -> jar.matches("(netty|apache|httpclient|rocksdb).*"));
+    assertThat(jars).noneMatch(jar -> jar.matches("(netty|httpclient-4|rocksdb).*"));
+    assertThat(jars)
+        .as("the SDK's HTTP clients")
+        .filteredOn(jar -> jar.matches(".*-client-[0-9].*"))
+        .singleElement()
+        .asString()
+        .startsWith("apache5-client-");
   }
 
   @Test

@@ -264,7 +264,7 @@ final class PackagesIT {
           .hasSizeGreaterThan(1_000)
           .filteredOn(
               name -> !name.matches("dev/flotilla/.*|META-INF/services/dev\\.flotilla\\..*"))
-          .isEmpty();
+          .containsExactly("module-info.class");
     }
   }
 
