@@ -28,7 +28,6 @@ import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.restore.v1.Seed;
-import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Overrides;
@@ -145,27 +144,24 @@ public final class RestoreCommand implements Callable<Integer> {
     } catch (FounderException e) {
       throw new CommandFailure(ExitCode.NO_QUORUM, e.getMessage() + ".", REPEAT, e);
     } catch (IOException | StateStorageException e) {
-      if (DiskFullException.isCauseOf(e)) {
-        throw CommandFailure.failed(
-            "There is no room to rebuild the groups.",
-            "Name a folder with room for twice the data with --work-dir.",
-            e);
-      }
-      throw BackupFailures.of(e instanceof IOException io ? io : new IOException(e.toString(), e));
+      throw BackupFailures.ofRebuilding(e, "twice the data");
     }
   }
 
   private void run(ClusterConfig config) throws IOException, InterruptedException {
     ClusterState founded = FileLayout.genesis(config).state();
+    String place;
     try (WorkFolder work = new WorkFolder(workDirectory);
         RestoreSource source = restore.open(target)) {
       Rebuild.requireKeyspaces(source.keyspaces(), founded);
       document.put("cluster", config.clusterId());
       document.put("source", source.description());
+      place = source.place();
+      document.put("place", place);
       document.put("time", Instant.ofEpochMilli(source.trueMillis()).toString());
       document.put("dryRun", dryRun);
       source.notices().forEach(terminal::problem);
-      say((dryRun ? "Dry run of " : "Restoring ") + source.description() + ".");
+      say((dryRun ? "Dry run of " : "Restoring ") + source.description() + " from " + place + ".");
       if (dryRun) {
         try (RestoredCluster built =
             build(source, founded, work.workspace(), ProgressDisplay.meter(text()))) {
@@ -195,11 +191,12 @@ public final class RestoreCommand implements Callable<Integer> {
     options.print(
         terminal,
         document,
-        "Cluster %s is restored: %d nodes, groups %s."
+        "Cluster %s is restored: %d nodes, groups %s. Its data is from %s."
             .formatted(
                 config.clusterId(),
                 config.nodes().size(),
-                ClusterConfig.Group.names(config.groups(), " ")));
+                ClusterConfig.Group.names(config.groups(), " "),
+                place));
   }
 
   private void restore(

@@ -33,6 +33,7 @@ final class ContinuedBackupIT {
     cluster = oneNode("cluster", old).processes();
     cluster.startAndAwait(cluster::awaitHealthy);
     cluster.endBootstrap();
+    run(Release.THIS, "set first value -c FILE");
     archive(old, "is complete", "old");
     run(old, "backup create TARGET -c FILE");
     List<String> ofOld = backups();
@@ -44,22 +45,26 @@ final class ContinuedBackupIT {
     cluster.awaitHealthy();
     archive(Release.THIS, "archiving", "upgraded");
     run(Release.THIS, "backup create TARGET -c FILE");
-    run(Release.THIS, "backup prune TARGET -c FILE --drop " + ofOld.getFirst());
-    assertThat(backups()).hasSize(2).startsWith(ofOld.getLast());
+    // The log follows the service's backup, which is the first.
+    run(Release.THIS, "backup prune TARGET -c FILE --drop " + ofOld.getLast());
+    assertThat(backups()).hasSize(2).startsWith(ofOld.getFirst());
     run(old, "backup verify TARGET --deep");
-    assertThat(restored(old, old, "latest")).containsExactly("old", "old-nodes", "upgraded");
-    assertThat(restored(Release.THIS, old, ofOld.getLast())).containsExactly("old");
+    assertThat(restored(old, old, "")).containsExactly("first", "old", "old-nodes", "upgraded");
+    assertThat(restored(Release.THIS, old, " --to " + ofOld.getFirst())).containsExactly("first");
     archive(old, "archiving", "back");
 
     run(Release.THIS, "upgrade finalize --force -c FILE");
     archive(Release.THIS, "archiving", "finalized");
-    assertThat(backups()).hasSize(2).startsWith(ofOld.getLast());
+    assertThat(backups()).hasSize(2).startsWith(ofOld.getFirst());
     run(Release.THIS, "backup verify TARGET --deep");
     assertRefuses(old);
-    assertThat(restored(Release.THIS, Release.THIS, "latest"))
-        .containsExactly("back", "finalized", "old", "old-nodes", "upgraded");
+    assertThat(restored(Release.THIS, Release.THIS, " --to latest"))
+        .containsExactly("back", "finalized", "first", "old", "old-nodes", "upgraded");
 
     run(Release.THIS, "backup create TARGET -c FILE");
+    assertThat(restored(Release.THIS, old, ""))
+        .as("a backup of level 5 in a node of release 0.3")
+        .containsExactly("back", "finalized", "first", "old", "old-nodes", "upgraded");
     String newest = backups().getLast();
     Awaitility.await("the earlier backups are old enough")
         .atMost(UpgradedCluster.PATIENCE)
@@ -103,12 +108,10 @@ final class ContinuedBackupIT {
   }
 
   /** The keys after one release's command has restored into another's node, which restarts. */
-  private List<String> restored(Release command, Release node, String point) throws Exception {
+  private List<String> restored(Release command, Release node, String options) throws Exception {
     try (ProcessCluster empty = oneNode("restored", node).withoutBootstrap().processes()) {
       empty.node(1).start();
-      run(
-          command,
-          "restore TARGET --open --timeout 2m --to %s -c %s".formatted(point, empty.file()));
+      run(command, "restore TARGET --open --timeout 2m -c " + empty.file() + options);
       empty.node(1).stop();
       empty.startAll();
       empty.awaitHealthy();
