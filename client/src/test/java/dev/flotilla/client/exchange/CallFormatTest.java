@@ -8,6 +8,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import com.google.protobuf.UnknownFieldSet;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.kv.v1.Command;
@@ -16,6 +17,7 @@ import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -130,6 +132,14 @@ final class CallFormatTest {
           .isThrownBy(() -> CallFormat.request(call))
           .withMessageStartingWith("operation 1: ");
     }
+  }
+
+  @Test
+  void aLockedKeyHasACodeThatAnOldClientRetries() {
+    KvAnswer locked =
+        KvAnswer.Failed.unanswered(1, 1, KvAnswer.FailureCode.KEY_LOCKED, false, "locked");
+
+    assertThat(AnswerFormat.ofKeys(locked).getFailure().getCode()).isEqualTo("SLOT_MOVING");
   }
 
   /** Sessions hold fingerprints of the commands that a balancer of 0.3.0 made of these calls. */
