@@ -51,6 +51,11 @@ public record Reading(
     return new Reading(perSecond, seconds, leadInSeconds, p50Millis, p99Millis, failures, more);
   }
 
+  /** This reading with another count of failures. */
+  public Reading withFailures(long count) {
+    return new Reading(perSecond, seconds, leadInSeconds, p50Millis, p99Millis, count, details);
+  }
+
   /** For a load whose figures mean nothing if a request has failed. */
   public Reading requireNoFailures() throws IOException {
     if (failures > 0) {

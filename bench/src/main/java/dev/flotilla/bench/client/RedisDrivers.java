@@ -59,8 +59,7 @@ public final class RedisDrivers implements SystemDrivers {
           out.writeBytes(GET);
           argument(out, get.key());
         }
-        case LoadOperation.SetIf _, LoadOperation.Scan _ ->
-            throw new IllegalArgumentException("a comparison only sets and gets");
+        default -> throw new IllegalArgumentException("a comparison only sets and gets");
       }
     }
 

@@ -92,13 +92,16 @@ public final class Trial implements TurnClient {
           factories.factory(turn.cell().shape()), THREADS, OperationSource.everyKey(data, SEED));
       lacksKeys = false;
     }
-    LoadResult result = run.run(plan(turn));
+    return reading(run.run(plan(turn)), turn.leadInSeconds());
+  }
+
+  public static Reading reading(LoadResult result, double leadInSeconds) {
     Histogram nanos = result.stats().latencies();
     double seconds = result.measuredNanos() / 1e9;
     return new Reading(
         nanos.getTotalCount() / seconds,
         seconds,
-        turn.leadInSeconds(),
+        leadInSeconds,
         nanos.getValueAtPercentile(50) / 1e6,
         nanos.getValueAtPercentile(99) / 1e6,
         result.stats().failureCount() + result.stats().notStarted(),

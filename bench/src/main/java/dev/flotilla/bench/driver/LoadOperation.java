@@ -27,7 +27,8 @@ public sealed interface LoadOperation {
     return switch (this) {
       case Get _ -> Kind.READ;
       case Set _ -> Kind.WRITE;
-      case SetIf _ -> Kind.MODIFY;
+      case SetIf _, Transfer _ -> Kind.MODIFY;
+      case Both both -> both.first().kind();
       case Scan _ -> Kind.SCAN;
     };
   }
@@ -65,4 +66,15 @@ public sealed interface LoadOperation {
    * @param cursor where an earlier list ended; empty = from the beginning
    */
   record Scan(byte[] key, int limit, String cursor) implements LoadOperation {}
+
+  /** Two sets or two gets in one transaction. Few drivers support it. */
+  record Both(LoadOperation first, LoadOperation second) implements LoadOperation {
+    @Override
+    public byte[] key() {
+      return first.key();
+    }
+  }
+
+  /** Moves one unit from the account {@code key} to another. Few drivers support it. */
+  record Transfer(byte[] key, byte[] to) implements LoadOperation {}
 }

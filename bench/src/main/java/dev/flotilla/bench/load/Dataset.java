@@ -67,7 +67,7 @@ public final class Dataset {
   }
 
   /** The number of initial keys, numbered from 0. */
-  int initialCount() {
+  public int initialCount() {
     return loaded;
   }
 
@@ -94,7 +94,7 @@ public final class Dataset {
     readable = loaded + acknowledged.nextClearBit(readable - loaded);
   }
 
-  byte[] key(int number) {
+  public byte[] key(int number) {
     int digits = number < MAX_LOADED ? TAG_DIGITS - 1 : TAG_DIGITS;
     byte[] key = Arrays.copyOf(prefix, prefix.length + digits);
     putDigits(key, prefix.length, digits, number);
@@ -102,13 +102,13 @@ public final class Dataset {
   }
 
   /** A read that checks length and beginning of the value. */
-  LoadOperation.Get get(int number) {
+  public LoadOperation.Get get(int number) {
     byte[] tag = new byte[Math.min(TAG_DIGITS, valueBytes)];
     putDigits(tag, 0, TAG_DIGITS, number);
     return new LoadOperation.Get(key(number), tag, valueBytes);
   }
 
-  LoadOperation.Set set(int number, SplittableRandom random) {
+  public LoadOperation.Set set(int number, SplittableRandom random) {
     return new LoadOperation.Set(key(number), value(number, random));
   }
 

@@ -32,8 +32,7 @@ public final class FormProtocol extends HttpProtocol {
     return switch (operation) {
       case LoadOperation.Set set -> form(SET, key, escaped(set.value()));
       case LoadOperation.Get _ -> form(GET, key, NONE);
-      case LoadOperation.SetIf _, LoadOperation.Scan _ ->
-          throw new IllegalArgumentException("forms have no " + operation.kind());
+      default -> throw new IllegalArgumentException("forms have no " + operation.kind());
     };
   }
 

@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.net.Network;
+import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -64,6 +65,11 @@ public final class NativeDrivers implements Driver.Factory, AutoCloseable {
   /** The cluster's id. */
   public String cluster() {
     return layout.clusterId();
+  }
+
+  /** The group that had the key when the cluster was found. */
+  public int groupOf(byte[] key) {
+    return layout.slots().groupOf(Slots.of(key));
   }
 
   @Override

@@ -33,7 +33,12 @@ public enum Experiment {
   MOVES_BACK("keys that move back without load"),
   EMPTY_START("the start of an empty cluster"),
   COPIES("keys that a command copies"),
-  ARCHIVING("writes while the log is archived");
+  ARCHIVING("writes while the log is archived"),
+  TXN_WRITES("writes, alone and two in a transaction"),
+  TXN_LATENCY("writes, alone and two in a transaction, one at a time"),
+  TXN_READS("reads, alone and two in a snapshot"),
+  TXN_CONTENTION("additions to pairs of ten accounts"),
+  TXN_TRANSFERS("transfers between accounts");
 
   private final String title;
 

@@ -4,8 +4,10 @@ import static dev.flotilla.bench.report.Subject.BASELINE;
 import static dev.flotilla.bench.report.Subject.ETCD;
 import static dev.flotilla.bench.report.Subject.FLOTILLA;
 import static dev.flotilla.bench.report.Subject.LARGE_DATA;
+import static dev.flotilla.bench.report.Subject.SINGLE_KEY;
 import static dev.flotilla.bench.report.Subject.SINGLE_WRITES;
 import static dev.flotilla.bench.report.Subject.SMALL_DATA;
+import static dev.flotilla.bench.report.Subject.TWO_GROUPS;
 
 import java.math.BigDecimal;
 import java.util.List;
@@ -92,14 +94,79 @@ record SpeedTarget(
               ETCD,
               0.9));
 
-  /** An open loop sets the rate, so its result is the latency. */
+  static final List<SpeedTarget> TRANSACTIONS =
+      List.of(
+          new SpeedTarget(
+              "two writes in one group, against single writes",
+              Experiment.TXN_WRITES,
+              Subject.ONE_GROUP,
+              SINGLE_KEY,
+              0.6),
+          new SpeedTarget(
+              "two writes in two groups, against single writes",
+              Experiment.TXN_WRITES,
+              TWO_GROUPS,
+              SINGLE_KEY,
+              0.25),
+          new SpeedTarget(
+              "p50 of two writes in one group, against a single write's",
+              Experiment.TXN_LATENCY,
+              Subject.ONE_GROUP,
+              SINGLE_KEY,
+              2.5),
+          new SpeedTarget(
+              "p50 of two writes in two groups, against a single write's",
+              Experiment.TXN_LATENCY,
+              TWO_GROUPS,
+              SINGLE_KEY,
+              2.5),
+          new SpeedTarget(
+              "snapshots of two groups, against single reads",
+              Experiment.TXN_READS,
+              TWO_GROUPS,
+              SINGLE_KEY,
+              0.2),
+          new SpeedTarget(
+              "transfers by `transact`, against etcd", Experiment.TXN_TRANSFERS, FLOTILLA, ETCD, 1),
+          new SpeedTarget(
+              "transfers by `transact`, against sharded MongoDB",
+              Experiment.TXN_TRANSFERS,
+              FLOTILLA,
+              Subject.MONGODB,
+              2),
+          new SpeedTarget(
+              "64 clients that add to pairs of ten accounts, against one",
+              Experiment.TXN_CONTENTION,
+              Subject.MANY_CLIENTS,
+              Subject.ONE_CLIENT,
+              1));
+
+  static void table(MarkdownText text, List<SpeedTarget> targets, StoredRun run) {
+    text.table(1, "what", "ratio", "target", "verdict");
+    for (SpeedTarget target : targets) {
+      text.row(
+          target.title(),
+          target.result(run).map(Spread::text).orElse("–"),
+          target.limitText(),
+          target.verdict(run));
+    }
+  }
+
+  /** An open loop sets the rate, and a single client's rate only mirrors its latency. */
   private boolean isLatency() {
-    return experiment == Experiment.OPEN_LOOP;
+    return experiment == Experiment.OPEN_LOOP || experiment == Experiment.TXN_LATENCY;
   }
 
   Optional<Spread> result(StoredRun run) {
     return run.ratio(
-        experiment, subject, against, isLatency() ? Sample::p99Millis : Sample::perSecond);
+        experiment,
+        subject,
+        against,
+        switch (experiment) {
+          case OPEN_LOOP -> Sample::p99Millis;
+          case TXN_LATENCY -> Sample::p50Millis;
+          default -> Sample::perSecond;
+        });
   }
 
   String limitText() {

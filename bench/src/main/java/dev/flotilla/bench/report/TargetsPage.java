@@ -68,14 +68,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
     MarkdownText text = new MarkdownText();
     conditions(text);
     text.paragraph("## Targets");
-    text.table(1, "what", "ratio", "target", "verdict");
-    for (SpeedTarget target : SpeedTarget.ALL) {
-      text.row(
-          target.title(),
-          target.result(run).map(Spread::text).orElse("–"),
-          target.limitText(),
-          target.verdict(run));
-    }
+    SpeedTarget.table(text, SpeedTarget.ALL, run);
     for (Question question : QUESTIONS) {
       text.paragraph("## %s", question.heading());
       text.paragraph("%s", question.method());

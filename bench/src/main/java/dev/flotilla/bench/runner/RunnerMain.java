@@ -9,6 +9,7 @@ import dev.flotilla.bench.scenarios.TransferBenchmark;
 import dev.flotilla.bench.scenarios.WatchingBenchmark;
 import dev.flotilla.bench.targets.TargetsBenchmark;
 import dev.flotilla.bench.testbed.BenchWorkspace;
+import dev.flotilla.bench.transactions.TransactionsBenchmark;
 import java.nio.file.Path;
 import java.util.Arrays;
 import picocli.CommandLine;
@@ -43,6 +44,7 @@ public final class RunnerMain {
         .addSubcommand(new TransferBenchmark(workspace))
         .addSubcommand(new WatchingBenchmark(workspace))
         .addSubcommand(new BackupBenchmark(workspace))
+        .addSubcommand(new TransactionsBenchmark(workspace))
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setOverwrittenOptionsAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)

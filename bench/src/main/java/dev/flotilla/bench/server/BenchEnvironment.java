@@ -113,7 +113,8 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
     throw new IOException("bench/compare/" + name + " is not built; bench/compare/run builds it");
   }
 
-  private Path targetOf(String name) {
+  /** The build directory of a separately built system. */
+  public Path targetOf(String name) {
     return root.resolve("bench/compare").resolve(name).resolve("target");
   }
 

@@ -47,14 +47,19 @@ public final class Deployment {
     return pids().stream().allMatch(pid -> ProcessHandle.of(pid).isPresent());
   }
 
-  /** Stops all of Flotilla's processes where they are. */
+  /** Stops all processes where they are. */
   public void pause() throws IOException, InterruptedException {
     signal("STOP");
   }
 
-  /** Lets them go on, and waits until every group has a leader again. */
-  public void resume() throws IOException, InterruptedException {
+  /** Lets them go on. */
+  public void proceed() throws IOException, InterruptedException {
     signal("CONT");
+  }
+
+  /** Lets Flotilla's processes go on, and waits until every group has a leader again. */
+  public void resume() throws IOException, InterruptedException {
+    proceed();
     for (String address : nodeAddresses()) {
       Await.until(address + " is ready", ELECTION_LIMIT, () -> LocalHttp.isReady(address));
     }

@@ -34,6 +34,7 @@ public final class Testbed implements AutoCloseable {
     BASELINE(330),
     ETCD(0),
     RHEAKV(0),
+    MONGODB(0),
     KUBERNETES_ON_FLOTILLA(340),
     KUBERNETES_ON_ETCD(341),
     /** Any system that has the testbed to itself. */
@@ -79,7 +80,7 @@ public final class Testbed implements AutoCloseable {
       case MANY_GROUPS -> flotilla(kind, "--groups=128", "--nodes=3");
       case ETCD -> new PlainServers.Etcd();
       case RHEAKV -> PlainServers.Java.RHEAKV;
-      case KUBERNETES_ON_FLOTILLA, KUBERNETES_ON_ETCD, SERVERS ->
+      case MONGODB, KUBERNETES_ON_FLOTILLA, KUBERNETES_ON_ETCD, SERVERS ->
           throw new IllegalArgumentException(kind + " needs a starter");
     };
   }

@@ -31,6 +31,7 @@ final class RunnerMainTest {
         "scale --groups 1 --share 8 --clients 1 --warmup 1 --seconds 1 --rounds 1 --against x",
         "transfer --rate 5 --every 0.5 --seconds 1 --warmup 1 --rounds 1 --base-port 1",
         "watching --clients 1 --seconds 1 --warmup 1 --rounds 1 --scrape 1 --browser x",
+        "transactions --only writes,transfers --rivals etcd --nodes 9 --keys 100 --timeout 5s",
         "backup --keys 100 --value-bytes 4 --groups 1 --clients 1 --seconds 1 --rounds 1 --save x"
       })
   void theDocumentedOptionsAreKnown(String arguments) {
@@ -64,6 +65,9 @@ final class RunnerMainTest {
           compare --only mysql       | --only knows flotilla, flotilla-3, etcd, rheakv, ratis, redis
           transfer --every 0         | more than 0 seconds
           watching --seconds soon    | --seconds
+          transactions --keys 10     | --keys: from 100
+          transactions --nodes 2     | --nodes: from 3 to 9
+          transactions --rivals tikv | --rivals knows etcd, mongodb and none
           backup --rounds 0          | --rounds: at least 1
           """)
   void aWrongOptionIsAUsageError(String arguments, String message) {

@@ -54,8 +54,7 @@ final class RatisClient implements CallbackDriver.Client {
           case LoadOperation.Set set -> client.send(MapStateMachine.set(set.key(), set.value()));
           case LoadOperation.Get get ->
               client.sendReadOnlyUnordered(MapStateMachine.get(get.key()));
-          case LoadOperation.SetIf _, LoadOperation.Scan _ ->
-              throw new IllegalArgumentException("a comparison only sets and gets");
+          default -> throw new IllegalArgumentException("a comparison only sets and gets");
         };
     reply.whenComplete((given, cause) -> answer.accept(check(operation, given, cause)));
   }

@@ -56,8 +56,7 @@ final class RheaKvClient implements CallbackDriver.Client {
                       value == null
                           ? CheckedAnswer.mismatch("no value")
                           : CheckedAnswer.ofValue(get, value, 0, 0));
-          case LoadOperation.SetIf _, LoadOperation.Scan _ ->
-              throw new IllegalArgumentException("a comparison only sets and gets");
+          default -> throw new IllegalArgumentException("a comparison only sets and gets");
         };
     checked
         .exceptionally(cause ->

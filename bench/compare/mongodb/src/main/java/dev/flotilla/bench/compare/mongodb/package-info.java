@@ -1,0 +1,2 @@
+/** Benchmark client for sharded MongoDB. */
+package dev.flotilla.bench.compare.mongodb;

@@ -1,0 +1,103 @@
+package dev.flotilla.bench.transactions;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.client.Trial;
+import dev.flotilla.bench.driver.CallbackDriver;
+import dev.flotilla.bench.driver.CheckedAnswer;
+import dev.flotilla.bench.driver.Driver;
+import dev.flotilla.bench.driver.LoadOperation;
+import dev.flotilla.bench.driver.OperationFailure;
+import dev.flotilla.bench.load.LoadPlan;
+import dev.flotilla.bench.load.LoadResult;
+import dev.flotilla.bench.load.LoadRun;
+import dev.flotilla.bench.load.Pace;
+import dev.flotilla.bench.load.Stats;
+import dev.flotilla.bench.testbed.RunLog;
+import java.io.IOException;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * A closed loop through a client that stays connected between its turns.
+ *
+ * @param random goes on from turn to turn
+ */
+record ClosedLoad(
+    Sender sender,
+    int clients,
+    Function<SplittableRandom, LoadOperation> operations,
+    SplittableRandom random,
+    RunLog log) {
+
+  /** Starts an operation without blocking, and answers once, from any thread. */
+  interface Sender {
+    void send(LoadOperation operation, Consumer<CheckedAnswer> answer);
+  }
+
+  /** Each transfer has a virtual thread, as in {@code transactAsync}. */
+  static ClosedLoad ofTransfers(AccountStore store, AccountBook book, int clients, RunLog log) {
+    Sender sender =
+        (operation, answer) ->
+            Thread.startVirtualThread(
+                () -> answer.accept(transfer(store, (LoadOperation.Transfer) operation)));
+    return new ClosedLoad(sender, clients, book::transfer, new SplittableRandom(1), log);
+  }
+
+  private static CheckedAnswer transfer(AccountStore store, LoadOperation.Transfer transfer) {
+    try {
+      store.transfer(new String(transfer.key(), UTF_8), new String(transfer.to(), UTF_8));
+      return CheckedAnswer.OK;
+    } catch (RuntimeException | LinkageError e) {
+      return CheckedAnswer.failed(
+          e.getClass().getSimpleName(), OperationFailure.Effect.UNKNOWN, e.toString());
+    }
+  }
+
+  /**
+   * Counts the failures outside the measured time too, because a timeout tends to come after it.
+   */
+  Reading run(double leadInSeconds, double seconds) throws IOException, InterruptedException {
+    Stats failed = new Stats();
+    LoadPlan plan =
+        new LoadPlan(
+            connections -> driver(connections, failed),
+            clients,
+            1,
+            (_, _) -> _ -> operations.apply(random),
+            Pace.CLOSED,
+            0,
+            (long) (leadInSeconds * 1e9),
+            Math.max(1, (long) (seconds * 1e9)));
+    LoadResult result = new LoadRun(_ -> {}, System::nanoTime).run(plan);
+    failed
+        .failures()
+        .forEach((code, all) ->
+            log.print("%d failed with %s: %s", all.count(), code, all.first().sample()));
+    return Trial.reading(result, leadInSeconds).withFailures(failed.failureCount());
+  }
+
+  private Driver driver(int connections, Stats failed) {
+    return new CallbackDriver(
+        connections,
+        new CallbackDriver.Client() {
+          @Override
+          public void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> done) {
+            sender.send(
+                operation,
+                answer -> {
+                  OperationFailure failure = answer.failure();
+                  if (failure != null) {
+                    failed.failed(failure);
+                  }
+                  done.accept(answer);
+                });
+          }
+
+          @Override
+          public void close() {}
+        });
+  }
+}

@@ -1,0 +1,101 @@
+package dev.flotilla.bench.transactions;
+
+import dev.flotilla.bench.client.SystemDrivers;
+import dev.flotilla.bench.server.BenchEnvironment;
+import dev.flotilla.bench.server.Loopback;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.server.Starter;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Starts a sharded MongoDB. The addresses are those of the router, the configuration server, and
+ * the three members of each of two shards. Its client, in {@code bench/compare/mongodb}, joins
+ * them.
+ *
+ * @param mongod the program; {@code mongos} is beside it
+ */
+record MongoStarter(String mongod) implements Starter {
+  private static final String PROJECT = "mongodb";
+  private static final String CLIENT = "dev.flotilla.bench.compare.mongodb.MongoAccounts";
+  private static final int PORT_OFFSET = 230;
+  private static final List<String> REPLICA_SETS = List.of("config", "a", "a", "a", "b", "b", "b");
+
+  @Override
+  public String version(BenchEnvironment environment) throws InterruptedException, IOException {
+    String server;
+    try {
+      server = Loopback.firstLine(PROJECT, mongod, "--version").replace("db version v", "");
+    } catch (IOException e) {
+      throw new IOException(
+          "MongoDB is left out: put mongod on the PATH, or name it in the variable MONGOD", e);
+    }
+    return server + ", with the driver " + environment.versionOf(PROJECT, "mongodb-driver-sync");
+  }
+
+  @Override
+  public Servers start(BenchEnvironment environment, Processes processes) throws IOException {
+    List<String> addresses =
+        Loopback.addresses(environment.basePort() + PORT_OFFSET, 1 + REPLICA_SETS.size());
+    List<Long> pids = new ArrayList<>();
+    for (int i = 0; i < REPLICA_SETS.size(); i++) {
+      Path data = Files.createDirectory(processes.directory().resolve("n" + i));
+      List<String> command = command(mongod, addresses.get(1 + i));
+      command.addAll(
+          List.of(
+              i == 0 ? "--configsvr" : "--shardsvr",
+              "--replSet=" + REPLICA_SETS.get(i),
+              "--dbpath=" + data,
+              "--oplogSize=1024",
+              "--wiredTigerCacheSizeGB=1"));
+      pids.add(processes.start("n" + i, command, Map.of()).pid());
+    }
+    List<String> router =
+        command(Path.of(mongod).resolveSibling("mongos").toString(), addresses.getFirst());
+    router.add("--configdb=" + REPLICA_SETS.getFirst() + "/" + addresses.get(1));
+    pids.add(processes.start("router", router, Map.of()).pid());
+    return new Servers("", addresses, pids);
+  }
+
+  /** On a busy machine many operations count as slow, and each would be logged. */
+  private static List<String> command(String program, String address) {
+    InetSocketAddress socket = SystemDrivers.address(address);
+    return new ArrayList<>(
+        List.of(
+            program,
+            "--bind_ip=" + socket.getHostString(),
+            "--port=" + socket.getPort(),
+            "--nounixsocket",
+            "--quiet",
+            "--slowms=10000"));
+  }
+
+  /** The driver needs no other library, so it can run in this JVM like the other clients. */
+  static AccountStore connect(BenchEnvironment environment, Servers servers) throws IOException {
+    Path target = environment.targetOf(PROJECT);
+    List<URL> classPath = new ArrayList<>(List.of(target.resolve("classes").toUri().toURL()));
+    try (Stream<Path> jars = Files.list(target.resolve("lib"))) {
+      for (Path jar : jars.toList()) {
+        classPath.add(jar.toUri().toURL());
+      }
+    }
+    try {
+      return new URLClassLoader(classPath.toArray(URL[]::new), AccountStore.class.getClassLoader())
+          .loadClass(CLIENT)
+          .asSubclass(AccountStore.class)
+          .getConstructor(List.class)
+          .newInstance(servers.addresses());
+    } catch (ReflectiveOperationException e) {
+      throw new IOException(
+          "MongoDB's client has not started: " + (e.getCause() == null ? e : e.getCause()), e);
+    }
+  }
+}

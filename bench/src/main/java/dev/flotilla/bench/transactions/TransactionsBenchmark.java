@@ -1,0 +1,234 @@
+package dev.flotilla.bench.transactions;
+
+import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Sample;
+import dev.flotilla.bench.report.StoredRun;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.report.TransactionsPage;
+import dev.flotilla.bench.server.PlainServers;
+import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.BenchWorkspace;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Converters;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.RunLog;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.transactions.FlotillaLoads.Load;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The targets for the speed of transactions. */
+@Command(
+    name = "transactions",
+    description = {
+      "Measures transactions against single requests, and transfers against etcd and sharded MongoDB.",
+      "Three groups get --warmup of the chosen loads in rotation, and each rival an eighth of it. A rival that is not installed is left out; the variable MONGOD may name that program."
+    })
+public final class TransactionsBenchmark extends Benchmark {
+  static final double LEAD_IN_SECONDS = 0.3;
+
+  private static final int MIN_KEYS = 100;
+  private static final int WARM_UP_SLICE_SECONDS = 4;
+
+  /** The rivals' servers compile nothing while they run. */
+  private static final double RIVALS_WARM_UP = 1.0 / 8;
+
+  private static final String ETCD = "etcd";
+  private static final String MONGODB = "mongodb";
+
+  /** In the order in which they run. The last one pauses the cluster. */
+  enum Part {
+    WRITES(Experiment.TXN_WRITES),
+    LATENCY(Experiment.TXN_LATENCY),
+    SNAPSHOTS(Experiment.TXN_READS),
+    CONTENTION(Experiment.TXN_CONTENTION),
+    TRANSFERS(Experiment.TXN_TRANSFERS);
+
+    final Experiment experiment;
+
+    Part(Experiment experiment) {
+      this.experiment = experiment;
+    }
+  }
+
+  @Mixin private Timing timing = new Timing(3, 3, 120);
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "PART",
+      showDefaultValue = CommandLine.Help.Visibility.NEVER,
+      description = "These parts only: writes, latency, snapshots, contention, transfers.")
+  private List<Part> only = List.of();
+
+  @Option(
+      names = "--rivals",
+      split = ",",
+      defaultValue = ETCD + "," + MONGODB,
+      paramLabel = "SYSTEM",
+      description = "Those that get the transfers too, or none.")
+  private List<String> rivals = List.of();
+
+  @Option(names = "--nodes", paramLabel = "N", description = "That host the three groups.")
+  private int nodes = 3;
+
+  @Option(names = "--keys", paramLabel = "N", description = "Keys, and accounts for transfers.")
+  private int keys = 10_000;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      converter = Converters.PositiveSeconds.class,
+      description = "Of a transaction in the part contention. It can only pass in a longer turn.")
+  private double timeout = 2;
+
+  private final MongoStarter mongo =
+      new MongoStarter(System.getenv().getOrDefault("MONGOD", "mongod"));
+  private Set<String> installed = Set.of();
+
+  public TransactionsBenchmark(BenchWorkspace workspace) {
+    super(workspace, 30_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(keys >= MIN_KEYS && keys <= Dataset.MAX_LOADED, "--keys: from 100 to 10,000,000");
+    require(nodes >= 3 && nodes <= 9, "--nodes: from 3 to 9");
+    require(
+        List.of(ETCD, MONGODB, "none").containsAll(rivals),
+        "--rivals knows etcd, mongodb and none, not " + rivals);
+    return timing.scale();
+  }
+
+  private boolean isChosen(Part part) {
+    return only.isEmpty() || only.contains(part);
+  }
+
+  @Override
+  protected Map<String, Starter> programs() {
+    Map<String, Starter> programs =
+        new TreeMap<>(Map.of(ETCD, new PlainServers.Etcd(), MONGODB, mongo));
+    programs.keySet().retainAll(isChosen(Part.TRANSFERS) ? rivals : List.of());
+    return programs;
+  }
+
+  /** A system that has no version is not installed. */
+  @Override
+  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
+    StoredRun empty = super.begin(testbed);
+    installed = empty.conditions().versions().keySet();
+    return empty;
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    return run(builds, this::measureParts);
+  }
+
+  private void measureParts(Testbed testbed, Turns turns) throws IOException, InterruptedException {
+    Deployment cluster = testbed.up("--groups=3", "--nodes=" + nodes);
+    AccountBook book = AccountBook.of("account-", keys);
+    try (FlotillaLoads flotilla = new FlotillaLoads(cluster, keys, testbed.log)) {
+      flotilla.contended.createIn(flotilla.store);
+      book.createIn(flotilla.store);
+      Map<Part, List<Load>> parts = new EnumMap<>(Part.class);
+      parts.put(Part.WRITES, flotilla.writes(Scale.CLIENTS));
+      parts.put(Part.LATENCY, flotilla.writes(1));
+      parts.put(Part.SNAPSHOTS, flotilla.reads());
+      parts.put(Part.CONTENTION, flotilla.additions(Timing.duration(timeout)));
+      ClosedLoad transfers =
+          ClosedLoad.ofTransfers(flotilla.store, book, Scale.CLIENTS, testbed.log);
+      parts.put(Part.TRANSFERS, List.of(new Load(Subject.FLOTILLA, transfers)));
+      parts.keySet().removeIf(part -> !isChosen(part));
+      warmUp(turns, cluster, parts);
+      for (Map.Entry<Part, List<Load>> each : parts.entrySet()) {
+        Part part = each.getKey();
+        if (part == Part.TRANSFERS) {
+          transfers(testbed, turns, flotilla.store, book);
+          continue;
+        }
+        List<Sample> samples = rounds(turns, cluster, part.experiment, each.getValue());
+        if (part == Part.CONTENTION) {
+          flotilla.contended.audit(flotilla.store);
+          testbed.log.print("the total of the ten accounts is right");
+        }
+        turns.store(part.experiment, samples);
+      }
+    }
+  }
+
+  /** In rotation, because a new kind of load makes the JVMs compile shared code again. */
+  private void warmUp(Turns turns, Deployment cluster, Map<Part, List<Load>> parts)
+      throws IOException, InterruptedException {
+    int loads = parts.values().stream().mapToInt(List::size).sum();
+    int passes = (int) Math.ceil(timing.warmup / (loads * WARM_UP_SLICE_SECONDS));
+    for (int pass = 1; pass <= passes; pass++) {
+      double seconds = timing.warmup / (loads * passes);
+      for (Map.Entry<Part, List<Load>> part : parts.entrySet()) {
+        for (Load load : part.getValue()) {
+          String name =
+              "%s, %s, pass %s"
+                  .formatted(RunLog.label(part.getKey()), RunLog.label(load.subject()), pass);
+          turns.warmUp(cluster, name, WARM_UP_SLICE_SECONDS, _ -> load.loop().run(0, seconds));
+        }
+      }
+    }
+  }
+
+  private List<Sample> rounds(
+      Turns turns, Deployment cluster, Experiment experiment, List<Load> loads)
+      throws IOException, InterruptedException {
+    List<Sample> samples = new ArrayList<>();
+    turns.rotate(
+        loads,
+        (round, load) -> {
+          Entrant entrant =
+              new Entrant(
+                  load.subject(), cluster, _ -> load.loop().run(LEAD_IN_SECONDS, timing.seconds));
+          samples.add(turns.take(experiment, round, timing.wholeSeconds(), entrant));
+        });
+    return samples;
+  }
+
+  private void transfers(Testbed testbed, Turns turns, FlotillaAccounts flotilla, AccountBook book)
+      throws IOException, InterruptedException {
+    double warmUp = timing.warmup * RIVALS_WARM_UP;
+    try (TransferTurns systems = new TransferTurns(book, turns, timing, testbed.log)) {
+      systems.add(Subject.FLOTILLA, flotilla.cluster(), flotilla, timing.seconds);
+      if (installed.contains(ETCD)) {
+        Deployment members = testbed.get(Kind.ETCD);
+        AccountStore store = new EtcdAccounts(members);
+        book.createIn(store);
+        systems.add(Subject.ETCD, members, store, warmUp);
+      }
+      if (installed.contains(MONGODB)) {
+        Deployment servers = testbed.start(Kind.MONGODB, mongo);
+        AccountStore store = MongoStarter.connect(testbed.environment, servers.servers);
+        book.createIn(store);
+        systems.add(Subject.MONGODB, servers, store, warmUp);
+      }
+      systems.measure();
+    }
+  }
+
+  @Override
+  protected String remarks(StoredRun run) {
+    return TransactionsPage.targets(run);
+  }
+}
