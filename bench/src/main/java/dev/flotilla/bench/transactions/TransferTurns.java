@@ -68,11 +68,21 @@ final class TransferTurns implements AutoCloseable {
     return sample;
   }
 
-  /** Flotilla's client belongs to its other loads too. */
+  /**
+   * A client may take leave of its servers, so they go on first. Flotilla's client stays open,
+   * because it belongs to the other loads too.
+   */
   @Override
-  public void close() {
-    rivals.stream()
-        .filter(rival -> rival.subject != Subject.FLOTILLA)
-        .forEach(rival -> rival.store.close());
+  public void close() throws IOException {
+    try {
+      for (Rival rival : rivals) {
+        rival.servers.proceed();
+        if (rival.subject != Subject.FLOTILLA) {
+          rival.store.close();
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }
