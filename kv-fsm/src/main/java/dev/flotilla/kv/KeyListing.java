@@ -8,6 +8,7 @@ import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.List;
+import dev.flotilla.proto.kv.v1.LockedKey;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
@@ -87,9 +88,19 @@ final class KeyListing {
     if (lock != null) {
       return result.getKeysCount() > 0
           ? result.setNextKey(lock.key()).build()
-          : result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
+          : result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(met(lock)).build();
     }
     return truncated ? result.setNextKey(names.getLast()).build() : result.build();
+  }
+
+  /**
+   * The retry passes the locks with higher numbers. Other keys of the slot may have such locks by
+   * now, and those may have committed, so the number is the slot's present revision.
+   */
+  private LockedKey.Builder met(KeyLock lock) {
+    LockedKey.Builder met = lock.toProto().toBuilder();
+    met.getLockBuilder().setNumber(state.revision(lock.lock().getSlot()));
+    return met;
   }
 
   /**

@@ -128,6 +128,21 @@ final class MeetingLocksTest {
   }
 
   @Test
+  void aListWaitsForEveryLockThatWasThereWhenItBegan() {
+    CommandResult first = replica.apply(prepare(FIRST, put("{t}a", "")));
+    // Its transaction may have committed, and its caller may be the one who lists.
+    CommandResult second = replica.apply(prepare(SECOND, put("{t}b", "")));
+    QueryResult refusal = replica.query(list("", 10));
+    Query retry = list("", 10).toBuilder().setMetLock(refusal.getLocked().getLock()).build();
+
+    replica.apply(resolve(FIRST, first));
+    assertThat(replica.query(retry).getNextKey()).isEqualTo(utf8("{t}b"));
+
+    replica.applyEntry(resolve(SECOND, second), prepare(attempt(30, "anchor"), delete("{t}a")));
+    assertThat(replica.query(retry).getKeysCount()).isEqualTo(2);
+  }
+
+  @Test
   void aLockedKeyExpiresOnlyAfterItsLock() {
     replica.applyEntry(putFor("k", "v", 100), prepare(FIRST, read("k")));
     assertThat(replica.value("k")).isEqualTo("v");
