@@ -1,6 +1,7 @@
 package dev.flotilla.proto.operation;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.level.Levels;
@@ -195,6 +196,17 @@ public enum CommandOperation implements Operation<Command> {
       case ASSIGN_SLOTS -> ASSIGN_SLOTS;
       case OP_NOT_SET -> UNKNOWN;
     };
+  }
+
+  /** The level of an encoded command; 0 for one that every release refuses. */
+  public static int levelOf(ByteString bytes) {
+    try {
+      Command command = Command.parseFrom(bytes);
+      CommandOperation operation = of(command);
+      return operation == UNKNOWN ? 0 : operation.level(command);
+    } catch (InvalidProtocolBufferException e) {
+      return 0;
+    }
   }
 
   @Override

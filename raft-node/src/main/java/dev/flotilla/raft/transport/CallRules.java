@@ -22,6 +22,11 @@ public interface CallRules {
     return null;
   }
 
+  /** Why a request cannot be served yet, so that its client should retry; null if it can. */
+  default @Nullable String postponement(Request request) {
+    return null;
+  }
+
   /**
    * Whether the control plane has ordered changes of members. A caller that is otherwise not
    * trusted may then ask for those for which {@link #isOrdered} holds.

@@ -7,6 +7,7 @@ import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LayoutRequest;
 import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
@@ -162,26 +163,30 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     private RequestBatch refuseInvalid(RequestBatch batch) {
       boolean allValid = true;
       for (Request request : batch.getRequestsList()) {
-        allValid &= refusalReason(request) == null;
+        allValid &= refusal(request) == null;
       }
       if (allValid) {
         return batch;
       }
       RequestBatch.Builder rest = RequestBatch.newBuilder();
       for (Request request : batch.getRequestsList()) {
-        String reason = refusalReason(request);
-        if (reason == null) {
+        Reply.Builder refusal = refusal(request);
+        if (refusal == null) {
           rest.addRequests(request);
         } else {
-          stream.reply(
-              ReplyOutbox.refusal(
-                      Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_MALFORMED, reason)
-                  .setId(request.getId())
-                  .build());
+          stream.reply(refusal.setId(request.getId()).build());
         }
       }
       stream.flush();
       return rest.build();
+    }
+
+    private Reply.@Nullable Builder refusal(Request request) {
+      String reason = refusalReason(request);
+      ErrorCode code =
+          reason != null ? ErrorCode.ERROR_CODE_MALFORMED : ErrorCode.ERROR_CODE_OVERLOADED;
+      reason = reason != null ? reason : rules.postponement(request);
+      return reason == null ? null : ReplyOutbox.refusal(Outcome.OUTCOME_NOT_APPLIED, code, reason);
     }
 
     private @Nullable String refusalReason(Request request) {

@@ -8,6 +8,7 @@ import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
@@ -51,6 +52,7 @@ final class ClientServiceTest {
 
   private static final int DATA = 1;
   private static final int META = 2;
+  private static final int NOT_READY = 3;
 
   private static final ClusterLayout LAYOUT = ClusterLayout.newBuilder().setClusterId("c1").build();
 
@@ -59,6 +61,11 @@ final class ClientServiceTest {
         @Override
         public @Nullable String refusal(Request request, int level, boolean privileged) {
           return privileged || request.getGroup() != META ? null : "not for programs";
+        }
+
+        @Override
+        public @Nullable String postponement(Request request) {
+          return request.getGroup() == NOT_READY ? "not yet" : null;
         }
       };
 
@@ -79,6 +86,17 @@ final class ClientServiceTest {
     assertThat(submitted).extracting(Request::getId).containsExactly(1L, 3L);
     await().until(() -> !replies.isEmpty());
     assertThat(replies).extracting(Reply::getId).containsExactly(2L);
+  }
+
+  @Test
+  void aPostponedRequestGetsAnErrorThatClientsRetry() {
+    send(Attributes.EMPTY, command(1, NOT_READY), command(2, DATA), command(3, 0));
+
+    assertThat(submitted).extracting(Request::getId).containsExactly(2L);
+    await().until(() -> replies.size() == 2);
+    assertThat(replies)
+        .extracting(Reply::getError)
+        .containsExactly(ErrorCode.ERROR_CODE_OVERLOADED, ErrorCode.ERROR_CODE_MALFORMED);
   }
 
   private Attributes program() throws Exception {

@@ -6,10 +6,10 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.ReplicaMove;
-import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Query;
@@ -17,7 +17,6 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.transport.CallRules;
 import dev.flotilla.range.KeyInterval;
 import java.util.Optional;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,10 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param meta the id of that group
  * @param state the newest that the node knows
- * @param format of the node's folder
  */
-public record MetaRules(int meta, Supplier<Optional<ClusterState>> state, IntSupplier format)
-    implements CallRules {
+public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implements CallRules {
   private static final KeyInterval LAYOUT_KEYS =
       KeyInterval.ofPrefix(ByteString.copyFromUtf8(StateKeys.PREFIX));
 
@@ -54,10 +51,6 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state, IntSup
       return "this cluster moves slots between its groups, which the client of Flotilla 0.1 cannot"
           + " follow: update the jar to 0.2.0 or later";
     }
-    String tooNew = request.hasCommand() ? tooNew(request) : null;
-    if (tooNew != null) {
-      return tooNew;
-    }
     if (privileged
         || request.getGroup() != meta
         || (request.hasQuery() && readsLayoutOnly(request.getQuery()))) {
@@ -67,35 +60,24 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state, IntSup
   }
 
   /**
-   * A replica of an earlier release would execute such a command differently, and diverge. The
-   * folder's format counts, because a router may learn of a new level before this node does: an
-   * upgrade raises all formats first, once every member runs the new release.
+   * A replica of an earlier release would execute a command of a later level differently, and
+   * diverge. A router may learn of a new level before this node does, so its retry can pass.
    */
-  private @Nullable String tooNew(Request request) {
-    if (format.getAsInt() >= Levels.NEWEST) {
+  @Override
+  public @Nullable String postponement(Request request) {
+    ClusterState known = request.hasCommand() ? state.get().orElse(null) : null;
+    if (known == null || known.level() >= Levels.NEWEST) {
       return null;
     }
-    ClusterState known = state.get().orElse(null);
-    GroupSpec spec = known == null ? null : known.specs().get(request.getGroup());
-    if (known == null || spec == null || spec.getKind() != GroupKind.GROUP_KIND_KV) {
+    GroupLayout group = known.groups().get(request.getGroup());
+    if (group == null || group.getKind() != GroupKind.GROUP_KIND_KV) {
       return null;
     }
-    int needed = levelOf(request.getCommand());
-    return needed <= Math.max(known.level(), format.getAsInt())
+    int needed = CommandOperation.levelOf(request.getCommand());
+    return needed <= known.level()
         ? null
         : "this command needs level %d and the cluster has %d; run flotilla upgrade finalize"
             .formatted(needed, known.level());
-  }
-
-  /** 0 for a command that every release refuses. */
-  private static int levelOf(ByteString bytes) {
-    try {
-      Command command = Command.parseFrom(bytes);
-      CommandOperation operation = CommandOperation.of(command);
-      return operation == CommandOperation.UNKNOWN ? 0 : operation.level(command);
-    } catch (InvalidProtocolBufferException e) {
-      return 0;
-    }
   }
 
   /** The group meta also holds the hashes of passwords and tokens. */

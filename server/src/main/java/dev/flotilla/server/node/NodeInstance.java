@@ -142,8 +142,7 @@ public final class NodeInstance {
                   node.handler(),
                   network,
                   config.adminFromAnywhere(),
-                  new MetaRules(
-                      layout.current().config().meta().id(), layout::state, folder.level()::format),
+                  new MetaRules(layout.current().config().meta().id(), layout::state),
                   health,
                   backups.source(),
                   backups.cuts(),

@@ -14,7 +14,6 @@ import dev.flotilla.proto.control.v1.ReplicaMove;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
@@ -30,8 +29,7 @@ final class MetaRulesTest {
 
   private ClusterState state =
       FileLayout.genesis(new LocalLayout(8_080, 1, 3).config("c", Path.of("/data"))).state();
-  private int format = Levels.V0_3;
-  private final MetaRules rules = new MetaRules(META, () -> Optional.of(state), () -> format);
+  private final MetaRules rules = new MetaRules(META, () -> Optional.of(state));
 
   private boolean mayRead(Query.Builder query) {
     Request request =
@@ -106,13 +104,13 @@ final class MetaRulesTest {
     assertThat(refusal(1, command)).contains("needs level 5");
     assertThat(refusal(META, command)).as("its commands are other messages").isNull();
 
-    format = Levels.V0_4;
+    state = new StateChange(state).put(ClusterLevel.newBuilder().setLevel(5).build()).result();
     assertThat(refusal(1, command)).isNull();
   }
 
   private String refusal(int group, Command.Builder command) {
     Request.Builder request = Request.newBuilder().setCommand(command.build().toByteString());
-    return rules.refusal(request.setGroup(group).build(), Levels.V0_4, true);
+    return rules.postponement(request.setGroup(group).build());
   }
 
   private static Request get(String key, int maxValueBytes) {
