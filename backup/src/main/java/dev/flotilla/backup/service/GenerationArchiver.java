@@ -154,7 +154,9 @@ final class GenerationArchiver {
     if (!spoolWasFull) {
       ArchivedCut cut = null;
       try {
-        cut = session.archived(cut());
+        Cut taken = cut();
+        collector.noteGroups(taken);
+        cut = session.archived(taken);
         refreshLevel();
       } catch (SourceException e) {
         noCut = e;

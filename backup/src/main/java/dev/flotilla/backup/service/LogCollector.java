@@ -1,5 +1,6 @@
 package dev.flotilla.backup.service;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.write.BackupJob;
@@ -9,8 +10,15 @@ import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.archive.v1.GroupEntries;
 import dev.flotilla.proto.archive.v1.LogSegment;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.raft.v1.Entry;
+import dev.flotilla.proto.raft.v1.EntryKind;
+import dev.flotilla.proto.source.v1.Cut;
+import dev.flotilla.proto.source.v1.CutGroup;
 import dev.flotilla.proto.source.v1.LogPage;
+import dev.flotilla.raft.request.CommandFrame;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -18,8 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Copies the groups' logs and the cuts into the spool. One thread collects; any may ask. */
@@ -44,6 +54,7 @@ final class LogCollector {
   private SortedMap<Integer, CutPosition> positions = new TreeMap<>();
   private long segmentBytes;
   private int level;
+  private Set<Integer> kvGroups = Set.of();
 
   /** Why a group was not read in this round. */
   private @Nullable SourceException unread;
@@ -76,6 +87,15 @@ final class LogCollector {
     return newestChain;
   }
 
+  /** Learns the kinds of the groups. */
+  void noteGroups(Cut cut) {
+    kvGroups =
+        cut.getGroupsList().stream()
+            .filter(group -> group.getKind() == GroupKind.GROUP_KIND_KV)
+            .map(CutGroup::getGroup)
+            .collect(Collectors.toSet());
+  }
+
   void endChain(String reason) {
     end = null;
     gapReason = reason;
@@ -87,12 +107,13 @@ final class LogCollector {
    * entries, but the cut is left out.
    *
    * @param cut just taken; null when none could be
+   * @param clusterLevel when the cluster was last asked
    * @param afterSegment runs after each full segment, so that nodes can compact during a long round
    * @throws OtherHistoryException before anything of that history is spooled
    */
   void collect(@Nullable ArchivedCut cut, int clusterLevel, Runnable afterSegment)
       throws IOException {
-    level = clusterLevel;
+    level = Math.max(level, clusterLevel);
     unread = null;
     ChainEnd from = end;
     if (from != null) {
@@ -276,6 +297,22 @@ final class LogCollector {
     }
     positions.put(group, position.build());
     segmentBytes += page.getSerializedSize();
+    if (level < Levels.NEWEST && kvGroups.contains(group)) {
+      page.getEntriesList().forEach(this::raiseLevel);
+    }
+  }
+
+  /** The cluster may have been finalized since it was asked. Release 0.3 must refuse its log. */
+  private void raiseLevel(Entry entry) {
+    if (entry.getKind() != EntryKind.ENTRY_KIND_COMMAND) {
+      return;
+    }
+    byte[] frame = entry.getPayload().toByteArray();
+    if (CommandFrame.isFromClients(frame)) {
+      for (byte[] command : CommandFrame.decode(frame)) {
+        level = Math.max(level, CommandOperation.levelOf(ByteString.copyFrom(command)));
+      }
+    }
   }
 
   private void flush() throws IOException {
