@@ -21,6 +21,7 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
     if (!workload.isIdle()) {
       missing.add("operations are still under way");
     }
+    missing.addAll(workload.unfinished());
     if (control != null) {
       missing.addAll(control.missing());
     }

@@ -42,7 +42,9 @@ public record Scenario(
     /** The service of {@code backup run}, and a chain of writes. */
     BACKUPS,
     /** Clients send their writes in batches. */
-    BATCHES
+    BATCHES,
+    /** More clients send transactions. */
+    TRANSACTIONS
   }
 
   public Scenario {

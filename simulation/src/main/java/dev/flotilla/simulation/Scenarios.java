@@ -49,6 +49,9 @@ public final class Scenarios {
     if (profile == Profile.BACKUP) {
       return BackupScenarios.draw(seed, profile);
     }
+    if (profile == Profile.TRANSACTIONS) {
+      return TxnScenarios.draw(seed);
+    }
     if (profile == Profile.BATCHES) {
       return ElasticScenarios.draw(seed, profile).with(Scenario.Service.BATCHES);
     }
@@ -199,6 +202,8 @@ public final class Scenarios {
     BACKUP(Store.BOTH, backupFaults(), true),
     /** As {@link #ELASTIC}, with writes in batches. */
     BATCHES(Store.BOTH, ELASTIC.faults, true),
+    /** As {@link #ELASTIC}, {@link #BATCHES} or {@link #BACKUP}, with transactions. */
+    TRANSACTIONS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /**
      * As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has
      * many groups.

@@ -8,9 +8,11 @@ import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.control.SimulatedPlacement;
 import dev.flotilla.simulation.faults.ControlFaults;
 import dev.flotilla.simulation.faults.Nemesis;
+import dev.flotilla.simulation.faults.TxnFaults;
 import dev.flotilla.simulation.workload.ElasticWorkload;
 import dev.flotilla.simulation.workload.KvWorkload;
 import dev.flotilla.simulation.workload.MvccWorkload;
+import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.workload.Workload;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
@@ -88,8 +90,16 @@ public final class Simulation {
               : null;
       this.control =
           new SimulatedControlPlane(world, meta, machines.kvSettings().toProto(), placement);
-      this.backups = backedUp ? new SimulatedBackups(world, control, meta) : null;
-      controlFaults = new ControlFaults(world, control, elastic::saturate, backups);
+      TxnWorkload transactions = null;
+      TxnFaults txnFaults = null;
+      if (scenario.services().contains(Scenario.Service.TRANSACTIONS)) {
+        transactions = elastic.addTransactions(scenario.workload());
+        txnFaults = new TxnFaults(world, control);
+        world.setFilter(txnFaults);
+        control.hurryMoves();
+      }
+      this.backups = backedUp ? new SimulatedBackups(world, control, meta, transactions) : null;
+      controlFaults = new ControlFaults(world, control, elastic::saturate, backups, txnFaults);
     } else {
       this.control = null;
       this.backups = null;

@@ -151,18 +151,4 @@ class SerializabilityCheckerTest {
     begin(new Append("x", "a"));
     assertThatThrownBy(this::kinds).hasMessage("x is given a twice");
   }
-
-  @Test
-  void findsOneStaleReadAmongAHundredThousandTransactions() {
-    List<Transaction> history = SerialOrders.legal(new SplittableRandom(1), 100_000, 4, 100);
-    history.add(
-        new Transaction(
-            -1, List.of(read("k3")), 2_000_000, 2_000_001, Transaction.Ending.COMMITTED));
-    Report report = SerializabilityChecker.check(history);
-    assertThat(report.effective()).isGreaterThan(80_000);
-    assertThat(report.anomalies().getLast().kind()).isEqualTo(Kind.CYCLE);
-    assertThat(report.anomalies())
-        .allSatisfy(
-            found -> assertThat(found.transactions()).hasSize(2).contains(history.getLast()));
-  }
 }

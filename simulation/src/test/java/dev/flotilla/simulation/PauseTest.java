@@ -7,6 +7,7 @@ import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.KvCommandChecker;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.check.SlotOwnership;
+import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.World;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 final class PauseTest {
   private final Scenario scenario = Scenarios.draw(1, Scenarios.Profile.CALM);
   private final SlotOwnership owners = new SlotOwnership(new Marks(), new MetaChecker(new Marks()));
+  private final KeyHistory keys = new KeyHistory();
   private final World world =
       new World(
           scenario.seed(),
@@ -24,7 +26,9 @@ final class PauseTest {
           observed ->
               new InvariantChecker(
                   observed,
-                  group -> new KvCommandChecker(group, new Marks(), owners, new KeyHistory()),
+                  group ->
+                      new KvCommandChecker(
+                          group, new Marks(), owners, keys, new TxnChecker(observed, owners, keys)),
                   _ -> false));
   private final Host host = world.host(1);
 

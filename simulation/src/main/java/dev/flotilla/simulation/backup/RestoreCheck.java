@@ -30,6 +30,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.model.MvccRequests;
+import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.workload.WriteChain.Write;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
@@ -52,6 +53,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores cuts into clusters of one to four groups. Each must have a gapless prefix of the chain,
@@ -68,11 +70,18 @@ final class RestoreCheck {
   private final Archive archive;
   private final CommittedLogs logs;
   private final List<Write> writes;
+  private final @Nullable TxnWorkload transactions;
   private final SplittableRandom random;
   private final Map<Integer, ClusterState> founded = new TreeMap<>();
   private long nowMicros;
 
-  RestoreCheck(World world, Archive archive, CommittedLogs logs, List<Write> writes) {
+  RestoreCheck(
+      World world,
+      Archive archive,
+      CommittedLogs logs,
+      List<Write> writes,
+      @Nullable TxnWorkload transactions) {
+    this.transactions = transactions;
     this.world = world;
     this.archive = archive;
     this.logs = logs;
@@ -93,10 +102,11 @@ final class RestoreCheck {
       BitSet found;
       if (archived.remove(CutFormat.archived(taken.cut()))) {
         world.marks().hit(Mark.CUT_RESTORED_FROM_ARCHIVE);
-        found = restore(archive.choose(new RestoreGoal.Label(label), generations), workspace);
+        found =
+            restore(archive.choose(new RestoreGoal.Label(label), generations), taken, workspace);
       } else {
         world.marks().hit(Mark.CUT_RESTORED_FROM_LOGS);
-        found = rebuild(replay(taken.cut(), workspace), label, workspace);
+        found = rebuild(replay(taken.cut(), workspace), label, taken, workspace);
       }
       checkPrefix(taken, found);
     }
@@ -104,16 +114,18 @@ final class RestoreCheck {
       throw new Violation("the archive has only cuts that were taken", archived.toString());
     }
     RestorePoint end = archive.choose(new RestoreGoal.End(), generations);
-    if (restore(end, Workspace.inMemory(new SimulatedDisk())).cardinality() != writes.size()) {
+    if (restore(end, null, Workspace.inMemory(new SimulatedDisk())).cardinality()
+        != writes.size()) {
       throw new Violation("the end of the archive has all that was archived", end.cut().toString());
     }
     world.marks().hit(Mark.END_RESTORED);
   }
 
-  private BitSet restore(RestorePoint point, Workspace workspace) throws IOException {
+  private BitSet restore(RestorePoint point, @Nullable TakenCut cut, Workspace workspace)
+      throws IOException {
     try (ReplayedGroups groups =
         ReplayedGroups.of(archive, point, workspace, ProgressMeter.silent())) {
-      return rebuild(groups.all(), point.cut().getMillis(), workspace);
+      return rebuild(groups.all(), point.cut().getMillis(), cut, workspace);
     }
   }
 
@@ -129,8 +141,13 @@ final class RestoreCheck {
     return groups;
   }
 
-  /** Returns the numbers of the writes that the new cluster has. */
-  private BitSet rebuild(List<Replay> old, long labelMillis, Workspace workspace)
+  /**
+   * Returns the numbers of the writes that the new cluster has.
+   *
+   * @param cut null for the end of the archive, which may have half a transaction
+   */
+  private BitSet rebuild(
+      List<Replay> old, long labelMillis, @Nullable TakenCut cut, Workspace workspace)
       throws IOException {
     int count = 1 + random.nextInt(4);
     List<KvCopy> sharded =
@@ -139,12 +156,13 @@ final class RestoreCheck {
     world
         .marks()
         .hitIf(sharded.stream().anyMatch(it -> !it.frozen().isEmpty()), Mark.CUT_WITH_FROZEN_SLOTS);
+    world.marks().hitIf(sharded.stream().anyMatch(it -> it.lockedKeys() > 0), Mark.CUT_WITH_LOCKS);
     ClusterState state = founded.computeIfAbsent(count, RestoreCheck::clusterOf);
     nowMicros += MICROS_BETWEEN_RESTORES;
     Rebuild.Options options =
         new Rebuild.Options(nowMicros, labelMillis, 0, false, random.nextLong() | 1);
     RestoredCluster cluster = Rebuild.of(old, state, options, workspace, ProgressMeter.silent());
-    Map<Integer, StateMachine> machines = new TreeMap<>();
+    SortedMap<Integer, StateMachine> machines = new TreeMap<>();
     for (RestoredCluster.Group group : cluster.groups()) {
       machines.put(
           group.layout().getId(),
@@ -166,6 +184,13 @@ final class RestoreCheck {
           ChainReader.has(owner.apply(write), write)
               .orElseThrow(
                   () -> new Violation("a restored cluster serves all slots", write.toString())));
+    }
+    if (transactions != null && cut != null) {
+      new RestoredTransactions(
+              transactions,
+              world.marks(),
+              slot -> Objects.requireNonNull(machines.get(state.slots().groupOf(slot))))
+          .check(cut, machines.headMap(Topology.KEYSPACE).values());
     }
     checkNumbers(machines, owner);
     return found;
@@ -236,7 +261,7 @@ final class RestoreCheck {
         dev.flotilla.proto.mvcc.v1.CommandResult.parser(), apply(machine, command.toByteArray()));
   }
 
-  private static byte[] apply(StateMachine machine, byte[] command) {
+  static byte[] apply(StateMachine machine, byte[] command) {
     AppliedPosition last = machine.applied();
     CommittedEntry entry =
         new CommittedEntry(

@@ -14,6 +14,7 @@ import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
+import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.workload.WriteChain;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** The real service of {@code backup run}, the chain of writes, and the checks of both. */
 public final class SimulatedBackups {
@@ -35,6 +37,7 @@ public final class SimulatedBackups {
 
   private final World world;
   private final WriteChain chain;
+  private final @Nullable TxnWorkload transactions;
   private final CommittedLogs logs = new CommittedLogs();
   private final SimulatedSource source;
   private final AgentClock clock;
@@ -50,7 +53,15 @@ public final class SimulatedBackups {
   /** When each task is due; the first also when the agent starts again. */
   private long[] dueNanos = {RESTART_NANOS};
 
-  public SimulatedBackups(World world, SimulatedControlPlane plane, MetaChecker meta) {
+  /**
+   * @param transactions null when no client sends any
+   */
+  public SimulatedBackups(
+      World world,
+      SimulatedControlPlane plane,
+      MetaChecker meta,
+      @Nullable TxnWorkload transactions) {
+    this.transactions = transactions;
     this.world = world;
     this.chain = new WriteChain(world);
     this.source = new SimulatedSource(world, plane, meta, new BackupNodes(world, plane, chain));
@@ -183,7 +194,8 @@ public final class SimulatedBackups {
         runUntil(world.timeline().nowNanos() + POLL_NANOS, cluster);
       }
       if (world.violation() == null) {
-        new RestoreCheck(world, target.archive(), logs, chain.writes()).check(source.cuts());
+        new RestoreCheck(world, target.archive(), logs, chain.writes(), transactions)
+            .check(source.cuts());
       }
     } catch (IOException e) {
       throw new Violation("every cut can be restored", e.toString(), e);

@@ -51,6 +51,10 @@ public final class KeyHistory {
 
   final Map<Caller, Effect> effects = new HashMap<>();
   private final SortedMap<ByteString, List<Change>> byKey = new TreeMap<>(RangeOrder.BYTES);
+
+  /** Changes of transactions that have taken effect, and that still wait in their locks. */
+  private final Map<ByteString, Change> unresolved = new HashMap<>();
+
   private final Set<String> puts = new HashSet<>();
   private final Set<ByteString> counted = new HashSet<>();
   private long count;
@@ -82,7 +86,18 @@ public final class KeyHistory {
     if (isPut && !puts.add(write)) {
       throw new Violation("a request takes effect once", "g" + group + " has repeated " + write);
     }
-    byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(new Change(++count, group, event));
+    Change decided = unresolved.remove(key);
+    long number = decided == null ? ++count : decided.number();
+    byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(new Change(number, group, event));
+  }
+
+  /** A change counts for lists from now on. Watchers see it when it is {@linkplain #add added}. */
+  void decided(Event event) {
+    ByteString key = event.getKv().getKey();
+    if (key.startsWith(CHECKED)) {
+      byKey.computeIfAbsent(key, _ -> new ArrayList<>());
+      unresolved.put(key, new Change(++count, 0, event));
+    }
   }
 
   /**
@@ -97,6 +112,10 @@ public final class KeyHistory {
     }
     byKey.forEach((key, changes) -> {
       ByteString value = listed.get(key);
+      Change decided = unresolved.get(key);
+      if (decided != null && decided.number() <= since) {
+        throw wrongList(key, value);
+      }
       for (Change change : changes.reversed()) {
         if (Objects.equals(change.value(), value)) {
           return;

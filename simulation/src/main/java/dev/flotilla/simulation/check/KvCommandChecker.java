@@ -13,7 +13,6 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.simulation.check.KeyHistory.Caller;
@@ -34,12 +33,16 @@ public final class KvCommandChecker implements CommandChecker {
   private final Marks marks;
   private final SlotOwnership owners;
   private final KeyHistory history;
+  private final TxnChecker transactions;
   private long clockMillis;
+  private long lastIndex;
 
   /** The events that watchers must see, excluding expirations. */
   private final List<Event> changes = new ArrayList<>();
 
-  public KvCommandChecker(int group, Marks marks, SlotOwnership owners, KeyHistory history) {
+  public KvCommandChecker(
+      int group, Marks marks, SlotOwnership owners, KeyHistory history, TxnChecker transactions) {
+    this.transactions = transactions;
     this.history = history;
     this.group = group;
     this.marks = marks;
@@ -49,6 +52,7 @@ public final class KvCommandChecker implements CommandChecker {
   @Override
   public void applied(CommittedEntry entry, List<byte[]> results) {
     clockMillis = Math.max(clockMillis, entry.stampMillis());
+    lastIndex = entry.index();
     for (int i = 0; i < results.size(); i++) {
       byte[] bytes = entry.commands().get(i);
       Command command = parse(Command.parser(), bytes);
@@ -72,6 +76,8 @@ public final class KvCommandChecker implements CommandChecker {
         }
       }
       case BATCH -> checkBatch(index, command, result);
+      case PREPARE, COMMIT, RESOLVE, FORGET, ABORT ->
+          transactions.stepped(group, index, command, result);
       case TICK -> marks.hit(Mark.KEY_EXPIRED);
       case OP_NOT_SET -> {}
       default -> checkAppliedOnce(index, keyOf(command), command, result);
@@ -106,7 +112,9 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   private void checkAppliedOnce(long index, ByteString key, Command command, CommandResult result) {
-    if (isFirstEffect(index, Slots.of(key.toByteArray()), command, result)) {
+    if (result.hasLocked()) {
+      transactions.metLock(key, Mark.WRITE_MET_LOCK);
+    } else if (isFirstEffect(index, Slots.of(key.toByteArray()), command, result)) {
       tookEffect(index, key, command, result);
     }
   }
@@ -114,6 +122,7 @@ public final class KvCommandChecker implements CommandChecker {
   private void tookEffect(long index, ByteString key, Command write, CommandResult result) {
     int slot = Slots.of(key.toByteArray());
     owners.used(slot, clockMillis);
+    transactions.written(group, index, key);
     if (result.getStatus() != Status.STATUS_OK) {
       return;
     }
@@ -177,25 +186,12 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   private void changed(long index, ByteString key, Command command, CommandResult result) {
-    KeyValue.Builder kv = KeyValue.newBuilder().setKey(key).setModRevision(index);
-    Event event =
-        switch (command.getOpCase()) {
-          case PUT -> put(kv.setValue(command.getPut().getValue()));
-          case ADD -> put(kv.setValue(ByteString.copyFromUtf8("" + result.getNumber())));
-          case DELETE ->
-              result.getExisted()
-                  ? Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build()
-                  : null;
-          default -> null;
-        };
-    if (event != null) {
+    Event change = PartWrites.change(key, command, result);
+    if (change != null) {
+      Event event = PartWrites.at(index, change);
       changes.add(event);
       history.add(group, event, command.hasPut());
     }
-  }
-
-  private static Event put(KeyValue.Builder kv) {
-    return Event.newBuilder().setKv(kv).build();
   }
 
   /** Changes at log indexes [from, next) to keys with the prefix. The keys must have no TTL. */
@@ -228,8 +224,13 @@ public final class KvCommandChecker implements CommandChecker {
     for (KeyInfo listed : answer.getKeysList()) {
       owners.answered(group, index, Slots.of(listed.getKey().toByteArray()), answer.getStatus());
     }
-    if (query.hasGet()) {
+    if (answer.hasLocked()) {
+      marks.hit(query.hasGet() ? Mark.READ_MET_LOCK : Mark.LIST_MET_LOCK);
+    } else if (query.hasGet()) {
       checkGet(node, index, query.getGet().getKey(), answer);
+      if (index == lastIndex) {
+        transactions.read(query, answer);
+      }
     }
   }
 

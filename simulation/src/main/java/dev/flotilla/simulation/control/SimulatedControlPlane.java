@@ -39,11 +39,12 @@ public final class SimulatedControlPlane {
   private final World world;
   private final MetaChecker meta;
   private final Genesis genesis;
-  private final MoveSettings moveSettings;
   private final StepInterceptor steps;
   private final Operator operator;
   private final @Nullable SimulatedPlacement placement;
   private final Map<Integer, SimulatedNodeControl> nodes = new TreeMap<>();
+
+  private MoveSettings moveSettings;
 
   /** Of the last state whose table was found equal to the ring. */
   private long settledRevision;
@@ -81,6 +82,22 @@ public final class SimulatedControlPlane {
         16L << 10 << random.nextInt(8),
         2_000L << random.nextInt(5),
         MoveSettings.DEFAULT.freezeLimit());
+  }
+
+  /** Makes moves large and lifts their rate limits, so that they end while the load lasts. */
+  public void hurryMoves() {
+    MoveSettings usual = MoveSettings.DEFAULT;
+    moveSettings =
+        new MoveSettings(
+            8_192,
+            usual.maxBytes(),
+            moveSettings.parallelMoves(),
+            moveSettings.pageBytes(),
+            usual.backlogBytes(),
+            usual.trimRecords(),
+            usual.bytesPerSecond(),
+            usual.recordsPerSecond(),
+            usual.freezeLimit());
   }
 
   NodeSpec node(int id) {
@@ -123,6 +140,7 @@ public final class SimulatedControlPlane {
   public void heal() {
     steps.heal();
     stopExtraDrivers();
+    stopHastyResolvers();
     if (placement != null) {
       placement.healed();
       operator.releasePlanner();
@@ -151,6 +169,15 @@ public final class SimulatedControlPlane {
 
   public void stopExtraDrivers() {
     nodes.values().forEach(SimulatedNodeControl::stopExtraDriver);
+  }
+
+  /** Starts a second resolver in each node process, which waits only so long. */
+  public void startHastyResolvers(int patienceMillis) {
+    nodes.values().forEach(node -> node.startHastyResolver(patienceMillis));
+  }
+
+  public void stopHastyResolvers() {
+    nodes.values().forEach(SimulatedNodeControl::stopHastyResolver);
   }
 
   /** What keeps the cluster from being as its operator wants it; empty once it is. */

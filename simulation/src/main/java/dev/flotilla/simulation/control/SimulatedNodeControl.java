@@ -49,6 +49,8 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   /** A driver that runs whether or not this node leads {@code meta}. */
   private @Nullable ClusterDriver extraDriver;
 
+  private @Nullable LockResolver hastyResolver;
+
   /**
    * @param saved the last layout that the node's previous process knew
    */
@@ -134,6 +136,18 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
       world.marks().hitIf(world.leader(Topology.META) != null, Mark.TWO_DRIVERS);
       extraDriver = newDriver();
       extraDriver.update(state);
+    }
+  }
+
+  void startHastyResolver(int patienceMillis) {
+    stopHastyResolver();
+    hastyResolver = HastyResolver.start(this, process, patienceMillis);
+  }
+
+  void stopHastyResolver() {
+    if (hastyResolver != null) {
+      hastyResolver.close();
+      hastyResolver = null;
     }
   }
 

@@ -28,18 +28,22 @@ public final class ControlFaults {
   private final SimulatedControlPlane plane;
   private final Saturation saturation;
   private final @Nullable BackupFaults backups;
+  private final @Nullable TxnFaults transactions;
 
   /** Ends the skews that last. */
   private final List<Runnable> skews = new ArrayList<>();
 
   /**
    * @param backups null when the cluster is not backed up
+   * @param transactions null when no client sends any
    */
   public ControlFaults(
       World world,
       SimulatedControlPlane plane,
       Saturation saturation,
-      @Nullable SimulatedBackups backups) {
+      @Nullable SimulatedBackups backups,
+      @Nullable TxnFaults transactions) {
+    this.transactions = transactions;
     this.backups = backups == null ? null : new BackupFaults(world, plane.steps(), backups);
     this.world = world;
     this.plane = plane;
@@ -48,6 +52,10 @@ public final class ControlFaults {
 
   void inject(Fault fault, Host host, Nemesis nemesis) {
     Operator operator = plane.operator();
+    if (fault.kind().needsTransactions()) {
+      Objects.requireNonNull(transactions).inject(fault, nemesis);
+      return;
+    }
     if (fault.kind().needsBackups()) {
       Objects.requireNonNull(backups).inject(fault, host, nemesis);
       return;
@@ -157,6 +165,9 @@ public final class ControlFaults {
     skews.forEach(Runnable::run);
     if (backups != null) {
       backups.heal();
+    }
+    if (transactions != null) {
+      transactions.heal();
     }
   }
 }

@@ -153,14 +153,33 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** The wall clock of the backup's agent is amount days ahead, or behind, for the duration. */
     AGENT_CLOCK_WRONG,
     /** Each backup that is completed meanwhile has a flipped bit, until the fault ends. */
-    BACKUPS_DAMAGED;
+    BACKUPS_DAMAGED,
+
+    // The kinds below need transactions.
+
+    /** The next process that reaches a step is killed there; {@link TxnStep} gives the amount. */
+    COORDINATOR_DIES,
+    /** The same, but it is only suspended. */
+    COORDINATOR_STALLS,
+    /** Amount percent of the steps of transactions are delayed, or left in doubt and repeated. */
+    TXN_TROUBLE,
+    /** A second resolver on each node ends the locks that are amount milliseconds old. */
+    HASTY_RESOLVERS,
+    /** From just before the next move freezes its slots, every Resolve is held back. */
+    RESOLVES_HELD_IN_MOVE,
+    /** All disks have less room than their reserve. */
+    DISKS_IN_RESERVE;
+
+    public boolean needsTransactions() {
+      return compareTo(COORDINATOR_DIES) >= 0;
+    }
 
     public boolean needsBackups() {
-      return compareTo(CLOCKS_AHEAD) >= 0;
+      return compareTo(CLOCKS_AHEAD) >= 0 && !needsTransactions();
     }
 
     public boolean needsPlanner() {
-      return compareTo(DEATH) >= 0 && !needsBackups();
+      return compareTo(DEATH) >= 0 && compareTo(CLOCKS_AHEAD) < 0;
     }
 
     public boolean needsControlPlane() {

@@ -106,6 +106,20 @@ public record FaultPlanner(
     return faults;
   }
 
+  /** Draws the faults that are added to those of another profile when transactions run. */
+  public List<Fault> drawForTransactions() {
+    List<Fault> faults = new ArrayList<>();
+    for (Kind kind : Kind.values()) {
+      if (kind.needsTransactions() && random.nextInt(3) > 0) {
+        int most = kind == Kind.COORDINATOR_DIES ? 8 : 2;
+        for (int left = 1 + random.nextInt(most); left > 0; left--) {
+          faults.add(draw(kind));
+        }
+      }
+    }
+    return faults;
+  }
+
   private Fault draw(Kind kind) {
     int at = fromMillis + random.nextInt(toMillis - fromMillis);
     int group = pick(topology.groups().keySet());
@@ -117,6 +131,8 @@ public record FaultPlanner(
           case LEADER_DESERTED -> 500 + random.nextInt(1_000);
           case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW, TARGET_DOWN -> 500 + random.nextInt(5_000);
           case AGENT_CLOCK_WRONG, BACKUPS_DAMAGED -> 2_000 + random.nextInt(5_000);
+          case TXN_TROUBLE, HASTY_RESOLVERS -> 1_000 + random.nextInt(6_000);
+          case COORDINATOR_STALLS, DISKS_IN_RESERVE -> 50 + random.nextInt(3_500);
           default -> duration();
         };
     int amount =
@@ -147,6 +163,10 @@ public record FaultPlanner(
           case CLOCKS_AHEAD -> 1 + random.nextInt(2);
           case AGENT_CLOCK_WRONG -> random.nextBoolean() ? 30 : -30;
           case BACKUPS_DAMAGED -> 0;
+          case COORDINATOR_DIES, COORDINATOR_STALLS -> random.nextInt(TxnStep.AMOUNTS);
+          case TXN_TROUBLE -> 2 + random.nextInt(30);
+          case HASTY_RESOLVERS -> random.nextInt(300);
+          case RESOLVES_HELD_IN_MOVE, DISKS_IN_RESERVE -> 0;
           case AGENT_KILLED -> 1 + random.nextInt(12);
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The clients of a cluster whose slots move: those of both kinds of group, and lists, watches and
@@ -35,6 +36,7 @@ public final class ElasticWorkload extends Workload {
   private final MvccWorkload mvcc;
   private final List<SequentialClient> clients = new ArrayList<>();
   private final KeyWatchClient watch;
+  private @Nullable TxnWorkload transactions;
   private int saturatingWrites;
 
   /**
@@ -65,6 +67,17 @@ public final class ElasticWorkload extends Workload {
   public void sendBatches() {
     Batches batches = new Batches(world, kv.keys);
     kv.clients().forEach(client -> client.sendWith(batches::send));
+  }
+
+  public TxnWorkload addTransactions(WorkloadPlan plan) {
+    transactions = new TxnWorkload(world, plan, kv.transactions);
+    clients.addAll(transactions.clients());
+    return transactions;
+  }
+
+  @Override
+  public List<String> unfinished() {
+    return transactions == null ? List.of() : transactions.unfinished();
   }
 
   @Override
@@ -143,11 +156,17 @@ public final class ElasticWorkload extends Workload {
     kv.beginFinalRead();
     mvcc.beginFinalRead();
     watch.stay();
+    if (transactions != null) {
+      transactions.beginFinalRead();
+    }
   }
 
   @Override
   public boolean isFinalReadComplete() {
-    return kv.isFinalReadComplete() && mvcc.isFinalReadComplete() && watch.hasCaughtUp();
+    return kv.isFinalReadComplete()
+        && mvcc.isFinalReadComplete()
+        && watch.hasCaughtUp()
+        && (transactions == null || transactions.isFinalReadComplete());
   }
 
   @Override
@@ -157,6 +176,8 @@ public final class ElasticWorkload extends Workload {
 
   @Override
   public int checkHistory() {
-    return kv.checkHistory() + mvcc.checkHistory();
+    return kv.checkHistory()
+        + mvcc.checkHistory()
+        + (transactions == null ? 0 : transactions.checkHistory());
   }
 }

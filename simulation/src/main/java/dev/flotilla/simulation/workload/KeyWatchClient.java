@@ -82,7 +82,9 @@ final class KeyWatchClient implements KeyWatch.Listener {
     world.afterMillis(
         POLL_MILLIS,
         () -> {
-          if (process.hasEnded() || (!staying && random.nextInt(RESUME_EVERY_POLLS) == 0)) {
+          // A suspended process would close the watch too late, when the next one has begun.
+          boolean mayLeave = !staying && !process.isBehind();
+          if (process.hasEnded() || (mayLeave && random.nextInt(RESUME_EVERY_POLLS) == 0)) {
             close.run();
             world.afterMillis(1 + random.nextInt(MAX_AWAY_MILLIS), this::connect);
           } else {

@@ -15,6 +15,7 @@ import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.KvCommandChecker;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.check.SlotOwnership;
+import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
@@ -33,6 +34,7 @@ public final class KvWorkload extends Workload {
 
   final KeyHistory keys = new KeyHistory();
   final SlotOwnership owners;
+  final TxnChecker transactions;
   private final WorkloadPlan plan;
   private final Recorder recorder;
   private final List<SimulatedClient> clients = new ArrayList<>();
@@ -44,6 +46,7 @@ public final class KvWorkload extends Workload {
   public KvWorkload(World world, WorkloadPlan plan, MetaChecker meta) {
     super(world);
     this.owners = new SlotOwnership(world.marks(), meta);
+    this.transactions = new TxnChecker(world, owners, keys);
     this.plan = plan;
     this.recorder =
         new Recorder(
@@ -89,7 +92,7 @@ public final class KvWorkload extends Workload {
   @Override
   public KvCommandChecker checker(int group) {
     return checkers.computeIfAbsent(
-        group, _ -> new KvCommandChecker(group, world.marks(), owners, keys));
+        group, _ -> new KvCommandChecker(group, world.marks(), owners, keys, transactions));
   }
 
   @Override

@@ -21,21 +21,6 @@ import java.util.TreeMap;
  * nothing of moves. Its list must be right, or be refused.
  */
 final class OldListClient extends SequentialClient {
-  private static final Request LIST =
-      Request.newBuilder()
-          .setQuery(
-              Query.newBuilder()
-                  .setList(
-                      dev.flotilla.proto.kv.v1.List.newBuilder()
-                          .setFrom(KeyHistory.CHECKED)
-                          .setTo(KeyInterval.afterPrefix(KeyHistory.CHECKED))
-                          .setLimit(1_000)
-                          .setMaxBytes(1 << 20)
-                          .setMaxValueBytes(1 << 20))
-                  .build()
-                  .toByteString())
-          .setTimeoutMillis(500)
-          .build();
   private static final int ATTEMPTS = 4;
 
   private static final int PAUSE_MILLIS = 200;
@@ -54,10 +39,24 @@ final class OldListClient extends SequentialClient {
 
   @Override
   void begin() {
-    list(0, new TreeMap<>(RangeOrder.BYTES), history.count());
+    list(0, KeyHistory.CHECKED, new TreeMap<>(RangeOrder.BYTES), history.count());
   }
 
-  private void list(int position, Map<ByteString, ByteString> listed, long since) {
+  private static Request request(ByteString from) {
+    var list =
+        dev.flotilla.proto.kv.v1.List.newBuilder()
+            .setFrom(from)
+            .setTo(KeyInterval.afterPrefix(KeyHistory.CHECKED))
+            .setLimit(1_000)
+            .setMaxBytes(1 << 20)
+            .setMaxValueBytes(1 << 20);
+    return Request.newBuilder()
+        .setQuery(Query.newBuilder().setList(list).build().toByteString())
+        .setTimeoutMillis(500)
+        .build();
+  }
+
+  private void list(int position, ByteString from, Map<ByteString, ByteString> listed, long since) {
     if (position == groups.size()) {
       marks.hit(Mark.OLD_CLIENT_LISTED);
       world.check(() -> history.checkList(listed, since));
@@ -67,14 +66,18 @@ final class OldListClient extends SequentialClient {
     groups
         .get(position)
         .send(
-            LIST,
+            request(from),
             ATTEMPTS,
             reply -> {
               QueryResult page =
                   reply == null ? null : Protobufs.parse(QueryResult.parser(), reply.getResult());
               if (page != null && page.getStatus() == Status.STATUS_OK) {
                 page.getKeysList().forEach(key -> listed.put(key.getKey(), key.getValue()));
-                list(position + 1, listed, since);
+                if (page.getNextKey().isEmpty()) {
+                  list(position + 1, KeyHistory.CHECKED, listed, since);
+                } else {
+                  list(position, page.getNextKey(), listed, since);
+                }
               } else if (page != null && page.getMessage().contains("update the client")) {
                 marks.hit(Mark.OLD_CLIENT_REFUSED);
               } else {

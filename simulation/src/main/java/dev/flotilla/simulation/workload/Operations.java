@@ -31,7 +31,7 @@ final class Operations {
   /** Spacing of the values that puts write to counters; much larger than any increment. */
   private static final long COUNTER_SPACING = 1_000_000;
 
-  private static final String EXPIRING = "expiring-";
+  static final String EXPIRING = "expiring-";
 
   /** An operation to execute. */
   record Drawn(String key, KvRequest request, Action action) {

@@ -36,7 +36,7 @@ abstract class SequentialClient {
     }
   }
 
-  final void stop() {
+  void stop() {
     left = 0;
   }
 }

@@ -38,6 +38,11 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
     return clients().stream().noneMatch(client -> client.busy);
   }
 
+  /** What transactions have left to do; empty once that is nothing. */
+  public List<String> unfinished() {
+    return List.of();
+  }
+
   /**
    * Sends many writes through a balancer for a few seconds, so that the log of a leader that is cut
    * off grows quickly. They are not part of the checked history.

@@ -46,7 +46,7 @@ final class BalancerLink implements NodeChannel {
 
   @Override
   public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
-    send(
+    filter(
         Request.newBuilder().setGroup(group).setCommand(command).setTimeoutMillis(timeoutMillis),
         onReply);
   }
@@ -59,7 +59,7 @@ final class BalancerLink implements NodeChannel {
       long minIndex,
       int timeoutMillis,
       Consumer<Reply> onReply) {
-    send(
+    filter(
         Request.newBuilder()
             .setGroup(group)
             .setQuery(query)
@@ -67,6 +67,10 @@ final class BalancerLink implements NodeChannel {
             .setMinIndex(minIndex)
             .setTimeoutMillis(timeoutMillis),
         onReply);
+  }
+
+  private void filter(Request.Builder request, Consumer<Reply> onReply) {
+    world.filter().pass(process, node, request, onReply, filtered -> send(request, filtered));
   }
 
   /** Whether the balancer uses the node. Requests to an unused node fail immediately. */

@@ -66,6 +66,7 @@ public final class Host {
   private boolean powerCut;
   private boolean storageFailed;
   private boolean spaceLimited;
+  private long leastFreeBytes = Long.MAX_VALUE;
   private boolean damaged;
 
   Host(World world, int id, HostClock clock, World.MachineFactory machines) {
@@ -271,6 +272,7 @@ public final class Host {
     disk.setQuotaBytes(Long.MAX_VALUE);
     spaceLimited = bytes >= 0;
     if (spaceLimited) {
+      leastFreeBytes = Math.min(leastFreeBytes, bytes);
       long used = Long.MAX_VALUE - disk.usableBytes();
       disk.setQuotaBytes(used + bytes);
     } else if (troubles.usedDiskPercent() > 0) {
@@ -278,6 +280,11 @@ public final class Host {
     }
     boolean shared = !spaceLimited && troubles.usedDiskPercent() > 0;
     disk.setTotalBytes(shared ? 100 * DISK_PERCENT_BYTES : 0);
+  }
+
+  /** The lowest limit that {@link #setFreeBytes} has set in this run. */
+  public long leastFreeBytes() {
+    return leastFreeBytes;
   }
 
   /** Lets other programs use a share of a large disk. The node still has room to write. */

@@ -57,6 +57,7 @@ public final class RouterProcess implements Executor {
   private final RouterEnvironment environment;
   private final Router router;
   private boolean ended;
+  private long suspendedUntilNanos;
 
   RouterProcess(
       World world,
@@ -102,6 +103,17 @@ public final class RouterProcess implements Executor {
     return ended;
   }
 
+  /** Holds back all timers and replies for a time from now. */
+  public void suspend(long nanos) {
+    suspendedUntilNanos = world.timeline().nowNanos() + nanos;
+  }
+
+  /** Whether tasks may still wait because of {@link #suspend}. */
+  public boolean isBehind() {
+    return suspendedUntilNanos > 0
+        && world.timeline().nowNanos() <= suspendedUntilNanos + SUSPENDED_POLL_NANOS;
+  }
+
   /** Runs the task as an event of its own. */
   @Override
   public void execute(Runnable task) {
@@ -128,7 +140,8 @@ public final class RouterProcess implements Executor {
     if (ended) {
       return;
     }
-    if (Topology.isNode(endpoint) && world.host(endpoint).isPaused()) {
+    if (world.timeline().nowNanos() < suspendedUntilNanos
+        || (Topology.isNode(endpoint) && world.host(endpoint).isPaused())) {
       after(SUSPENDED_POLL_NANOS, task);
     } else {
       task.run();

@@ -48,6 +48,7 @@ public final class World {
   private final List<Balancer> balancers = new ArrayList<>();
   private final Set<Integer> keyspaces = new TreeSet<>(List.of(Topology.KEYSPACE, Topology.META));
   private Consumer<Host> onStart = _ -> {};
+  private RequestFilter filter = RequestFilter.NONE;
   private final RunObserver observer;
   private final Marks marks = new Marks();
   private @Nullable Violation violation;
@@ -185,6 +186,14 @@ public final class World {
   /** Adds to what runs in each node process besides its replicas. */
   public void onStart(Consumer<Host> listener) {
     onStart = onStart.andThen(listener);
+  }
+
+  public void setFilter(RequestFilter other) {
+    filter = other;
+  }
+
+  RequestFilter filter() {
+    return filter;
   }
 
   public SimulatedNetwork network() {

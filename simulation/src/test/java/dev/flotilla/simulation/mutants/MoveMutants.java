@@ -86,7 +86,6 @@ final class MoveMutants {
     return List.of(
         of("reroute-with-a-new-identity", "a command that follows its slot gets another number")
             .in(Focus.REROUTES)
-            .edit("RouteCall", "private final ByteString body;", "private ByteString body;")
             .edit(
                 "RouteCall",
                 "group = to;",

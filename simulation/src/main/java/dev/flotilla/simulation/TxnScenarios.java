@@ -1,0 +1,90 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.raft.NodeOptions;
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.FaultPlanner;
+import dev.flotilla.simulation.faults.TxnFaults;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.ClusterPlan;
+import dev.flotilla.simulation.world.Topology;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Adds transactions and their faults to the scenarios of other profiles. */
+public final class TxnScenarios {
+  private static final int BALANCERS = 2;
+
+  private TxnScenarios() {}
+
+  /** Of four seeds, one has backups, and one has batches. */
+  static Scenario draw(long seed) {
+    Scenario base =
+        Scenarios.draw(
+            seed,
+            switch (Math.floorMod(seed, 4)) {
+              case 0 -> Scenarios.Profile.BACKUP;
+              case 1 -> Scenarios.Profile.BATCHES;
+              default -> Scenarios.Profile.ELASTIC;
+            });
+    SplittableRandom random = new SplittableRandom(seed * 31 + 7);
+    List<Fault> faults = new ArrayList<>(base.faults());
+    faults.addAll(
+        new FaultPlanner(
+                random.split(),
+                base.cluster().topology(),
+                Scenarios.FIRST_FAULT_MILLIS,
+                base.chaosMillis())
+            .drawForTransactions());
+    faults.sort(Comparator.comparingInt(Fault::atMillis));
+    WorkloadPlan workload =
+        new WorkloadPlan(
+            1 + random.nextInt(3),
+            400,
+            4 + random.nextInt(24),
+            25 << random.nextInt(3),
+            20 + random.nextInt(40),
+            random.nextInt(40),
+            random.nextInt(101),
+            random.nextInt(60),
+            random.nextInt(40),
+            1 << random.nextInt(4));
+    return withTransactions(base.withFaults(faults).withWorkload(workload), random.nextBoolean());
+  }
+
+  /**
+   * The same run with transactions, and with two balancers for them.
+   *
+   * @param largeReserve whether a disk that is in its reserve stays far from its last bytes
+   */
+  public static Scenario withTransactions(Scenario base, boolean largeReserve) {
+    ClusterPlan plan = base.cluster();
+    NodeOptions.Limits limits = plan.limits();
+    return base.with(Scenario.Service.TRANSACTIONS)
+        .withCluster(
+            new ClusterPlan(
+                new Topology(plan.topology().nodes(), plan.topology().groups(), BALANCERS),
+                plan.raft(),
+                plan.wal(),
+                largeReserve ? withReserve(limits, 2 * TxnFaults.AMPLE_BYTES) : limits,
+                plan.snapshots(),
+                plan.driftPerMillion(),
+                plan.maxWakeDelayNanos(),
+                plan.restartMillis()));
+  }
+
+  private static NodeOptions.Limits withReserve(NodeOptions.Limits limits, long bytes) {
+    return new NodeOptions.Limits(
+        limits.maxQueuedBytes(),
+        limits.maxQueuedRequests(),
+        limits.maxPeerBytes(),
+        limits.maxEntryBytes(),
+        limits.compactBytes(),
+        limits.compactEntries(),
+        limits.keepBytes(),
+        limits.maxWalBytes(),
+        limits.defaultTimeoutMillis(),
+        bytes);
+  }
+}

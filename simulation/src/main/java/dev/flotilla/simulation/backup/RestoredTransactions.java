@@ -1,0 +1,65 @@
+package dev.flotilla.simulation.backup;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.check.TxnChecker.Decided;
+import dev.flotilla.simulation.workload.TxnWorkload;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.slot.Slots;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.IntFunction;
+
+/**
+ * Checks that a restored cut has each transaction whole or not at all, and no lock. That must also
+ * hold after coordinators which have outlived the restore have sent their Commits.
+ *
+ * @param owner the restored group of a slot
+ */
+record RestoredTransactions(TxnWorkload workload, Marks marks, IntFunction<StateMachine> owner) {
+  private static final int LATE_COMMITS = 12;
+  private static final int MAX_COUNTER_BYTES = 20;
+
+  void check(TakenCut cut, Collection<StateMachine> groups) {
+    groups.forEach(group -> TxnWorkload.requireNothingLeft(group, "a restore leaves no locks"));
+    audit("a restored cut keeps a bank's total", cut);
+    workload.checker().decided().stream()
+        .filter(decided -> decided.atNanos() > cut.beganNanos())
+        .limit(LATE_COMMITS)
+        .map(Decided::commit)
+        .forEach(this::sendAgain);
+    audit("a Commit from before a restore keeps a bank's total", cut);
+  }
+
+  private void sendAgain(Command commit) {
+    StateMachine anchor = owner.apply(commit.getCommit().getAttempt().getAnchorSlot());
+    CommandResult result =
+        Protobufs.parse(CommandResult.parser(), RestoreCheck.apply(anchor, commit.toByteArray()));
+    marks.hitIf(result.getStatus() == Status.STATUS_FENCED, Mark.COMMIT_REFUSED_AFTER_RESTORE);
+  }
+
+  private void audit(String rule, TakenCut cut) {
+    List<String> wrong = workload.bank().audit(this::valueOf);
+    if (!wrong.isEmpty()) {
+      throw new Violation(
+          rule, "the cut that began at %d ns: %s".formatted(cut.beganNanos(), wrong));
+    }
+  }
+
+  private String valueOf(String name) {
+    ByteString key = ByteString.copyFromUtf8(name);
+    Get.Builder get = Get.newBuilder().setKey(key).setMaxValueBytes(MAX_COUNTER_BYTES);
+    byte[] query = Query.newBuilder().setGet(get).build().toByteArray();
+    byte[] answer = owner.apply(Slots.of(key.toByteArray())).query(query, 0);
+    return Protobufs.parse(QueryResult.parser(), answer).getValue().toStringUtf8();
+  }
+}

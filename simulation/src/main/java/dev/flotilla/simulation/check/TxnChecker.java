@@ -1,0 +1,391 @@
+package dev.flotilla.simulation.check;
+
+import static dev.flotilla.simulation.world.Protobufs.oneLine;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.range.RangeOrder;
+import dev.flotilla.simulation.check.PartWrites.KeyEffect;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * Follows the steps of transactions in all groups, and keeps its own account of locks, decisions
+ * and fences. That account knows no groups, so it also shows what a move loses.
+ *
+ * <ul>
+ *   <li>A lock is applied exactly if a decision lists it, and once. Nothing else changes its keys.
+ *   <li>A number has one answer and at most one decision. Fences never fall.
+ *   <li>Only committed writes enter the {@link KeyHistory}, by which watches and lists are judged.
+ *   <li>After the faults, nothing is {@link #unfinished}.
+ * </ul>
+ */
+public final class TxnChecker {
+  private static final String APPLIED = "a lock is applied exactly if a decision lists it";
+  private static final String UNCHANGED = "nothing else changes a locked key";
+  private static final String ONE_ANSWER = "a number has one answer and at most one decision";
+  private static final String FENCES = "fences never fall";
+
+  /** A Commit that has stored a decision. */
+  public record Decided(long atNanos, Command commit) {}
+
+  /** An attempt's identity, with a hash code that is equal in every JVM. */
+  private record AttemptId(long ballot, long random) {
+    AttemptId(Attempt attempt) {
+      this(attempt.getBallot(), attempt.getRandom());
+    }
+  }
+
+  private record Place(AttemptId attempt, int slot) {}
+
+  /**
+   * @param group where it was taken
+   */
+  private record Lock(int group, Place place, long number, List<KeyEffect> keys) {}
+
+  private record Decision(int group, List<SlotLock> locks) {}
+
+  private record Fence(int group, long ballot) {}
+
+  private record CallerNumber(long high, long low, long seq) {}
+
+  private record Stored(AttemptId attempt, CommandResult answer) {}
+
+  /** A step with its answer. */
+  private record Applied(int group, long index, Command command, CommandResult result) {
+    Violation breaks(String rule, String how) {
+      return new Violation(
+          rule,
+          "%s; g%d at %d: {%s} gave {%s}"
+              .formatted(how, group, index, oneLine(command), oneLine(result)));
+    }
+  }
+
+  private final World world;
+  private final Marks marks;
+  private final SlotOwnership owners;
+  private final KeyHistory history;
+  private final Map<Place, Lock> locks = new HashMap<>();
+  private final Set<Place> released = new HashSet<>();
+  private final SortedMap<ByteString, Lock> lockedKeys = new TreeMap<>(RangeOrder.BYTES);
+  private final Map<AttemptId, Decision> decisions = new HashMap<>();
+  private final Map<Integer, Fence> fences = new HashMap<>();
+  private final Map<CallerNumber, Stored> answers = new HashMap<>();
+  private final List<Decided> decided = new ArrayList<>();
+
+  public TxnChecker(World world, SlotOwnership owners, KeyHistory history) {
+    this.world = world;
+    this.marks = world.marks();
+    this.owners = owners;
+    this.history = history;
+  }
+
+  /** The locks and decisions that are left; empty if there are none. */
+  public List<String> unfinished() {
+    return lockedKeys.isEmpty() && decisions.isEmpty()
+        ? List.of()
+        : List.of(
+            "%d decisions are left, and locks on %s"
+                .formatted(
+                    decisions.size(),
+                    lockedKeys.keySet().stream().map(ByteString::toStringUtf8).toList()));
+  }
+
+  /** The highest ballot that was aborted at this anchor; 0 = none. */
+  public long highestAborted(int slot) {
+    return fence(slot).ballot;
+  }
+
+  /** Oldest first. */
+  public List<Decided> decided() {
+    return List.copyOf(decided);
+  }
+
+  /** Checks a step that a group has applied. */
+  void stepped(int group, long index, Command command, CommandResult result) {
+    Applied step = new Applied(group, index, command, result);
+    switch (result.getStatus()) {
+      case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> refused(step);
+      case STATUS_SESSION_EXPIRED -> marks.hit(Mark.SESSION_EXPIRED);
+      case STATUS_INVALID -> throw step.breaks("the steps of transactions are valid", "refused");
+      default -> {
+        switch (command.getOpCase()) {
+          case PREPARE -> prepared(step, command.getPrepare());
+          case COMMIT -> committed(step, command.getCommit());
+          case RESOLVE -> resolved(step, command.getResolve());
+          case FORGET -> command.getForget().getAttemptsList().forEach(it -> forgot(step, it));
+          default -> aborted(step, command.getAbort().getAttempt());
+        }
+      }
+    }
+  }
+
+  private void refused(Applied step) {
+    if (!step.result.hasLocked()) {
+      marks.hit(step.command.hasResolve() ? Mark.RESOLVE_MET_MOVE : Mark.TXN_STEP_MET_MOVE);
+      return;
+    }
+    Attempt holder = step.result.getLocked().getAttempt();
+    metLock(step.result.getLocked().getKey(), Mark.TXN_MET_LOCK);
+    marks.hitIf(holder.equals(step.command.getPrepare().getAttempt()), Mark.PREPARE_MET_OWN_LOCK);
+  }
+
+  /** A group has said that the key is locked. */
+  void metLock(ByteString key, Mark mark) {
+    marks.hit(mark);
+    if (!lockedKeys.containsKey(key)) {
+      throw new Violation(APPLIED, key.toStringUtf8() + " is still locked after its Resolve");
+    }
+  }
+
+  /** A plain write was evaluated. */
+  void written(int group, long index, ByteString key) {
+    if (lockedKeys.containsKey(key)) {
+      throw new Violation(
+          UNCHANGED, "g%d at %d writes %s".formatted(group, index, key.toStringUtf8()));
+    }
+  }
+
+  /** Checks a Get that was answered from the newest state of the key's group. */
+  void read(Query query, QueryResult answer) {
+    Lock lock = lockedKeys.get(query.getGet().getKey());
+    if (lock == null || query.getIgnoresLocks()) {
+      return;
+    }
+    for (KeyEffect key : lock.keys) {
+      if (key.key().equals(query.getGet().getKey())) {
+        if (key.existed() && answer.getStatus() == Status.STATUS_NOT_FOUND) {
+          throw new Violation(UNCHANGED, key.key().toStringUtf8() + " has expired under its lock");
+        }
+        marks.hitIf(
+            key.change() != null && answer.getStatus() == Status.STATUS_OK,
+            Mark.READ_PASSED_LATER_LOCK);
+      }
+    }
+  }
+
+  private void requireServed(Applied step, int slot) {
+    owners.answered(step.group, step.index, slot, Status.STATUS_OK);
+  }
+
+  private List<KeyEffect> evaluated(Applied step, Part part, List<CommandResult> results) {
+    List<KeyEffect> keys = PartWrites.of(part, results);
+    for (KeyEffect key : keys) {
+      requireServed(step, key.slot());
+      if (lockedKeys.containsKey(key.key())) {
+        throw step.breaks(UNCHANGED, key.key().toStringUtf8() + " is locked");
+      }
+    }
+    return keys;
+  }
+
+  private void prepared(Applied step, Prepare prepare) {
+    if (step.result.getStatus() != Status.STATUS_OK) {
+      return;
+    }
+    List<KeyEffect> keys = evaluated(step, prepare.getPart(), step.result.getResultsList());
+    for (SlotLock taken : step.result.getLocksList()) {
+      Place place = new Place(new AttemptId(prepare.getAttempt()), taken.getSlot());
+      List<KeyEffect> inSlot = keys.stream().filter(key -> key.slot() == place.slot).toList();
+      Lock lock = new Lock(step.group, place, taken.getNumber(), inSlot);
+      locks.put(place, lock);
+      inSlot.forEach(key -> lockedKeys.put(key.key(), lock));
+      owners.written(step.group, place.slot, lock.number);
+      marks.hitIf(released.contains(place), Mark.LATE_PREPARE_LOCKED_AGAIN);
+    }
+  }
+
+  private void committed(Applied step, Commit commit) {
+    int anchor = commit.getAttempt().getAnchorSlot();
+    requireServed(step, anchor);
+    if (step.result.getStatus() == Status.STATUS_FENCED) {
+      Fence fence = fence(anchor);
+      if (step.result.getFence() < fence.ballot) {
+        throw step.breaks(FENCES, "it was at " + fence.ballot);
+      }
+      marks.hitIf(commit.getKeep() != Keep.KEEP_NOTHING, Mark.COMMIT_FENCED);
+      marks.hitIf(fence.group != step.group, Mark.FENCE_MOVED);
+    } else if (commit.getKeep() == Keep.KEEP_NOTHING) {
+      if (commit.getLocksCount() > 0) {
+        requireAboveFence(step, commit.getAttempt());
+        marks.hit(Mark.SNAPSHOT_TOOK_LOCKS);
+      }
+    } else if (isFirstAnswer(step, commit)) {
+      marks.hitIf(commit.hasFailure(), Mark.FAILURE_OF_PREPARE_STORED);
+      if (!step.result.hasFailedOp()) {
+        evaluated(step, commit.getPart(), ownResults(commit, step.result))
+            .forEach(key -> changed(step, key));
+        marks.hitIf(commit.getLocksCount() == 0, Mark.TXN_IN_ONE_GROUP);
+        if (commit.getLocksCount() > 0) {
+          decide(step, commit);
+        }
+      }
+    }
+    if (step.result.getStatus() != Status.STATUS_FENCED) {
+      requireDecisionInAnswer(step, commit.getAttempt());
+    }
+  }
+
+  private static List<CommandResult> ownResults(Commit commit, CommandResult answer) {
+    Part part = commit.getPart();
+    return commit.getKeep() != Keep.KEEP_RESULTS || part.getPositionsCount() == 0
+        ? answer.getResultsList()
+        : IntStream.range(0, part.getOpsCount())
+            .mapToObj(i -> answer.getResults(part.getPositions(i)))
+            .toList();
+  }
+
+  /** The anchor is no part of a number's key, so two anchors for one transaction show here. */
+  private boolean isFirstAnswer(Applied step, Commit commit) {
+    Command command = step.command;
+    CommandResult.Builder answer = step.result.toBuilder().clearLocks();
+    if (commit.getKeep() == Keep.KEEP_OUTCOME) {
+      answer.clearResults().clearResultsOmitted();
+    }
+    Stored now = new Stored(new AttemptId(commit.getAttempt()), answer.build());
+    Stored first =
+        answers.putIfAbsent(
+            new CallerNumber(command.getClientIdHigh(), command.getClientIdLow(), command.getSeq()),
+            now);
+    if (first == null) {
+      return true;
+    }
+    boolean ranAgain = commit.getKeep() == Keep.KEEP_OUTCOME && step.result.getResultsCount() > 0;
+    if (ranAgain || !first.answer.equals(now.answer)) {
+      throw step.breaks(ONE_ANSWER, "the first was {" + oneLine(first.answer) + "}");
+    }
+    marks.hit(
+        first.attempt.equals(now.attempt)
+            ? Mark.COMMIT_ANSWERED_FROM_SESSION
+            : Mark.ANSWER_OF_ANOTHER_ATTEMPT);
+    return false;
+  }
+
+  private void requireAboveFence(Applied step, Attempt attempt) {
+    long fence = fence(attempt.getAnchorSlot()).ballot;
+    if (attempt.getBallot() <= fence) {
+      throw step.breaks(FENCES, "an Abort has raised it to " + fence);
+    }
+  }
+
+  private void decide(Applied step, Commit commit) {
+    Attempt attempt = commit.getAttempt();
+    requireAboveFence(step, attempt);
+    for (SlotLock listed : commit.getLocksList()) {
+      Lock lock = locks.get(new Place(new AttemptId(attempt), listed.getSlot()));
+      if (lock == null || lock.number != listed.getNumber()) {
+        throw step.breaks(APPLIED, "the lock in slot " + listed.getSlot() + " is gone");
+      }
+      for (KeyEffect key : lock.keys) {
+        if (key.change() != null) {
+          history.decided(key.change());
+        }
+      }
+    }
+    decisions.put(new AttemptId(attempt), new Decision(step.group, commit.getLocksList()));
+    decided.add(new Decided(world.timeline().nowNanos(), step.command));
+    marks.hit(Mark.TXN_DECIDED);
+  }
+
+  private void changed(Applied step, KeyEffect key) {
+    Event change = key.change();
+    if (change != null) {
+      history.add(step.group, PartWrites.at(step.index, change), false);
+    }
+  }
+
+  private void resolved(Applied step, Resolve resolve) {
+    AttemptId attempt = new AttemptId(resolve.getAttempt());
+    for (SlotLock named : resolve.getLocksList()) {
+      requireServed(step, named.getSlot());
+      Lock lock = locks.remove(new Place(attempt, named.getSlot()));
+      if (lock == null) {
+        continue;
+      }
+      boolean applies = lock.number == named.getNumber();
+      if (applies != isListed(lock)) {
+        throw step.breaks(APPLIED, applies ? "none lists it" : "a listed one is dropped");
+      }
+      released.add(lock.place);
+      for (KeyEffect key : lock.keys) {
+        lockedKeys.remove(key.key());
+        if (applies) {
+          changed(step, key);
+        }
+      }
+      marks.hitIf(!applies && named.getNumber() != 0, Mark.LOCK_OF_ANOTHER_NUMBER_DROPPED);
+      marks.hitIf(applies && lock.group != step.group, Mark.LOCK_MOVED);
+    }
+  }
+
+  private boolean isListed(Lock lock) {
+    Decision decision = decisions.get(lock.place.attempt);
+    return decision != null
+        && decision.locks.stream()
+            .anyMatch(it -> it.getSlot() == lock.place.slot && it.getNumber() == lock.number);
+  }
+
+  private void forgot(Applied step, Attempt attempt) {
+    requireServed(step, attempt.getAnchorSlot());
+    AttemptId id = new AttemptId(attempt);
+    Decision decision = decisions.get(id);
+    if (decision == null) {
+      return;
+    }
+    for (SlotLock listed : decision.locks) {
+      Lock lock = locks.get(new Place(id, listed.getSlot()));
+      if (lock != null && isListed(lock)) {
+        throw step.breaks(APPLIED, "slot " + listed.getSlot() + " still needs the decision");
+      }
+    }
+    decisions.remove(id);
+    marks.hitIf(decision.group != step.group, Mark.DECISION_MOVED);
+  }
+
+  private void aborted(Applied step, Attempt attempt) {
+    int anchor = attempt.getAnchorSlot();
+    requireServed(step, anchor);
+    requireDecisionInAnswer(step, attempt);
+    boolean hasDecision = step.result.getLocksCount() > 0;
+    marks.hit(hasDecision ? Mark.ABORT_FOUND_DECISION : Mark.ATTEMPT_ABORTED);
+    if (!hasDecision && attempt.getBallot() > fence(anchor).ballot) {
+      fences.put(anchor, new Fence(step.group, attempt.getBallot()));
+    }
+  }
+
+  private Fence fence(int slot) {
+    return fences.getOrDefault(slot, new Fence(0, 0));
+  }
+
+  private void requireDecisionInAnswer(Applied step, Attempt attempt) {
+    Decision decision = decisions.get(new AttemptId(attempt));
+    List<SlotLock> listed = decision == null ? List.of() : decision.locks;
+    if (listed.size() != step.result.getLocksCount()
+        || !listed.containsAll(step.result.getLocksList())) {
+      throw step.breaks(ONE_ANSWER, "its decision lists " + listed.size() + " locks");
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package dev.flotilla.simulation.control;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.control.resolver.LockResolver;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.RouterProcess;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lets a second real {@link LockResolver} look often, and take young locks for old ones. It aborts
+ * attempts whose coordinators are at work, which must be safe: no result may depend on a timeout.
+ */
+record HastyResolver(LockResolver.Node node, GroupCalls groups, int patienceMillis)
+    implements LockResolver.Node, GroupCalls {
+  private static final int SPEED = 10;
+  private static final long OLD_MILLIS = 60_000;
+
+  static LockResolver start(LockResolver.Node node, RouterProcess process, int patienceMillis) {
+    HastyResolver hasty =
+        new HastyResolver(node, new RouterGroupCalls(process.router()), patienceMillis);
+    RouterEnvironment usual = process.environment();
+    RouterEnvironment fast =
+        new RouterEnvironment(
+            usual.ticker(), (nanos, task) -> process.after(nanos / SPEED, task), usual.random());
+    LockResolver resolver = new LockResolver(hasty, hasty, process.router()::layout, fast, process);
+    resolver.start();
+    return resolver;
+  }
+
+  @Override
+  public Set<Integer> unfinishedGroups() {
+    return node.unfinishedGroups();
+  }
+
+  @Override
+  public CompletableFuture<NodeStatus> statusOf(Set<Integer> ids) {
+    return node.statusOf(ids).thenApply(HastyResolver::withOldLocks);
+  }
+
+  private static NodeStatus withOldLocks(NodeStatus status) {
+    NodeStatus.Builder aged = status.toBuilder();
+    aged.getReplicasBuilderList().forEach(replica -> replica.setOldestLockMillis(OLD_MILLIS));
+    return aged.build();
+  }
+
+  @Override
+  public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
+    return groups.command(group, command, timeoutNanos);
+  }
+
+  @Override
+  public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
+    Query.Builder list = Protobufs.parse(Query.parser(), query).toBuilder();
+    list.getUnfinishedBuilder().setMinAgeMillis(patienceMillis);
+    return groups.query(group, list.build().toByteString(), timeoutNanos);
+  }
+}

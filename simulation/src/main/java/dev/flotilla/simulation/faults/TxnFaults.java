@@ -1,0 +1,231 @@
+package dev.flotilla.simulation.faults;
+
+import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.simulation.control.SimulatedControlPlane;
+import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.RequestFilter;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/**
+ * Injects faults into the steps of transactions, between a router and its connections. A step
+ * arrives late or twice only if its sender was left in doubt, as on a real connection.
+ */
+public final class TxnFaults implements RequestFilter {
+  /** No run writes that much, so a node that always had it never came near its last bytes. */
+  public static final long AMPLE_BYTES = 8 << 20;
+
+  /** Longer than the resolver waits. */
+  private static final int MAX_DELAY_MILLIS = 4_000;
+
+  private static final long MAX_READ_DELAY_NANOS = 15_000_000;
+  private static final long BEFORE_FREEZE_NANOS = 150_000_000;
+  private static final int LATE_TIMEOUT_MILLIS = 1_000;
+
+  private static final Reply IN_DOUBT =
+      Reply.newBuilder()
+          .setOutcome(Outcome.OUTCOME_UNKNOWN)
+          .setError(ErrorCode.ERROR_CODE_UNAVAILABLE)
+          .setMessage("the connection was lost")
+          .build();
+
+  private record Armed(Fault fault, Nemesis nemesis) {}
+
+  private final World world;
+  private final SimulatedControlPlane plane;
+  private final SplittableRandom random;
+  private final List<Armed> armed = new ArrayList<>();
+  private int troublePercent;
+  private long heldUntilNanos;
+  private boolean inReserve;
+  private boolean healed;
+
+  public TxnFaults(World world, SimulatedControlPlane plane) {
+    this.plane = plane;
+    this.world = world;
+    this.random = world.randomStream(24_000, 0);
+  }
+
+  void inject(Fault fault, Nemesis nemesis) {
+    switch (fault.kind()) {
+      case COORDINATOR_DIES, COORDINATOR_STALLS -> armed.add(new Armed(fault, nemesis));
+      case TXN_TROUBLE -> {
+        troublePercent += fault.amount();
+        nemesis.later(fault, () -> troublePercent -= fault.amount());
+      }
+      case HASTY_RESOLVERS -> {
+        plane.startHastyResolvers(fault.amount());
+        nemesis.later(fault, plane::stopHastyResolvers);
+      }
+      case RESOLVES_HELD_IN_MOVE ->
+          plane
+              .steps()
+              .delayNext(
+                  Step.FREEZE,
+                  BEFORE_FREEZE_NANOS,
+                  () ->
+                      heldUntilNanos =
+                          world.timeline().nowNanos()
+                              + BEFORE_FREEZE_NANOS
+                              + fault.forMillis() * 1_000_000L);
+      case DISKS_IN_RESERVE -> {
+        long reserve = world.plan().limits().diskReserveBytes();
+        setFreeBytes(reserve * 3 / 4);
+        nemesis.later(fault, () -> setFreeBytes(-1));
+      }
+      default -> throw new IllegalArgumentException(fault + " is no fault of transactions");
+    }
+  }
+
+  private void setFreeBytes(long bytes) {
+    inReserve = bytes >= 0;
+    world.hosts().forEach(host -> host.setFreeBytes(bytes));
+  }
+
+  void heal() {
+    healed = true;
+    inReserve = false;
+    troublePercent = 0;
+    armed.clear();
+    world.balancers().forEach(balancer -> balancer.process().suspend(0));
+  }
+
+  @Override
+  public void pass(
+      RouterProcess from,
+      int node,
+      Request.Builder request,
+      Consumer<Reply> onReply,
+      Consumer<Consumer<Reply>> send) {
+    TxnStep step = healed || world.isKeyspace(request.getGroup()) ? null : TxnStep.of(request);
+    if (step == null) {
+      send.accept(onReply);
+      return;
+    }
+    Consumer<Reply> onAnswer =
+        reply -> {
+          checkRoom(step, node, reply);
+          if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
+            strikeBefore(step, true, from, () -> onReply.accept(reply));
+          } else {
+            onReply.accept(reply);
+          }
+        };
+    strikeBefore(step, false, from, () -> disturb(step, from, request.build(), onAnswer, send));
+  }
+
+  /** Lets the sender die or stall, if a fault waits for this moment. */
+  private void strikeBefore(TxnStep step, boolean answered, RouterProcess sender, Runnable goOn) {
+    Armed due =
+        armed.stream()
+            .filter(it -> it.fault.amount() == step.amount(answered))
+            .findFirst()
+            .orElse(null);
+    if (due == null) {
+      goOn.run();
+      return;
+    }
+    armed.remove(due);
+    boolean dies = due.fault.kind() == Kind.COORDINATOR_DIES;
+    world.marks().hit(dies ? step.death : Mark.COORDINATOR_STALLED);
+    // No process may end inside one of its own callbacks.
+    world
+        .timeline()
+        .after(
+            0,
+            () -> {
+              if (!healed && !sender.hasEnded()) {
+                strike(due, dies, sender);
+              }
+              sender.execute(goOn);
+            });
+  }
+
+  private void strike(Armed due, boolean dies, RouterProcess sender) {
+    Fault fault = due.fault;
+    if (Topology.isNode(sender.endpoint())) {
+      Kind kind = dies ? Kind.KILL : Kind.PAUSE;
+      due.nemesis.inject(
+          new Fault(kind, fault.atMillis(), fault.forMillis(), sender.endpoint(), 0, 0));
+    } else if (dies) {
+      world.balancers().get(sender.endpoint() - Topology.FIRST_BALANCER).restart();
+    } else {
+      sender.suspend(fault.forMillis() * 1_000_000L);
+    }
+  }
+
+  private void disturb(
+      TxnStep step,
+      RouterProcess from,
+      Request request,
+      Consumer<Reply> onReply,
+      Consumer<Consumer<Reply>> send) {
+    long heldNanos = heldUntilNanos - world.timeline().nowNanos();
+    if (step == TxnStep.RESOLVE && heldNanos > 0) {
+      from.after(heldNanos, () -> send.accept(onReply));
+    } else if (step == TxnStep.SNAPSHOT && troublePercent > 0) {
+      // Only a snapshot whose reads are apart can see half a transaction.
+      from.after(random.nextLong(MAX_READ_DELAY_NANOS), () -> send.accept(onReply));
+    } else if (random.nextInt(100) >= troublePercent) {
+      send.accept(onReply);
+    } else {
+      switch (random.nextInt(4)) {
+        case 0 -> from.after(delayMillis() * 1_000_000, () -> send.accept(onReply));
+        case 1 -> send.accept(_ -> leaveInDoubt(request, onReply));
+        default -> from.execute(() -> leaveInDoubt(request, onReply));
+      }
+    }
+  }
+
+  private void leaveInDoubt(Request request, Consumer<Reply> onReply) {
+    for (int copies = 1 + random.nextInt(2); copies > 0; copies--) {
+      world.afterMillis(delayMillis(), () -> arriveLate(request));
+    }
+    onReply.accept(IN_DOUBT);
+  }
+
+  /** It goes to the group that it was meant for, whoever leads that group by now. */
+  private void arriveLate(Request request) {
+    Host leader = world.leader(request.getGroup());
+    if (!healed && leader != null) {
+      world.marks().hit(Mark.TXN_STEP_CAME_LATE);
+      Balancer any = world.balancers().get(random.nextInt(world.balancers().size()));
+      any.send(leader.id(), request.toBuilder().setTimeoutMillis(LATE_TIMEOUT_MILLIS), _ -> {});
+    }
+  }
+
+  /** Most are a few milliseconds, about as long as a transaction. */
+  private long delayMillis() {
+    return Math.round(StrictMath.pow(MAX_DELAY_MILLIS, StrictMath.pow(random.nextDouble(), 2)));
+  }
+
+  private void checkRoom(TxnStep step, int node, Reply reply) {
+    if (!step.endsAttempt()) {
+      return;
+    }
+    world
+        .marks()
+        .hitIf(
+            inReserve && reply.getOutcome() == Outcome.OUTCOME_APPLIED,
+            Mark.ATTEMPT_ENDED_ON_FULL_DISK);
+    if (reply.getError() == ErrorCode.ERROR_CODE_DISK_FULL
+        && world.host(node).leastFreeBytes() >= AMPLE_BYTES) {
+      world.report(
+          new Violation(
+              "a disk's reserve serves to end transactions", "n" + node + " refuses " + step));
+    }
+  }
+}

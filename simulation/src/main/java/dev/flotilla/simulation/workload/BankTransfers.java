@@ -1,0 +1,100 @@
+package dev.flotilla.simulation.workload;
+
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.history.Bank;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Moves money between counters, and reads all of them at once. A counter has the difference from
+ * the opening balance, so that the bank is complete before its first write.
+ */
+public final class BankTransfers {
+  private static final long OPENING = 12;
+  private static final int MAX_AMOUNT = 9;
+
+  private final List<String> accounts;
+  private final Bank bank;
+
+  BankTransfers(World world, int count) {
+    accounts = TxnOps.keys(world.topology(), "bank", count);
+    bank = new Bank(balances(_ -> ""));
+  }
+
+  List<String> accounts() {
+    return accounts;
+  }
+
+  void begin(TxnCaller caller, Runnable done) {
+    SplittableRandom random = caller.random;
+    List<String> two = TxnOps.some(accounts, 2, random);
+    switch (random.nextInt(8)) {
+      case 0 -> read(caller, bank::audit, _ -> done.run());
+      case 1 ->
+          caller.send(
+              new KvRequest.Write(TxnOps.add(two.getFirst(), 0, -OPENING)), _ -> done.run());
+      default -> {
+        long amount = 1 + random.nextInt(MAX_AMOUNT);
+        List<Command> ops =
+            List.of(
+                TxnOps.add(two.getFirst(), -amount, -OPENING),
+                TxnOps.add(two.getLast(), amount, -OPENING));
+        boolean outcomeOnly = random.nextInt(4) == 0;
+        caller.send(
+            new KvRequest.Txn(TxnOps.some(ops, 2, random), TxnLimits.MAX_BYTES, outcomeOnly),
+            result -> {
+              bank.transferred(two.getFirst(), two.getLast(), amount, result.ending());
+              done.run();
+            });
+      }
+    }
+  }
+
+  /** Judges each balance after the last transfer, and tells whether they could be read. */
+  void readAtEnd(TxnCaller caller, Consumer<Boolean> done) {
+    read(caller, bank::auditAtEnd, done);
+  }
+
+  private void read(
+      TxnCaller caller, Function<Map<String, Long>, List<String>> audit, Consumer<Boolean> done) {
+    TxnOps.snapshot(
+        caller,
+        accounts,
+        found -> {
+          if (!found.isEmpty()) {
+            List<String> wrong =
+                audit.apply(balances(key -> TxnOps.text(found.get(accounts.indexOf(key)))));
+            if (!wrong.isEmpty()) {
+              throw new Violation("a bank's balances are right", String.join("; ", wrong));
+            }
+          }
+          done.accept(!found.isEmpty());
+        });
+  }
+
+  /**
+   * What is wrong with the accounts in a copy of the cluster.
+   *
+   * @param values gives a key's value; empty if it is absent
+   */
+  public List<String> audit(Function<String, String> values) {
+    return bank.audit(balances(values));
+  }
+
+  private Map<String, Long> balances(Function<String, String> values) {
+    Map<String, Long> balances = new TreeMap<>();
+    for (String account : accounts) {
+      String text = values.apply(account);
+      balances.put(account, OPENING + (text.isEmpty() ? 0 : Long.parseLong(text)));
+    }
+    return balances;
+  }
+}

@@ -1,0 +1,136 @@
+package dev.flotilla.simulation.workload;
+
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.history.SerializabilityChecker;
+import dev.flotilla.history.Transaction.Access;
+import dev.flotilla.history.Transaction.Append;
+import dev.flotilla.history.Transaction.Ending;
+import dev.flotilla.history.Transaction.Read;
+import dev.flotilla.history.TransactionRecorder;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * Reads lists and appends to them, in transactions and by plain requests. The history must be
+ * strictly serializable.
+ */
+final class ListAppends {
+  private static final int MAX_ELEMENTS = 40;
+  private static final int MAX_KEYS = 3;
+
+  private final TransactionRecorder recorder;
+  private final List<String> active;
+  private final List<String> all;
+  private int elements;
+
+  ListAppends(World world, int lists) {
+    recorder = new TransactionRecorder(() -> world.timeline().nowNanos());
+    active = TxnOps.keys(world.topology(), "list", lists);
+    all = new ArrayList<>(active);
+  }
+
+  void begin(TxnCaller caller, Runnable done) {
+    List<String> keys = TxnOps.some(active, 1 + caller.random.nextInt(MAX_KEYS), caller.random);
+    read(
+        caller,
+        keys,
+        found -> {
+          if (found.isEmpty() || caller.random.nextInt(4) == 0) {
+            done.run();
+          } else {
+            append(caller, keys, found, done);
+          }
+        });
+  }
+
+  /** Reads every list that was ever used, and tells whether that has worked. */
+  void readAll(TxnCaller caller, Consumer<Boolean> done) {
+    read(caller, List.copyOf(all), found -> done.accept(!found.isEmpty()));
+  }
+
+  private void read(TxnCaller caller, List<String> keys, Consumer<List<KvAnswer>> done) {
+    TransactionRecorder.Begun begun = recorder.begin(List.of());
+    Consumer<List<KvAnswer>> record =
+        found -> {
+          if (!found.isEmpty()) {
+            begun.committed(
+                IntStream.range(0, keys.size())
+                    .mapToObj(i -> asRead(keys.get(i), found.get(i)))
+                    .toList());
+          }
+          done.accept(found);
+        };
+    if (keys.size() > 1) {
+      TxnOps.snapshot(caller, keys, record);
+    } else {
+      caller.send(
+          TxnOps.plainGet(keys.getFirst()),
+          result -> record.accept(result.answer() == null ? List.of() : List.of(result.answer())));
+    }
+  }
+
+  private static Read asRead(String key, KvAnswer answer) {
+    String text = TxnOps.text(answer);
+    return new Read(key, text.isEmpty() ? List.of() : List.of(text.split(" ")));
+  }
+
+  /** Appends to some of the lists, checks the others, and may read any list afterwards. */
+  private void append(TxnCaller caller, List<String> keys, List<KvAnswer> found, Runnable done) {
+    List<Command> ops = new ArrayList<>();
+    List<Access> steps = new ArrayList<>();
+    int certain = caller.random.nextInt(keys.size());
+    for (int i = 0; i < keys.size(); i++) {
+      String key = keys.get(i);
+      Read read = asRead(key, found.get(i));
+      Condition unchanged =
+          Conditions.changeRevisionIs(
+              found.get(i) instanceof KvAnswer.Found list ? list.changeRevision() : 0);
+      steps.add(read);
+      if (i == certain || caller.random.nextBoolean()) {
+        String element = "e" + ++elements;
+        steps.add(new Append(key, element));
+        ops.add(TxnOps.put(key, (TxnOps.text(found.get(i)) + " " + element).strip(), unchanged, 0));
+      } else {
+        ops.add(TxnOps.check(key, unchanged));
+      }
+      if (read.elements().size() >= MAX_ELEMENTS && active.contains(key)) {
+        active.set(active.indexOf(key), key + "+");
+        all.add(key + "+");
+      }
+    }
+    List<String> afterwards = TxnOps.some(active, caller.random.nextInt(2), caller.random);
+    afterwards.forEach(key -> ops.add(TxnOps.get(key)));
+    TransactionRecorder.Begun begun = recorder.begin(steps);
+    caller.send(
+        ops.size() == 1 ? new KvRequest.Write(ops.getFirst()) : new KvRequest.Txn(ops),
+        result -> {
+          if (result.answer() instanceof KvAnswer.Committed committed) {
+            afterwards.forEach(
+                key -> steps.add(asRead(key, committed.answer(keys.size(), ops.getLast()))));
+          }
+          if (result.ending() == Ending.COMMITTED) {
+            begun.committed(steps);
+          } else if (result.ending() == Ending.REFUSED) {
+            begun.refused();
+          }
+          done.run();
+        });
+  }
+
+  /** Returns the number of transactions that took effect. */
+  int checkHistory() {
+    SerializabilityChecker.Report report = SerializabilityChecker.check(recorder.history());
+    if (!report.passed()) {
+      throw new Violation("transactions are strictly serializable", report.toString());
+    }
+    return report.effective();
+  }
+}

@@ -1,0 +1,56 @@
+package dev.flotilla.simulation.workload;
+
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.Conditions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Transactions of any operations on keys that expire soon, and that read the keys of the plain
+ * clients. No history has them; the checks of the groups judge them.
+ */
+final class MixedTransactions {
+  private static final int EXPIRING_KEYS = 4;
+  private static final int MAX_OPS = 5;
+  private static final int MAX_TTL_MILLIS = 300;
+
+  private final WorkloadPlan plan;
+
+  MixedTransactions(WorkloadPlan plan) {
+    this.plan = plan;
+  }
+
+  void begin(TxnCaller caller, Runnable done) {
+    SplittableRandom random = caller.random;
+    if (random.nextBoolean()) {
+      caller.send(TxnOps.plainGet(expiring(random)), _ -> done.run());
+      return;
+    }
+    List<Command> ops = new ArrayList<>();
+    for (int left = 2 + random.nextInt(MAX_OPS - 1); left > 0; left--) {
+      ops.add(operation(random));
+    }
+    caller.send(new KvRequest.Txn(ops), _ -> done.run());
+  }
+
+  private static String expiring(SplittableRandom random) {
+    return Operations.EXPIRING + random.nextInt(EXPIRING_KEYS);
+  }
+
+  private Command operation(SplittableRandom random) {
+    String key = expiring(random);
+    int ttlMillis = 1 + random.nextInt(MAX_TTL_MILLIS);
+    Command put = TxnOps.put(key, "v", Conditions.NONE, ttlMillis);
+    return switch (random.nextInt(10)) {
+      case 0 -> TxnOps.get(Operations.key(random.nextInt(plan.keys())));
+      case 1 -> TxnOps.check(key, Conditions.PRESENT);
+      case 2 -> TxnOps.delete(key, Conditions.NONE);
+      case 3 -> KeyWrites.getAndTouch(Operations.bytes(key), ttlMillis).message();
+      case 4 -> put.toBuilder().setPut(put.getPut().toBuilder().setKeepTtl(true)).build();
+      case 5, 6 -> TxnOps.get(key);
+      default -> put;
+    };
+  }
+}

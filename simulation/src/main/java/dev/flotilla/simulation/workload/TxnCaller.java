@@ -1,0 +1,167 @@
+package dev.flotilla.simulation.workload;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.history.Transaction.Ending;
+import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the requests of one client. If it numbers them itself, it retries through other balancers,
+ * sends some to two at once, and repeats some long after their answer. All answers must agree.
+ */
+final class TxnCaller {
+  /** Most end while the resolver still waits, so that one abandoned lock stops few clients. */
+  private static final List<Integer> TIMEOUT_MILLIS =
+      List.of(30, 30, 60, 60, 60, 60, 120, 120, 120, 120, 250, 250, 250, 500, 1_000, 5_000);
+
+  private static final int GRACE_MILLIS = 300;
+  private static final int MAX_TRIES = 3;
+  private static final int TWICE_EVERY = 4;
+  private static final int REPEAT_EVERY = 8;
+  private static final int MAX_REPEAT_MILLIS = 1_500;
+
+  /**
+   * @param answer of a request that is {@link Ending#COMMITTED}
+   */
+  record Result(Ending ending, @Nullable KvAnswer answer) {}
+
+  final SplittableRandom random;
+  private final World world;
+  private final boolean numbers;
+  private final long id;
+  private long seq;
+  private boolean stopped;
+  private int inFlight;
+
+  TxnCaller(World world, WorkloadPlan plan, SplittableRandom random) {
+    this.world = world;
+    this.random = random;
+    this.numbers = random.nextInt(100) < plan.ownIdentityPercent();
+    this.id = random.nextLong() | 1;
+  }
+
+  /** Repeats no more requests that have their answer. */
+  void stop() {
+    stopped = true;
+  }
+
+  boolean isIdle() {
+    return inFlight == 0;
+  }
+
+  void send(KvRequest request, Consumer<Result> done) {
+    CallerIdentity identity =
+        numbers && request.command() ? new CallerIdentity(id, id, ++seq, 0) : null;
+    Call call = new Call(request, identity, done);
+    call.send();
+    if (identity != null && random.nextInt(TWICE_EVERY) == 0) {
+      world.marks().hit(Mark.NUMBER_AT_TWO_ROUTERS);
+      call.send();
+    }
+  }
+
+  private final class Call {
+    private final KvRequest request;
+    private final @Nullable CallerIdentity identity;
+    private final Consumer<Result> done;
+    private int balancer = random.nextInt(world.balancers().size());
+    private int tries;
+    private int open;
+    private boolean inDoubt;
+
+    /** The first that a group has given. Any other holds only for its own try. */
+    private @Nullable KvAnswer answer;
+
+    Call(KvRequest request, @Nullable CallerIdentity identity, Consumer<Result> done) {
+      this.request = request;
+      this.identity = identity;
+      this.done = done;
+    }
+
+    void send() {
+      tries++;
+      open++;
+      inFlight++;
+      Balancer to = world.balancers().get(balancer++ % world.balancers().size());
+      int millis = TIMEOUT_MILLIS.get(random.nextInt(TIMEOUT_MILLIS.size()));
+      CallOptions options = new CallOptions(millis * 1_000_000L, identity);
+      // Callbacks run as events of their own, because a future would swallow a violation.
+      to.<KvAnswer>call(
+          reply -> to.router().execute(request, options).thenAccept(reply),
+          millis + GRACE_MILLIS,
+          given -> world.timeline().after(0, () -> answered(given)),
+          () -> failed(true));
+    }
+
+    private void answered(KvAnswer given) {
+      world.trace().event(0, request.op().text(), given.outcome().ordinal(), given.group(), tries);
+      KvAnswer cause = given instanceof KvAnswer.OpFailed failed ? failed.cause() : given;
+      if (cause instanceof KvAnswer.Failed failed) {
+        if (!failed.code().retryable() && failed.code() != FailureCode.SESSION_EXPIRED) {
+          throw new Violation("valid requests are accepted", request + " got " + given);
+        }
+        world.marks().hitIf(failed.code() == FailureCode.KEY_LOCKED, Mark.LOCKED_UNTIL_DEADLINE);
+        failed(failed.outcome().isUnknown());
+        return;
+      }
+      open--;
+      inFlight--;
+      if (answer == null) {
+        answer = given;
+        repeatSometimes();
+        boolean applied = given.outcome() == KvAnswer.OutcomeCode.APPLIED;
+        done.accept(
+            applied ? new Result(Ending.COMMITTED, given) : new Result(Ending.REFUSED, null));
+      } else if (!content(answer).equals(content(given))) {
+        throw new Violation("all tries of a number get one answer", answer + " and " + given);
+      }
+    }
+
+    private Object content(KvAnswer given) {
+      return switch (given) {
+        case KvAnswer.Committed _ when request instanceof KvRequest.Txn txn && txn.outcomeOnly() ->
+            given.outcome();
+        case KvAnswer.Committed committed -> committed.results();
+        case KvAnswer.OpFailed failed -> failed.op();
+        default -> given.outcome();
+      };
+    }
+
+    private void repeatSometimes() {
+      if (identity != null && random.nextInt(REPEAT_EVERY) == 0) {
+        world.afterMillis(
+            random.nextInt(MAX_REPEAT_MILLIS),
+            () -> {
+              if (!stopped) {
+                send();
+              }
+            });
+      }
+    }
+
+    private void failed(boolean unknown) {
+      open--;
+      inFlight--;
+      inDoubt |= unknown;
+      if (answer != null || open > 0) {
+        return;
+      }
+      if (inDoubt && identity != null && tries < MAX_TRIES) {
+        send();
+      } else {
+        world.marks().hitIf(inDoubt && request.command(), Mark.TXN_OUTCOME_UNKNOWN);
+        done.accept(new Result(inDoubt ? Ending.UNKNOWN : Ending.REFUSED, null));
+      }
+    }
+  }
+}

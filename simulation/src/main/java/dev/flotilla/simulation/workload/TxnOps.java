@@ -1,0 +1,110 @@
+package dev.flotilla.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.kv.v1.Check;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Read;
+import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** The keys and operations of simulated transactions. */
+final class TxnOps {
+  private static final int SHARES_SLOT_EVERY = 4;
+
+  private TxnOps() {}
+
+  /**
+   * Keys that lists and watches cover. At first they are in the groups in turn, and some share the
+   * slot of the one before.
+   */
+  static List<String> keys(Topology topology, String family, int count) {
+    List<String> keys = new ArrayList<>();
+    String tag = "";
+    for (int i = 0; i < count; i++) {
+      if (i % SHARES_SLOT_EVERY != SHARES_SLOT_EVERY - 1) {
+        int group = topology.ring().get(i % topology.ring().size()).id();
+        String stem = family + i + ".";
+        tag =
+            IntStream.iterate(0, n -> n + 1)
+                .mapToObj(n -> "{" + stem + n + "}")
+                .filter(text -> topology.slots().groupOf(Slots.of(Operations.bytes(text))) == group)
+                .findFirst()
+                .orElseThrow();
+      }
+      keys.add(KeyHistory.CHECKED.toStringUtf8() + tag + i);
+    }
+    return keys;
+  }
+
+  /** Different items, in a random order. */
+  static <T> List<T> some(List<T> items, int count, SplittableRandom random) {
+    List<T> left = new ArrayList<>(items);
+    List<T> chosen = new ArrayList<>();
+    while (chosen.size() < count && !left.isEmpty()) {
+      chosen.add(left.remove(random.nextInt(left.size())));
+    }
+    return chosen;
+  }
+
+  static Command get(String key) {
+    return Command.newBuilder()
+        .setRead(Read.newBuilder().setKey(ByteString.copyFromUtf8(key)))
+        .build();
+  }
+
+  static Command check(String key, Condition condition) {
+    return Command.newBuilder()
+        .setCheck(Check.newBuilder().setKey(ByteString.copyFromUtf8(key)).setCondition(condition))
+        .build();
+  }
+
+  static Command put(String key, String value, Condition condition, long ttlMillis) {
+    return KeyWrites.put(Operations.bytes(key), Operations.bytes(value), condition, ttlMillis)
+        .message();
+  }
+
+  static Command delete(String key, Condition condition) {
+    return KeyWrites.delete(Operations.bytes(key), condition, false).message();
+  }
+
+  static Command add(String key, long delta, long min) {
+    return KeyWrites.add(Operations.bytes(key), delta, min).message();
+  }
+
+  static KvRequest plainGet(String key) {
+    return Operations.read(key, KvRequest.Consistency.LINEARIZABLE).request();
+  }
+
+  /**
+   * Reads keys at one instant.
+   *
+   * @param done gets a {@link KvAnswer.Found} or {@link KvAnswer.Absent} for each key, or nothing
+   *     if the snapshot has failed
+   */
+  static void snapshot(TxnCaller caller, List<String> keys, Consumer<List<KvAnswer>> done) {
+    List<Command> gets = keys.stream().map(TxnOps::get).toList();
+    caller.send(
+        new KvRequest.Txn(gets),
+        result ->
+            done.accept(
+                result.answer() instanceof KvAnswer.Committed read
+                    ? IntStream.range(0, gets.size())
+                        .mapToObj(i -> read.answer(i, gets.get(i)))
+                        .toList()
+                    : List.of()));
+  }
+
+  /** Empty for an absent key. */
+  static String text(KvAnswer read) {
+    return read instanceof KvAnswer.Found found ? found.value().toStringUtf8() : "";
+  }
+}

@@ -1,0 +1,151 @@
+package dev.flotilla.simulation.workload;
+
+import dev.flotilla.proto.kv.v1.ListUnfinished;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.UnfinishedPage;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.check.TxnChecker;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** The clients that send transactions. Each run has its own mixture of their kinds. */
+public final class TxnWorkload {
+  private static final int MORE_CLIENTS = 3;
+  private static final long READ_AGAIN_MILLIS = 100;
+
+  /** A client then begins its next request. Otherwise a few faults would end the load. */
+  private static final long PATIENCE_MILLIS = 80;
+
+  private final World world;
+  private final TxnChecker checker;
+  private final ListAppends lists;
+  private final BankTransfers bank;
+  private final List<BiConsumer<TxnCaller, Runnable>> kinds = new ArrayList<>();
+  private final List<Client> clients = new ArrayList<>();
+  private final AbortedCoordinator aborted;
+  private int finalReadsLeft;
+
+  TxnWorkload(World world, WorkloadPlan plan, TxnChecker checker) {
+    this.world = world;
+    this.checker = checker;
+    lists = new ListAppends(world, 2 + plan.keys() / 8);
+    bank = new BankTransfers(world, 2 + plan.keys() / 4);
+    SplittableRandom random = world.randomStream(24_001, 0);
+    for (BiConsumer<TxnCaller, Runnable> kind :
+        List.<BiConsumer<TxnCaller, Runnable>>of(
+            lists::begin,
+            bank::begin,
+            new TokenMoves(world)::begin,
+            new MixedTransactions(plan)::begin)) {
+      for (int weight = 1 << (2 * random.nextInt(3)); weight > 0; weight--) {
+        kinds.add(kind);
+      }
+    }
+    for (int i = 0; i < plan.clients() + MORE_CLIENTS; i++) {
+      clients.add(new Client(world, plan, random.split()));
+    }
+    aborted = new AbortedCoordinator(world, plan, checker, bank.accounts(), random.split());
+  }
+
+  private final class Client extends SequentialClient {
+    private final TxnCaller caller;
+
+    Client(World world, WorkloadPlan plan, SplittableRandom random) {
+      super(world, plan, random);
+      caller = new TxnCaller(world, plan, random.split());
+    }
+
+    @Override
+    void begin() {
+      AtomicBoolean wentOn = new AtomicBoolean();
+      Runnable goOn =
+          () -> {
+            if (!wentOn.getAndSet(true)) {
+              think();
+            }
+          };
+      kinds.get(random.nextInt(kinds.size())).accept(caller, goOn);
+      world.afterMillis(PATIENCE_MILLIS, goOn);
+    }
+
+    @Override
+    void stop() {
+      super.stop();
+      caller.stop();
+    }
+  }
+
+  List<SequentialClient> clients() {
+    List<SequentialClient> all = new ArrayList<>(clients);
+    all.add(aborted);
+    return all;
+  }
+
+  public BankTransfers bank() {
+    return bank;
+  }
+
+  public TxnChecker checker() {
+    return checker;
+  }
+
+  List<String> unfinished() {
+    return clients.stream().allMatch(client -> client.caller.isIdle())
+        ? checker.unfinished()
+        : List.of("transactions are still under way");
+  }
+
+  void beginFinalRead() {
+    for (int group : world.groups()) {
+      Host leader = world.isKeyspace(group) ? null : world.leader(group);
+      StateMachine machine = leader == null ? null : leader.stateMachine(group);
+      if (machine != null) {
+        requireNothingLeft(machine, "no lock or decision is left after the faults");
+      }
+    }
+    finalReadsLeft = 2;
+    readUntilAnswered(lists::readAll);
+    readUntilAnswered(bank::readAtEnd);
+  }
+
+  /** Checks that the slots which a group serves have neither locks nor decisions. */
+  public static void requireNothingLeft(StateMachine machine, String rule) {
+    Query query = Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(9)).build();
+    QueryResult left =
+        Protobufs.parse(QueryResult.parser(), machine.queryOwn(query.toByteArray(), 0));
+    if (left.getStatus() != Status.STATUS_OK
+        || !left.getUnfinished().equals(UnfinishedPage.getDefaultInstance())) {
+      throw new Violation(rule, Protobufs.oneLine(left));
+    }
+  }
+
+  private void readUntilAnswered(BiConsumer<TxnCaller, Consumer<Boolean>> read) {
+    read.accept(
+        clients.getFirst().caller,
+        answered -> {
+          if (answered) {
+            finalReadsLeft--;
+          } else {
+            world.afterMillis(READ_AGAIN_MILLIS, () -> readUntilAnswered(read));
+          }
+        });
+  }
+
+  boolean isFinalReadComplete() {
+    return finalReadsLeft == 0;
+  }
+
+  int checkHistory() {
+    return lists.checkHistory();
+  }
+}

@@ -1,0 +1,32 @@
+package dev.flotilla.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.history.Anomaly.Kind;
+import dev.flotilla.history.SerializabilityChecker.Report;
+import dev.flotilla.history.Transaction.Read;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+class LongHistoryTest {
+  @Test
+  void findsOneStaleReadAmongAHundredThousandTransactions() {
+    List<Transaction> history = SerialOrders.legal(new SplittableRandom(1), 100_000, 4, 100);
+    history.add(
+        new Transaction(
+            -1,
+            List.of(new Read("k3", List.of())),
+            2_000_000,
+            2_000_001,
+            Transaction.Ending.COMMITTED));
+    Report report = SerializabilityChecker.check(history);
+    assertThat(report.effective()).isGreaterThan(80_000);
+    assertThat(report.anomalies().getLast().kind()).isEqualTo(Kind.CYCLE);
+    assertThat(report.anomalies())
+        .allSatisfy(
+            found -> assertThat(found.transactions()).hasSize(2).contains(history.getLast()));
+  }
+}

@@ -1,0 +1,93 @@
+package dev.flotilla.simulation;
+
+import static dev.flotilla.simulation.ScriptedRuns.cluster;
+import static dev.flotilla.simulation.ScriptedRuns.fault;
+import static dev.flotilla.simulation.ScriptedRuns.withKeyspace;
+
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.faults.TxnStep;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Topology;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Short runs in which transactions compete for few keys. Each group has one replica, because the
+ * faults are those of coordinators and their steps.
+ */
+public final class ContendedRuns {
+  private static final int START = 1_000;
+  private static final Topology CLUSTER = cluster(2, 2, 0, "1", "1", "2");
+
+  private ContendedRuns() {}
+
+  /** Clients hardly pause, and the reads of a snapshot are far apart. */
+  public static Scenario busy(long seed) {
+    return scenario(seed, 4, 4, List.of(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 1)), 2_000);
+  }
+
+  /** Steps come late and twice, and the disks fill up at the end. */
+  public static Scenario lateSteps(long seed) {
+    return scenario(
+        seed,
+        8,
+        10,
+        List.of(
+            fault(Kind.TXN_TROUBLE, START, 9_000, 0, 18),
+            fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 40),
+            fault(Kind.COORDINATOR_STALLS, 1_500, 200, 0, TxnStep.COMMIT.amount(false)),
+            fault(Kind.DISKS_IN_RESERVE, 2_900, 9_000, 0, 0)),
+        4_000);
+  }
+
+  /** Coordinators die at each step, while half of the slots move there and back. */
+  public static Scenario moves(long seed) {
+    List<Fault> faults = new ArrayList<>();
+    faults.add(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 8));
+    faults.add(fault(Kind.RESOLVES_HELD_IN_MOVE, START, 20, 0, 0));
+    faults.add(fault(Kind.RESOLVES_HELD_IN_MOVE, 2_900, 100, 0, 0));
+    faults.add(fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 60));
+    for (TxnStep step : TxnStep.values()) {
+      int atMillis = START + 600 * step.ordinal();
+      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 100, 0, step.amount(seed % 2 == 0)));
+    }
+    // The amounts give the second group the weight 3, then 1, and then the first the weight 3.
+    faults.add(fault(Kind.WEIGH_GROUP, 1_700, 0, 0, 2));
+    faults.add(fault(Kind.WEIGH_GROUP, 2_900, 0, 0, 0));
+    faults.add(fault(Kind.WEIGH_GROUP, 3_200, 0, 0, 5));
+    return scenario(seed, 24, 15, faults, 4_500);
+  }
+
+  /** Cuts are taken while transactions hold their locks. */
+  public static Scenario cuts(long seed) {
+    List<Fault> faults =
+        List.of(
+            fault(Kind.TXN_TROUBLE, START, 9_000, 0, 15),
+            fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 150));
+    return TxnScenarios.withTransactions(
+        BackupScenarios.of(seed, withKeyspace(CLUSTER, "2"), faults, 3_000)
+            .withWorkload(workload(24, 20)),
+        false);
+  }
+
+  private static WorkloadPlan workload(int keys, int thinkMillis) {
+    return new WorkloadPlan(3, 400, keys, thinkMillis, 40, 20, 60, 0, 20, 8);
+  }
+
+  private static Scenario scenario(
+      long seed, int keys, int thinkMillis, List<Fault> faults, int chaosMillis) {
+    return TxnScenarios.withTransactions(
+        new Scenario(
+            seed,
+            Scenario.Store.BOTH,
+            ElasticScenarios.cluster(CLUSTER, new SplittableRandom(~seed)),
+            LinkConditions.CALM,
+            workload(keys, thinkMillis),
+            faults,
+            chaosMillis),
+        true);
+  }
+}
