@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.AttemptQueue;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -48,6 +49,7 @@ final class ClientRuntime implements AutoCloseable {
   private final Network network;
   private final @Nullable Credentials credentials;
   private final ThreadTimer timer;
+  private final AttemptQueue transactionRuns;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
   final ClusterPath path;
@@ -73,6 +75,7 @@ final class ClientRuntime implements AutoCloseable {
     this.credentials = load(settings.files());
     this.network = new Network(1).with(credentials);
     this.timer = new ThreadTimer("flotilla-client-timer");
+    this.transactionRuns = new AttemptQueue(timer);
     TaskLoop loop =
         new TaskLoop(
             this::onLoop, new RouterEnvironment(System::nanoTime, timer, new SecureRandom()));
@@ -293,7 +296,8 @@ final class ClientRuntime implements AutoCloseable {
         options.timeoutNanos(),
         System::nanoTime,
         TimeUnit.NANOSECONDS::sleep,
-        new SplittableRandom());
+        new SplittableRandom(),
+        transactionRuns);
   }
 
   private KvAnswer await(KvRequest request, CallOptions options) {

@@ -469,7 +469,9 @@ public final class FlotillaClient implements AutoCloseable {
   /**
    * Like {@link #transact}, without waiting. The function runs on a virtual thread and may block.
    * The future completes exceptionally only with an exception of the function's own. Cancelling it
-   * does not stop the transaction.
+   * stops the transaction before its next request. {@code cancel} returns true only if nothing was
+   * written; after false, the future tells the outcome. {@code orTimeout} stops it too, but a
+   * commit that was sent by then may take effect.
    *
    * {@snippet :
    * client.transactAsync(tx -> tx.getAll("ann", "bob")).thenAccept(System.out::println);

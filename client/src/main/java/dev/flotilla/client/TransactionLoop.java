@@ -1,11 +1,15 @@
 package dev.flotilla.client;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.AttemptQueue;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Refusals;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -19,13 +23,15 @@ import org.jspecify.annotations.Nullable;
  *     commit with only the rest of it would turn a certain outcome into an unknown one
  * @param timeoutNanos after this time no new run begins
  * @param random is used by the thread that runs the function
+ * @param queue is shared by all transactions of the client
  */
 record TransactionLoop(
     Function<KvRequest, KvAnswer> cluster,
     long timeoutNanos,
     LongSupplier nanoTime,
     Sleeper sleeper,
-    RandomGenerator random) {
+    RandomGenerator random,
+    AttemptQueue queue) {
 
   private static final long FIRST_PAUSE_NANOS = 2_000_000;
   private static final long MAX_PAUSE_NANOS = 250_000_000;
@@ -39,26 +45,42 @@ record TransactionLoop(
 
   <T extends @Nullable Object> T run(Function<Transaction, T> function) {
     requireNotNested();
+    return run(function, cluster, () -> false);
+  }
+
+  private <T extends @Nullable Object> T run(
+      Function<Transaction, T> function,
+      Function<KvRequest, KvAnswer> sender,
+      BooleanSupplier stopped) {
     long startNanos = nanoTime.getAsLong();
-    for (int runs = 1; ; runs++) {
-      TransactionRun run = new TransactionRun(cluster);
-      T result;
-      try {
-        result = apply(function, run);
-      } catch (Exception | AssertionError e) { // other languages throw checked exceptions too
-        Optional<String> changed =
-            run.failedWith(e) || isInDoubt(e) ? Optional.empty() : checkReads(run, e);
-        if (changed.isEmpty()) {
-          throw e;
+    TransactionTurns turns = new TransactionTurns(queue);
+    try {
+      for (int runs = 1; ; runs++) {
+        if (stopped.getAsBoolean()) {
+          throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "cancelled");
         }
-        pause(runs, startNanos, changed.get());
-        continue;
+        TransactionRun run = new TransactionRun(sender);
+        T result;
+        try {
+          result = apply(function, run);
+        } catch (Exception | AssertionError e) { // other languages throw checked exceptions too
+          Optional<ByteString> changed =
+              run.failedWith(e) || isInDoubt(e) ? Optional.empty() : checkReads(run, e);
+          if (changed.isEmpty()) {
+            throw e;
+          }
+          awaitNextRun(turns, run, changed.get(), runs, startNanos);
+          continue;
+        }
+        turns.awaitCommit(run, nanosLeft(startNanos));
+        Optional<ByteString> changed = run.finish(true);
+        if (changed.isEmpty()) {
+          return result;
+        }
+        awaitNextRun(turns, run, changed.get(), runs, startNanos);
       }
-      Optional<String> changed = run.finish(true);
-      if (changed.isEmpty()) {
-        return result;
-      }
-      pause(runs, startNanos, changed.get());
+    } finally {
+      turns.end();
     }
   }
 
@@ -66,10 +88,12 @@ record TransactionLoop(
   <T extends @Nullable Object> CompletableFuture<Outcome<T>> start(
       Function<Transaction, T> function) {
     requireNotNested();
-    return CompletableFuture.supplyAsync(
+    TransactionFuture<Outcome<T>> future = new TransactionFuture<>();
+    return future.completeAsync(
         () -> {
           try {
-            return new Outcome.Applied<>(run(function));
+            return new Outcome.Applied<>(
+                run(function, request -> future.send(request, cluster), future::isStopped));
           } catch (NotAppliedException e) {
             return new Outcome.NotApplied<>(e.reason(), String.valueOf(e.getMessage()));
           } catch (UnknownOutcomeException e) {
@@ -106,7 +130,7 @@ record TransactionLoop(
   }
 
   /** An exception may be the effect of two reads that never held together. */
-  private static Optional<String> checkReads(TransactionRun run, Throwable thrown) {
+  private static Optional<ByteString> checkReads(TransactionRun run, Throwable thrown) {
     try {
       return run.finish(false);
     } catch (NotAppliedException e) {
@@ -117,22 +141,45 @@ record TransactionLoop(
     }
   }
 
-  /** A random part of a growing time, so that the losers of one conflict do not meet again. */
-  private void pause(int runs, long startNanos, String changedKey) {
-    long elapsedNanos = nanoTime.getAsLong() - startNanos;
-    if (elapsedNanos >= timeoutNanos) {
-      throw new NotAppliedException(
-          Outcome.Reason.UNAVAILABLE,
-          "others changed what the transaction had read, in each of its %s runs within %s ms; last the key '%s'"
-              .formatted(runs, TimeUnit.NANOSECONDS.toMillis(elapsedNanos), changedKey));
+  private long nanosLeft(long startNanos) {
+    return Math.max(0, timeoutNanos - (nanoTime.getAsLong() - startNanos));
+  }
+
+  private void awaitNextRun(
+      TransactionTurns turns, TransactionRun lost, ByteString changed, int runs, long startNanos) {
+    turns.end();
+    long leftNanos = nanosLeft(startNanos);
+    if (leftNanos > 0
+        && pause(runs, leftNanos)
+        && turns.awaitRunAfter(lost, changed, nanosLeft(startNanos))) {
+      return;
     }
-    long limitNanos = Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(runs - 1, 16));
-    try {
-      sleeper.sleep(Math.min(1 + random.nextLong(limitNanos), timeoutNanos - elapsedNanos));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (Thread.currentThread().isInterrupted()) {
       throw new NotAppliedException(
           Outcome.Reason.UNAVAILABLE, "interrupted before the transaction's next run");
+    }
+    long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startNanos);
+    throw new NotAppliedException(
+        Outcome.Reason.UNAVAILABLE,
+        "others changed what the transaction had read, in each of its %s runs within %s ms; last the key '%s'."
+                .formatted(runs, elapsedMillis, Refusals.printable(changed))
+            + " Nothing was written. Read fewer keys that change often, or use add or Request.txn,"
+            + " which need no read");
+  }
+
+  /**
+   * A random part of a growing time, so that losers in different clients do not meet again.
+   *
+   * @return false when it was interrupted
+   */
+  private boolean pause(int runs, long leftNanos) {
+    long limitNanos = Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(runs - 1, 16));
+    try {
+      sleeper.sleep(Math.min(1 + random.nextLong(limitNanos), leftNanos));
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
     }
   }
 }

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The reads and writes behind a {@link Transaction}, and the request that ends it. Thread-safe. */
@@ -35,7 +36,7 @@ final class TransactionRun {
   /** Of a read or a write. The function may catch it, but must not commit without that step. */
   private @Nullable NotAppliedException failure;
 
-  private @Nullable String changedKey;
+  private @Nullable ByteString changedKey;
 
   /**
    * @param cluster sends a request and waits for its answer
@@ -127,6 +128,11 @@ final class TransactionRun {
     lock.unlock();
   }
 
+  /** Call after {@link #end}. */
+  List<ByteString> keys(Predicate<BufferedKey> wanted) {
+    return keys.values().stream().filter(wanted).map(buffered -> buffered.key).toList();
+  }
+
   /**
    * Checks the reads, and commits the writes with them.
    *
@@ -134,7 +140,7 @@ final class TransactionRun {
    * @return a key that has changed since it was read, in which case nothing was written
    * @throws FlotillaException when a read or a write has failed, or this request does
    */
-  Optional<String> finish(boolean commits) {
+  Optional<ByteString> finish(boolean commits) {
     try {
       if (failure != null) {
         throw failure;
@@ -165,7 +171,7 @@ final class TransactionRun {
         && failed.cause() instanceof KvAnswer.ConditionFailed
         && request instanceof KvRequest.Txn txn) {
       Command op = txn.ops().get(failed.op());
-      changedKey = Refusals.printable(CommandOperation.of(op).key(op));
+      changedKey = CommandOperation.of(op).key(op);
     }
     return KeyResults.outcome(request, answer, Function.identity()).orElseThrow();
   }

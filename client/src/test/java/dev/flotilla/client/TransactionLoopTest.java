@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.AttemptQueue;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
@@ -22,6 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -36,6 +41,7 @@ final class TransactionLoopTest {
   private final List<String> sent = new ArrayList<>();
   private final List<Long> pauses = new ArrayList<>();
   private Predicate<KvRequest> timesOut = request -> false;
+  private final CompletableFuture<Boolean> someoneWaits = new CompletableFuture<>();
   private long revision;
   private long nanos;
   private int runs;
@@ -49,7 +55,16 @@ final class TransactionLoopTest {
             pauses.add(pause);
             nanos += pause;
           },
-          new SplittableRandom(1));
+          new SplittableRandom(1),
+          new AttemptQueue(this::alarm));
+
+  /** It never rings. One for the whole timeout shows that a transaction waits for its turn. */
+  private Cancellable alarm(long delayNanos, Runnable unused) {
+    if (delayNanos == TIMEOUT_NANOS) {
+      someoneWaits.complete(true);
+    }
+    return () -> {};
+  }
 
   private void store(String key, String text) {
     stored.put(key, new Entry(text, ++revision));
@@ -289,10 +304,108 @@ final class TransactionLoopTest {
         .isInstanceOfSatisfying(
             NotAppliedException.class,
             e -> assertThat(e.reason()).isEqualTo(Outcome.Reason.UNAVAILABLE))
-        .hasMessageContaining("'hot'");
+        .hasMessageContainingAll("'hot'", "Nothing was written", "Request.txn");
     assertThat(nanos).isEqualTo(TIMEOUT_NANOS);
     assertThat(pauses).hasSizeBetween(20, 100).doesNotHaveDuplicates();
     assertThat(pauses.getFirst()).isLessThanOrEqualTo(2_000_000);
+  }
+
+  /** Another thread writes a key during the second run. Returns the requests from then on. */
+  private List<String> meetRival(String key) {
+    List<CompletableFuture<Integer>> rivals = new ArrayList<>();
+    loop.run(tx -> {
+      tx.put("b", text(tx.get("a")));
+      if (++runs == 1) {
+        store("a", "theirs");
+      } else {
+        sent.clear();
+        Function<Transaction, Integer> write =
+            other -> {
+              other.put(key, "rival");
+              return 1;
+            };
+        rivals.add(
+            CompletableFuture.supplyAsync(() -> loop.run(write), Thread::startVirtualThread));
+        CompletableFuture.anyOf(rivals.getFirst(), someoneWaits).join();
+      }
+      return null;
+    });
+    rivals.getFirst().join();
+    return sent;
+  }
+
+  @Test
+  void aTransactionThatHasLostAConflictIsNotOvertakenByANewOne() {
+    assertThat(meetRival("a")).containsExactly("check a@1, put b", "put a");
+  }
+
+  @Test
+  void aTransactionThatHasLostAConflictDelaysNoWriterOfOtherKeys() {
+    assertThat(meetRival("c")).containsExactly("put c", "check a@1, put b");
+  }
+
+  /** Starts a function that gets its own future, and waits for the end of its thread. */
+  private CompletableFuture<Outcome<Integer>> startAndEnd(
+      Function<CompletableFuture<?>, Consumer<Transaction>> function) throws InterruptedException {
+    CompletableFuture<CompletableFuture<?>> own = new CompletableFuture<>();
+    CompletableFuture<Thread> thread = new CompletableFuture<>();
+    CompletableFuture<Outcome<Integer>> future =
+        loop.start(tx -> {
+          thread.complete(Thread.currentThread());
+          runs++;
+          function.apply(own.join()).accept(tx);
+          return runs;
+        });
+    own.complete(future);
+    thread.join().join();
+    return future;
+  }
+
+  @Test
+  void aCancelledTransactionWritesNothing() throws InterruptedException {
+    CompletableFuture<?> future =
+        startAndEnd(own ->
+            tx -> {
+              tx.put("a", "1");
+              own.cancel(true);
+            });
+
+    assertThat(future).isCancelled();
+    assertThat(sent).isEmpty();
+  }
+
+  @Test
+  void aTransactionWhoseFutureHasTimedOutDoesNotGoOn() throws InterruptedException {
+    var unused =
+        startAndEnd(own ->
+            tx -> {
+              tx.put("b", text(tx.get("a")));
+              store("a", "theirs");
+              own.completeExceptionally(new IllegalStateException("too late"));
+            });
+
+    assertThat(sent).containsExactly("get a");
+    assertThat(runs).isOne();
+  }
+
+  private Consumer<Transaction> cancelledDuringTheCommit(CompletableFuture<?> own) {
+    timesOut = request -> request.command() && own.cancel(true);
+    return tx -> tx.put("b", text(tx.get("a")));
+  }
+
+  @Test
+  void cancellingDuringTheCommitFailsAndLeavesItsOutcome() throws InterruptedException {
+    assertThat(startAndEnd(this::cancelledDuringTheCommit))
+        .isCompletedWithValue(new Outcome.Applied<>(1));
+  }
+
+  @Test
+  void cancellingDuringACommitThatConflictsPreventsTheNextRun() throws InterruptedException {
+    CompletableFuture<Outcome<Integer>> future =
+        startAndEnd(own -> cancelledDuringTheCommit(own).andThen(tx -> store("a", "theirs")));
+
+    assertThat(future).isCompletedWithValueMatching(Outcome.NotApplied.class::isInstance);
+    assertThat(runs).isOne();
   }
 
   @Test

@@ -23,10 +23,12 @@ import org.jspecify.annotations.Nullable;
  * Commits of others. It gets all its keys at once, and never before an older transaction that waits
  * for one of them, so none starves and there is no deadlock.
  *
+ * <p>A client has a second queue, for the runs of {@code transact}.
+ *
  * <p>Safety does not depend on the queue. Thread-safe; the monitor is never held during calls to
  * other objects.
  */
-final class AttemptQueue {
+public final class AttemptQueue {
   /** An attempt that waits for a group in trouble loses its turn, so that the others go on. */
   static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -39,7 +41,7 @@ final class AttemptQueue {
   private final Queue<Turn> granted = new ArrayDeque<>();
   private boolean starting;
 
-  AttemptQueue(RouterEnvironment.Timer timer) {
+  public AttemptQueue(RouterEnvironment.Timer timer) {
     this.timer = timer;
   }
 
@@ -81,7 +83,7 @@ final class AttemptQueue {
   }
 
   /** One attempt's place in the queue. */
-  final class Turn {
+  public final class Turn {
     private final long age;
     private final CompletableFuture<Boolean> begun = new CompletableFuture<>();
     private List<Line> locks = List.of();
@@ -94,7 +96,7 @@ final class AttemptQueue {
     }
 
     /** Completes with false if the turn has not come in time. */
-    CompletableFuture<Boolean> begun() {
+    public CompletableFuture<Boolean> begun() {
       return begun;
     }
 
@@ -107,7 +109,7 @@ final class AttemptQueue {
     }
 
     /** The attempt's locks are gone, or it can do no more about them. It may be repeated. */
-    void end() {
+    public void end() {
       Cancellable armed;
       synchronized (AttemptQueue.this) {
         release(this, true);
@@ -129,7 +131,8 @@ final class AttemptQueue {
    * @param age lower = older; no two waiting turns may have the same
    * @param toLock none of them is in {@code toShare}
    */
-  Turn enter(long age, List<ByteString> toLock, List<ByteString> toShare, long patienceNanos) {
+  public Turn enter(
+      long age, List<ByteString> toLock, List<ByteString> toShare, long patienceNanos) {
     Turn turn = new Turn(age);
     boolean atOnce;
     synchronized (this) {
