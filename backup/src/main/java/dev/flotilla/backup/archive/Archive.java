@@ -34,6 +34,8 @@ public final class Archive {
     void accept(ArchivedEntries entries) throws IOException;
   }
 
+  private static final int FOLDERS_SHOWN = 5;
+
   private final ObjectStore store;
   private final ParallelWork work;
 
@@ -55,6 +57,22 @@ public final class Archive {
     SortedSet<String> names = new TreeSet<>(store.folders());
     names.removeIf(name -> !ObjectNames.GENERATION.matcher(name).matches());
     return names;
+  }
+
+  /** Advice for a place without backups, if it has folders that may be the target that is meant. */
+  public Optional<String> otherFolders() throws ArchiveException {
+    List<String> names =
+        store.folders().stream()
+            .filter(ObjectNames.GENERATION.asMatchPredicate().negate())
+            .toList();
+    if (names.isEmpty()) {
+      return Optional.empty();
+    }
+    int shown = Math.min(names.size(), FOLDERS_SHOWN);
+    return Optional.of(
+        "If the backups are in one of its folders, add its name to the target: "
+            + String.join(", ", names.subList(0, shown))
+            + (shown < names.size() ? " and " + (names.size() - shown) + " more." : "."));
   }
 
   /** All generations; each comes after those that it has replaced. */
@@ -102,6 +120,12 @@ public final class Archive {
   }
 
   public RestorePoint choose(RestoreGoal goal, List<Generation> among) throws ArchiveException {
+    if (among.isEmpty()) {
+      throw ArchiveException.refused(
+          store.location()
+              + " has no backup. "
+              + otherFolders().orElse("Name the target as it was named for the backup."));
+    }
     return new PointChoice(store).choose(among, goal);
   }
 
@@ -163,6 +187,19 @@ public final class Archive {
           }
           progress.advance(content.length);
         });
+  }
+
+  /** Reads and checks every object that a point needs, and keeps none. */
+  public RestorePoint readThrough(RestorePoint point) throws IOException {
+    work.forEach(
+        point.groups().stream()
+            .flatMap(group -> group.getFilesList().stream())
+            .flatMap(file -> file.getPartsList().stream())
+            .toList(),
+        object -> store.get(point.generation(), object),
+        (_, _) -> {});
+    readLog(point, point.groups(), ProgressMeter.silent(), _ -> {});
+    return point;
   }
 
   /**

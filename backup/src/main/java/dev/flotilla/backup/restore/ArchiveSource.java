@@ -91,6 +91,11 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   @Override
+  public void readThrough() throws IOException {
+    var _ = detour.read(point, archive::readThrough);
+  }
+
+  @Override
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
     replayed = detour.read(point, way -> ReplayedGroups.of(archive, way, workspace, progress));
     return replayed.all();

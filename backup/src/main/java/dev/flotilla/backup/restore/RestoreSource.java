@@ -32,6 +32,9 @@ public interface RestoreSource extends AutoCloseable {
   /** The names of the groups of the kind {@code mvcc}. */
   List<String> keyspaces();
 
+  /** Reads and checks all that {@link #replay} would read, without room on a disk. */
+  void readThrough() throws IOException;
+
   /** The groups at the point. Closing the source closes them. */
   List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException;
 

@@ -72,6 +72,15 @@ public final class SnapshotSource implements RestoreSource {
   }
 
   @Override
+  public void readThrough() throws IOException {
+    try (InputStream in = open()) {
+      EtcdSnapshotFile.unpack(in, _ -> OutputStream.nullOutputStream());
+    } catch (IOException e) {
+      throw named(e);
+    }
+  }
+
+  @Override
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
     String folder = workspace.emptyFolder("download");
     progress.begin("reading the snapshot", Files.size(file));

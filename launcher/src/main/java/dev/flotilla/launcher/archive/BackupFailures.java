@@ -6,6 +6,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.raft.env.DiskFullException;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.util.Objects;
 
 /** Turns trouble with a target or with the cluster into a command's message and exit code. */
@@ -21,8 +22,22 @@ public final class BackupFailures {
           CommandFailure.failed(text, "flotilla backup verify names all such objects.", failure);
       case ArchiveException object when object.concernsOneObject() ->
           CommandFailure.failed(text, "flotilla backup verify names all damage.", failure);
-      default -> CommandFailure.failed(text, "", failure);
+      case AccessDeniedException denied ->
+          CommandFailure.failed(
+              denied.getFile() + ": permission denied.", adviceOnRights(denied), failure);
+      default -> CommandFailure.failed(text, adviceOnRights(failure), failure);
     };
+  }
+
+  /** Empty unless the file system has denied access. */
+  private static String adviceOnRights(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof AccessDeniedException denied) {
+        return "Run the command as the owner of %s, or give this user the folder with chown -R."
+            .formatted(denied.getFile());
+      }
+    }
+    return "";
   }
 
   /**

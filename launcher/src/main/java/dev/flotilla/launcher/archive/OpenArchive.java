@@ -48,7 +48,8 @@ public final class OpenArchive implements AutoCloseable {
     List<Generation> generations = archive.generations(only);
     if (generations.isEmpty()) {
       throw CommandFailure.notFound(
-          target.place() + " has no backup.", "Take one with flotilla backup create.");
+          target.place() + " has no backup.",
+          archive.otherFolders().orElse("Take one with flotilla backup create."));
     }
     return generations;
   }

@@ -72,11 +72,13 @@ final class LocalRestore {
           "Nothing was changed: %s is not empty, but holds a cluster.".formatted(directory.path()),
           "Start that one without --restore, choose another --data-dir, or delete it with --fresh.");
     }
-    return describe();
+    // The cluster that is about to be deleted may be the last whole copy.
+    return describe(hasCluster && !interrupted);
   }
 
-  private DataDirectory.Restoring describe() throws IOException, InterruptedException {
-    Process process = command("--describe", "--output=json").start();
+  private DataDirectory.Restoring describe(boolean readData)
+      throws IOException, InterruptedException {
+    Process process = command("--describe", "--read-data=" + readData, "--output=json").start();
     String answer =
         new String(process.getInputStream().readNBytes(MAX_ANSWER_BYTES), StandardCharsets.UTF_8);
     int status = process.waitFor();
@@ -147,7 +149,7 @@ final class LocalRestore {
     throw new CommandFailure(
         process.exitValue(),
         "The restore " + ExitCode.describe(process.exitValue()) + ".",
-        "Repeat the command to try again.");
+        "Follow the advice of the error above, if it has any, and repeat the command.");
   }
 
   private ProcessBuilder command(String... more) {

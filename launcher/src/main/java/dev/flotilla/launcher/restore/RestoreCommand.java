@@ -112,6 +112,10 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--describe", hidden = true)
   private boolean describe;
 
+  /** With {@code --describe}, for {@code up --fresh}, which deletes a cluster on that answer. */
+  @Option(names = "--read-data", hidden = true)
+  private boolean readData;
+
   /** Deleted while a repeated run can still tell that the cluster is this restore's. */
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;
@@ -132,6 +136,9 @@ public final class RestoreCommand implements Callable<Integer> {
     try {
       if (describe) {
         try (RestoreSource source = restore.open(target)) {
+          if (readData) {
+            source.readThrough();
+          }
           terminal.line(
               Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
         }

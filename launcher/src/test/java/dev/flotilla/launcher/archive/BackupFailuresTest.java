@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.backup.format.ArchiveException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
 import org.junit.jupiter.api.Test;
 
 final class BackupFailuresTest {
@@ -16,5 +17,15 @@ final class BackupFailuresTest {
     assertThat(BackupFailures.ofRebuilding(ArchiveException.missing("g/a"), "twice").advice())
         .contains("backup verify")
         .doesNotContain("--work-dir");
+  }
+
+  @Test
+  void aDeniedFileIsNamedWithWhatToDo() {
+    IOException denied = new AccessDeniedException("/b/g");
+    IOException ofTarget =
+        new ArchiveException(ArchiveException.Reason.UNAVAILABLE, "cannot list /b", denied);
+    assertThat(BackupFailures.of(ofTarget).advice()).contains("/b/g", "owner", "chown");
+    assertThat(BackupFailures.ofRebuilding(denied, "twice").text()).contains("permission denied");
+    assertThat(BackupFailures.of(new IOException("reset")).advice()).isEmpty();
   }
 }

@@ -151,4 +151,28 @@ final class TargetSpellingTest {
       assertThat(run.err()).contains("s3://acme/db");
     }
   }
+
+  @Test
+  void aPlaceWithoutBackupsNamesItsFolders() throws IOException {
+    Files.createDirectories(temp.resolve("prod").resolve(GENERATION));
+    for (int i = 0; i < 6; i++) {
+      Files.createDirectory(temp.resolve("test" + i));
+    }
+    for (String command : List.of("backup list", "backup verify", "restore --describe")) {
+      CommandRun run = CommandRun.quick();
+      assertThat(run.run((command + " " + temp).split(" ")))
+          .isEqualTo(command.startsWith("restore") ? ExitCode.FAILED : ExitCode.NOT_FOUND);
+      assertThat(run.err())
+          .contains("has no backup", "prod, test0", "and 2 more", "add its name to the target")
+          .doesNotContain("backup create");
+    }
+  }
+
+  @Test
+  void aRestoreFromNowhereSaysWhatToCheck() {
+    CommandRun run = CommandRun.quick();
+    assertThat(run.run("restore", "--describe", temp.resolve("typo").toString()))
+        .isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("has no backup", "Name the target as it was named");
+  }
 }

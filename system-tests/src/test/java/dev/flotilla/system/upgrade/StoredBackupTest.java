@@ -172,4 +172,22 @@ final class StoredBackupTest {
         .map(kv -> kv.getKey().toStringUtf8() + "\n" + kv.getValue().toStringUtf8() + "\n")
         .collect(Collectors.joining());
   }
+
+  @Test
+  void readingItsDataFindsDamageThatKeepsTheSize() throws IOException {
+    var _ = RecordedData.unpack("backup-0.3.0", temp);
+    String[] command = {"restore", "--describe", "--read-data", temp + "/target"};
+    CommandRun whole = CommandRun.quick();
+    assertThat(whole.run(command)).as(whole::err).isEqualTo(ExitCode.DONE);
+    try (Stream<Path> files = Files.walk(temp.resolve("target"))) {
+      for (Path object : files.filter(it -> it.toString().matches(".*/objects/\\w+")).toList()) {
+        byte[] content = Files.readAllBytes(object);
+        content[content.length - 1] ^= 1;
+        Files.write(object, content);
+      }
+    }
+    CommandRun damaged = CommandRun.quick();
+    assertThat(damaged.run(command)).isEqualTo(ExitCode.FAILED);
+    assertThat(damaged.err()).contains("is damaged");
+  }
 }
