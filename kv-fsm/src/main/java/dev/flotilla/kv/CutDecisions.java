@@ -6,6 +6,7 @@ import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.slot.Slots;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -34,7 +35,7 @@ public final class CutDecisions {
   }
 
   private boolean add(byte[] key, byte[] value) {
-    committed.put(KeyCodec.attemptOf(key), Set.copyOf(DecisionRecord.parse(value).locks()));
+    committed.put(KeyCodec.attemptOf(key), new HashSet<>(DecisionRecord.parse(value).locks()));
     return true;
   }
 

@@ -97,7 +97,7 @@ public final class BackupJob {
         boolean passing =
             switch (e.reason()) {
               case CHECKPOINT_LOST, COMPACTED, NO_SUCH_GROUP -> true;
-              case UNAVAILABLE -> copying && !Thread.currentThread().isInterrupted();
+              case UNAVAILABLE -> copying;
               case REFUSED, LEASE_TAKEN, LEASE_LOST -> false;
             };
         if (!passing || attempt == ATTEMPTS) {

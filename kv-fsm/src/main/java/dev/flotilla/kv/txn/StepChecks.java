@@ -13,6 +13,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.slot.Slots;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StepChecks {
   private static final Set<Status> FAILURES =
-      Set.of(
+      EnumSet.of(
           Status.STATUS_CONDITION_FAILED,
           Status.STATUS_OUT_OF_BOUNDS,
           Status.STATUS_NOT_A_NUMBER,

@@ -80,7 +80,7 @@ public final class SerializabilityChecker {
   private final Map<String, KeyOrder> keys = new LinkedHashMap<>();
   private final BitSet effective = new BitSet();
   private final Deque<Integer> unread = new ArrayDeque<>();
-  private final Map<Kind, List<Anomaly>> anomalies = new EnumMap<>(Kind.class);
+  private final EnumMap<Kind, List<Anomaly>> anomalies = new EnumMap<>(Kind.class);
   private final PrecedenceGraph graph;
 
   private SerializabilityChecker(List<Transaction> transactions) {
