@@ -207,7 +207,7 @@ class CommandTreeTest {
 
   @Test
   void anAnswerWithoutEndIsNotKept() {
-    answers(200, "x".repeat(17 << 20));
+    answers(200, "x".repeat(33 << 20));
     assertThat(data("get", "k")).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("longer than any");
   }
