@@ -47,6 +47,7 @@ final class PeriodicTasksTest {
           Map.entry("AgentRunner", "a failure ends the process, with its reason"),
           Map.entry("BalancerServer", "checks a few times when to start what a request starts too"),
           Map.entry("ClusterDriver", "HealthMonitor's task repeats its rounds"),
+          Map.entry("Delivery", "ends at a deadline, and LockResolver finishes what it leaves"),
           Map.entry("FreezeTurns", "only completes futures"),
           Map.entry("NodeClient", "logs a handler's bug, and each request sets the timer again"),
           Map.entry("OpenArchive", "sleeps between the attempts of one call, which then fails"),
