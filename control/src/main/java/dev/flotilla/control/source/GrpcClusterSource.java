@@ -81,7 +81,7 @@ public final class GrpcClusterSource implements ClusterSource {
             .setTtlMillis(Math.toIntExact(ttl.toMillis()))
             .build();
     return new GrpcWriterLease(
-        (request, time) -> atMeta("write a backup", time, node -> node.updateRecord(request)),
+        (request, time) -> atMeta("change the target", time, node -> node.updateRecord(request)),
         identity,
         patience);
   }
