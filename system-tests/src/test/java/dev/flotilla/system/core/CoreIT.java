@@ -11,6 +11,7 @@ import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.system.cluster.SuiteAdmin;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import dev.flotilla.system.e2e.FormClient;
+import dev.flotilla.system.txn.TransactionLoad;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -205,6 +206,23 @@ final class CoreIT {
       keys.assertNothingIsLost();
       assertThat(http.get(FailoverTime.keyOf("g9", http)).isSuccess()).isTrue();
     }
+  }
+
+  @Test
+  @Order(95)
+  void transactionsOverTwoGroupsAreSerializableWhenALeaderIsKilled(TestReporter figures)
+      throws InterruptedException {
+    cluster.run("groups", "add", "g9");
+    try (TransactionLoad load =
+        new TransactionLoad(cluster.config(), List.of(cluster.balancerAddress()), "txn/")) {
+      load.awaitCommits(1);
+      String leader = cluster.awaitLeaderOf("g9");
+      cluster.node(leader).kill();
+      load.awaitCommits(1);
+      figures.publishEntry(load.finish());
+      cluster.bringBack(leader);
+    }
+    cluster.awaitNoTransactions();
   }
 
   @Test

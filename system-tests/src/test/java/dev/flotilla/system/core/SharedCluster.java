@@ -1,9 +1,6 @@
 package dev.flotilla.system.core;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.Namespaces;
 import dev.flotilla.system.cluster.ProcessCluster;
@@ -12,7 +9,6 @@ import dev.flotilla.system.e2e.FormClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
 
@@ -93,14 +89,5 @@ final class SharedCluster extends ProcessCluster {
               return leader;
             },
             leader -> leader.equals(awaitLeaderOf("g1")));
-  }
-
-  /** Runs a command of the operator, which must succeed, and returns its output. */
-  String run(String... arguments) {
-    List<String> all = new ArrayList<>(List.of(arguments));
-    all.addAll(List.of("--cluster", file().toString()));
-    CommandRun run = CommandRun.quick();
-    assertThat(run.run(all.toArray(String[]::new))).as(() -> run.out() + run.err()).isZero();
-    return run.out();
   }
 }

@@ -2,14 +2,12 @@ package dev.flotilla.system.faults;
 
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.ProcessCluster;
-import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -39,21 +37,7 @@ final class SkewedCluster extends ProcessCluster {
             .with(
                 "limits: {segment-bytes: 256KiB, compact-bytes: 256KiB, keep-bytes: 64KiB,"
                     + " wal-bytes: %sMiB}".formatted(WAL_BYTES >> 20)));
-    agent =
-        new ServerProcess(
-            "agent",
-            Release.THIS,
-            List.of("setpriv", "--pdeathsig", "KILL"),
-            List.of(
-                "backup",
-                "run",
-                target.toString(),
-                "--cluster=" + file(),
-                "--cut-every=1s",
-                "--spool=" + directory.resolve("spool"),
-                "--spool-limit=1MiB"),
-            Map.of("FLOTILLA_SUPERVISED", "1"),
-            directory.resolve("agent.out"));
+    agent = backupAgent(target, "--cut-every=1s", "--spool-limit=1MiB");
   }
 
   /** No balancer runs. */
