@@ -24,7 +24,8 @@ final class RollingUpgradeIT {
 
   /**
    * Every operation runs while both releases serve one group together, and again after finalizing.
-   * Access control is on, because a user is a part of the number of a request.
+   * Access control is on, because a user is a part of the number of a request. Transactions are
+   * refused until the end.
    */
   @Test
   void fromRelease03ForwardBackForwardAndFinalize() throws Exception {
@@ -59,19 +60,26 @@ final class RollingUpgradeIT {
       http.awaitBalancer();
       retries.beginAndRepeatAll("new");
 
-      cluster.install(old);
-      cluster.roll("n1", "n2");
-      cluster.run(0, "verify", "--timeout", "2m");
-      cluster.roll("n3");
-      retries.beginAndRepeatAll("back");
+      try (TransactionsAndLevel transactions = new TransactionsAndLevel(cluster, url, token)) {
+        transactions.assertRefused();
+        cluster.install(old);
+        cluster.roll("n1", "n2");
+        transactions.assertRefused();
+        cluster.run(0, "verify", "--timeout", "2m");
+        cluster.roll("n3");
+        retries.beginAndRepeatAll("back");
+        transactions.assertRefused();
 
-      cluster.install(Release.THIS);
-      cluster.roll();
-      retries.beginAndRepeatAll("forward");
-      cluster.assertRunning("4");
+        cluster.install(Release.THIS);
+        cluster.roll();
+        retries.beginAndRepeatAll("forward");
+        cluster.assertRunning("4");
+        transactions.assertRefused();
 
-      awaitOnlyTheNewBalancer();
-      finalizeUpgrade();
+        awaitOnlyTheNewBalancer();
+        finalizeUpgrade();
+        transactions.assertWorks();
+      }
       retries.beginAndRepeatAll("finalized");
     }
     cluster.stopLoad();
