@@ -15,4 +15,32 @@ final class RateLimitTest {
     assertThat(limit.tryTake(10, 1)).isFalse();
     assertThat(limit.tryTake(10, 10, 1_000_000_001)).isTrue();
   }
+
+  @Test
+  void singleOperationsAndTransactionsBothGetThroughAndTheRateHolds() {
+    RateLimit limit = new RateLimit();
+    int singles = 0;
+    int transactions = 0;
+
+    for (long millis = 1; millis <= 20_000; millis++) {
+      singles += limit.tryTake(10, millis * 1_000_000) ? 1 : 0;
+      transactions += millis > 20 && limit.tryTake(10, 10, millis * 1_000_000) ? 1 : 0;
+    }
+
+    assertThat(transactions).isGreaterThanOrEqualTo(8);
+    assertThat(singles).isGreaterThanOrEqualTo(80);
+    assertThat(singles + 10 * transactions).isLessThanOrEqualTo(220);
+  }
+
+  @Test
+  void neitherAnOldRefusalNorTooManyOperationsGoBeyondTheBurst() {
+    RateLimit limit = new RateLimit();
+    assertThat(limit.tryTake(7, 10, 1)).isTrue();
+    assertThat(limit.tryTake(7, 10, 1)).isFalse();
+
+    long later = 60_000_000_000L;
+    assertThat(limit.tryTake(11, 10, later)).isFalse();
+    assertThat(limit.tryTake(7, 10, later)).isTrue();
+    assertThat(limit.tryTake(7, 10, later)).isFalse();
+  }
 }
