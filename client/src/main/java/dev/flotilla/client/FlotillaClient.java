@@ -104,7 +104,8 @@ public final class FlotillaClient implements AutoCloseable {
    * Returns a client for one write that the caller may send again, even from another process: with
    * the same name and number it takes effect once, and each attempt gets the same answer. A new
    * write needs a new number; another write with an old number is refused. Without an identity,
-   * only the client's own retries take effect once.
+   * only the client's own retries take effect once. After an unknown outcome, a refusal as
+   * unavailable says nothing about the earlier attempt, so keep the number.
    *
    * {@snippet :
    * long stock = client.withIdentity("orders-7c1f0a52-9f1e", 4711).add("stock", -1);
@@ -458,7 +459,8 @@ public final class FlotillaClient implements AutoCloseable {
    *
    * @throws NotAppliedException when nothing was written, also with {@link #withIdentity}: another
    *     run may write something else, so a number cannot stand for it
-   * @throws UnknownOutcomeException when all writes took effect or none; it does not run again
+   * @throws UnknownOutcomeException when all writes took effect or none; it does not run again.
+   *     Calling it again is safe if the function writes a marker key, and stops when it finds one
    * @throws IllegalStateException within the function of another transaction
    */
   public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {

@@ -155,6 +155,12 @@ final class TransactionRun {
       if (changedKey == null) {
         throw e;
       }
+    } catch (UnknownOutcomeException e) {
+      throw new UnknownOutcomeException(
+          e.getMessage()
+              + ". All writes of the transaction take effect or none, perhaps only later. Another"
+              + " call may apply them twice, unless the function reads and writes a marker key of"
+              + " this piece of work");
     }
     return Optional.ofNullable(changedKey);
   }

@@ -271,6 +271,19 @@ final class TransactionLoopTest {
   }
 
   @Test
+  void anUnknownCommitSaysHowToRepeatItSafely() {
+    timesOut = KvRequest::command;
+
+    assertThatThrownBy(() ->
+            loop.run(tx -> {
+              tx.add("n", 1);
+              return null;
+            }))
+        .isInstanceOf(UnknownOutcomeException.class)
+        .hasMessageContainingAll("too late", "twice", "marker key");
+  }
+
+  @Test
   void itNeverRunsAgainAfterAnUnknownOutcome() {
     timesOut = KvRequest::command;
     Outcome<Integer> outcome =

@@ -15,6 +15,7 @@ import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -266,9 +267,42 @@ public final class HttpApi {
 
   /**
    * @param document the body of {@code POST /v1/kv:txn}
+   * @param id under which it takes effect once, however often it is sent; null = none
+   * @throws CommandFailure also for a response that leaves the outcome open
    */
-  public Response transaction(String document) {
-    return send("POST", "/v1/kv:txn", JSON, utf8(document));
+  public Response transaction(String document, @Nullable String id) {
+    Map<String, String> headers = new HashMap<>(JSON);
+    if (id != null) {
+      headers.putAll(Map.of("X-Client-Id", id, "X-Request-Seq", "1"));
+    }
+    CommandFailure open;
+    try {
+      Response response = send("POST", "/v1/kv:txn", headers, utf8(document));
+      if (response.status() < 500
+          || response.document().path("outcome").asString("").equals("not_applied")) {
+        return response;
+      }
+      open = failure("", response);
+    } catch (NoAnswer e) {
+      open = e;
+    }
+    throw new CommandFailure(
+        open.exitCode(),
+        open.text(),
+        id == null
+            ? "Its writes may still arrive, so a repeat may apply them twice. A transaction that"
+                + " has an --id from the start is safe to repeat."
+            : "Repeat it unchanged, with the same --id: it takes effect once.",
+        open);
+  }
+
+  /** The request may have been sent, and its response is missing. */
+  private static final class NoAnswer extends CommandFailure {
+    private static final long serialVersionUID = 1;
+
+    NoAnswer(int exitCode, String message, String advice, IOException cause) {
+      super(exitCode, message, advice, cause);
+    }
   }
 
   /** Reads {@code {"results":[...]}} and closes the stream. */
@@ -392,14 +426,15 @@ public final class HttpApi {
    */
   private CommandFailure ioFailure(boolean reads, IOException e) {
     if (e instanceof SocketTimeoutException) {
-      return new CommandFailure(
+      return new NoAnswer(
           ExitCode.NO_QUORUM,
           "No answer within %d ms%s"
               .formatted(timeout.toMillis(), reads ? "." : "; whether it took effect is unknown."),
           "See flotilla status; a longer --timeout may help.",
           e);
     }
-    return CommandFailure.failed(
+    return new NoAnswer(
+        ExitCode.FAILED,
         "The connection to %s broke%s: %s"
             .formatted(server, reads ? "" : "; whether it took effect is unknown", e.getMessage()),
         reads ? "Try again." : "Read the key to find out, then try again.",

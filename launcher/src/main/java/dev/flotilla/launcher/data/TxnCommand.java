@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -52,6 +53,14 @@ public final class TxnCommand implements Callable<Integer> {
       description = "The input file. Default, and for -: standard input.")
   private @Nullable Path file;
 
+  @Option(
+      names = "--id",
+      paramLabel = "TEXT",
+      description =
+          "A random name for this transaction, such as a UUID. With the same name and lines, it takes"
+              + " effect once, however often you send it within a week.")
+  private @Nullable String id;
+
   private final Terminal terminal;
   private final Supplier<InputStream> standardInput;
 
@@ -66,6 +75,10 @@ public final class TxnCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (id != null && !id.matches("\\p{Graph}{1,256}")) {
+      throw CommandFailure.usage(
+          "--id takes 1 to 256 printable ASCII characters without blanks.", "Nothing was sent.");
+    }
     HttpApi api = options.client();
     List<BatchLine> lines;
     try (InputStream in = ValueInput.open(file, standardInput)) {
@@ -79,7 +92,8 @@ public final class TxnCommand implements Callable<Integer> {
         api.transaction(
             lines.stream()
                 .map(BatchLine::json)
-                .collect(Collectors.joining(",", "{\"ops\":[", "]}")));
+                .collect(Collectors.joining(",", "{\"ops\":[", "]}")),
+            id);
     ObjectNode document = response.document();
     int failed = document.path("op").asInt(-1);
     if (failed >= 0 && failed < lines.size()) {

@@ -33,6 +33,9 @@ public final class FakeBalancer implements AutoCloseable {
   /** Method, path and query of each request. */
   public final List<String> requests = new ArrayList<>();
 
+  /** The client id and the number of each request, as in {@code null null}. */
+  final List<String> identities = new ArrayList<>();
+
   /** The bodies of the batches. */
   final List<String> batches = new ArrayList<>();
 
@@ -100,6 +103,10 @@ public final class FakeBalancer implements AutoCloseable {
     String method = exchange.getRequestMethod();
     String path = exchange.getRequestURI().getRawPath();
     requests.add(method + " " + exchange.getRequestURI());
+    identities.add(
+        exchange.getRequestHeaders().getFirst("X-Client-Id")
+            + " "
+            + exchange.getRequestHeaders().getFirst("X-Request-Seq"));
     Scripted next = scripted.peek();
     String login = exchange.getRequestHeaders().getFirst("Authorization");
     if (!token.isEmpty() && !("Bearer " + token).equals(login)) {

@@ -69,6 +69,26 @@ final class TxnCommandTest {
     assertThat(run.err()).contains("unknown");
   }
 
+  @Test
+  void anUnknownOutcomeWithoutAnIdWarnsOfARepeat() {
+    balancer.answerNext("POST", 502, "<html>a proxy</html>");
+
+    assertThat(txn(GET)).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.err()).contains("twice", "--id");
+  }
+
+  @Test
+  void anIdIsSentWithEachAttempt() {
+    balancer.answerNext("POST", 504, json("{'outcome':'unknown'}"));
+    balancer.answerNext("POST", 503, json("{'outcome':'not_applied'}"));
+
+    assertThat(shell("begin\nincr a\ncommit --id pay-7\n".repeat(2))).isNotZero();
+
+    assertThat(balancer.identities).containsExactly("pay-7 1", "pay-7 1");
+    assertThat(run.err()).contains("Repeat it unchanged");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

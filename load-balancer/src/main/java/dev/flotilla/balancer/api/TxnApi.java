@@ -55,7 +55,8 @@ final class TxnApi {
             switch (answer) {
               case KvAnswer.Committed done -> response(txn, done);
               case KvAnswer.OpFailed failed -> WebResponse.problem(calls.problem(txn, failed));
-              default -> WebResponse.problem(calls.problem(answer));
+              default ->
+                  WebResponse.problem(calls.problem(KvCalls.ofAttempt(txn, options, answer)));
             });
   }
 

@@ -63,7 +63,32 @@ public final class KvCalls {
    * completes with {@link HttpProblem} when the operation fails.
    */
   public CompletableFuture<KvAnswer> execute(WebRequest request, KvRequest call) {
-    return request.permit().execute(call, CallHeaders.parse(request)).thenApply(this::successful);
+    CallOptions options = CallHeaders.parse(request);
+    return request
+        .permit()
+        .execute(call, options)
+        .thenApply(answer -> successful(ofAttempt(call, options, answer)));
+  }
+
+  /**
+   * A write that is refused before its number is looked up may be the repeat of one whose outcome
+   * is unknown. Its caller must not conclude that a new number is safe.
+   */
+  public static KvAnswer ofAttempt(KvRequest call, CallOptions options, KvAnswer answer) {
+    if (options.identity() != null
+        && call.command()
+        && answer instanceof KvAnswer.Failed failed
+        && failed.outcome() == OutcomeCode.NOT_APPLIED
+        && failed.code().retryable()) {
+      return new KvAnswer.Failed(
+          failed.group(),
+          failed.term(),
+          failed.code(),
+          failed.outcome(),
+          failed.message()
+              + "; an earlier attempt with this number may still take effect, so keep the number");
+    }
+    return answer;
   }
 
   /** Reads a value of any size, otherwise like {@link #execute(WebRequest, KvRequest)}. */
@@ -77,7 +102,7 @@ public final class KvCalls {
    * @throws HttpProblem when the operation fails
    */
   public KvAnswer execute(Permit permit, KvRequest call, CallOptions options) {
-    return successful(await(permit.execute(call, options)));
+    return successful(ofAttempt(call, options, await(permit.execute(call, options))));
   }
 
   private KvAnswer successful(KvAnswer answer) {

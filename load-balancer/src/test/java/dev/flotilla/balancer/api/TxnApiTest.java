@@ -152,6 +152,21 @@ final class TxnApiTest {
   }
 
   @Test
+  void aRefusedRepeatSaysThatAnEarlierAttemptIsStillOpen() {
+    String put = "{\"ops\":[{\"op\":\"put\",\"key\":\"a\",\"value\":\"1\"}]}";
+    String[] headers = {
+      "Content-Type", "application/json", "X-Client-Id", "ann", "X-Request-Seq", "1"
+    };
+
+    KV.failWith(FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
+    assertThat(API.call("POST", "/v1/kv:txn", put, headers).body()).contains("earlier attempt");
+    KV.failWith(FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
+    assertThat(API.call("PUT", "/v1/kv/a", "1", headers).body()).contains("earlier attempt");
+    KV.failWith(FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
+    assertThat(txn(GET).body()).contains("NO_LEADER").doesNotContain("earlier attempt");
+  }
+
+  @Test
   void aPlainReadHasTheChangeRevisionThatACheckTakes() {
     API.call("PUT", "/v1/kv/a", "1");
     String seen =

@@ -7,7 +7,6 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Request;
 import dev.flotilla.launcher.connect.HttpApi;
-import dev.flotilla.server.json.Json;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +39,7 @@ final class TransactionsAndLevel implements AutoCloseable {
 
   private HttpApi.Response addOverHttp() {
     var ops = KEYS.stream().map(key -> Map.of("op", "add", "key", key, "delta", 1)).toList();
-    return http.transaction(Json.MAPPER.writeValueAsString(Map.of("ops", ops)));
+    return http.post("/v1/kv:txn", Map.of("ops", ops));
   }
 
   private static void add(FlotillaClient client) {
