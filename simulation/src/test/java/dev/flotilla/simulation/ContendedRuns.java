@@ -11,6 +11,7 @@ import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.LinkConditions;
 import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -47,9 +48,9 @@ public final class ContendedRuns {
   public static Scenario moves(long seed) {
     List<Fault> faults = new ArrayList<>();
     faults.add(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 8));
-    faults.add(fault(Kind.RESOLVES_HELD_IN_MOVE, START, 20, 0, 0));
-    faults.add(fault(Kind.RESOLVES_HELD_IN_MOVE, 2_900, 100, 0, 0));
-    faults.add(fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 60));
+    faults.addAll(Collections.nCopies(6, fault(Kind.RESOLVES_HELD_IN_MOVE, START, 120, 0, 0)));
+    // The moves are left to the coordinators, whose mistakes a hasty resolver would hide.
+    faults.add(fault(Kind.HASTY_RESOLVERS, START, 800, 0, 60));
     for (TxnStep step : TxnStep.values()) {
       int atMillis = START + 600 * step.ordinal();
       faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 100, 0, step.amount(seed % 2 == 0)));
@@ -61,14 +62,14 @@ public final class ContendedRuns {
     return scenario(seed, 24, 15, faults, 4_500);
   }
 
-  /** Cuts are taken while transactions hold their locks. */
+  /** Cuts are taken while dead coordinators have left committed writes in their locks. */
   public static Scenario cuts(long seed) {
-    List<Fault> faults =
-        List.of(
-            fault(Kind.TXN_TROUBLE, START, 9_000, 0, 15),
-            fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 150));
+    List<Fault> faults = new ArrayList<>();
+    for (int atMillis = START; atMillis < 2_000; atMillis += 100) {
+      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.amount(false)));
+    }
     return TxnScenarios.withTransactions(
-        BackupScenarios.of(seed, withKeyspace(CLUSTER, "2"), faults, 3_000)
+        BackupScenarios.of(seed, withKeyspace(CLUSTER, "2"), faults, 2_500)
             .withWorkload(workload(24, 20)),
         false);
   }

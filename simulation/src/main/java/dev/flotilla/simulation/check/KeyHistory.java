@@ -110,24 +110,36 @@ public final class KeyHistory {
     if (!byKey.keySet().containsAll(listed.keySet())) {
       throw new Violation("a list has the keys that exist", "it has a key that nobody wrote");
     }
-    byKey.forEach((key, changes) -> {
-      ByteString value = listed.get(key);
-      Change decided = unresolved.get(key);
-      if (decided != null && decided.number() <= since) {
-        throw wrongList(key, value);
+    for (ByteString key : byKey.keySet()) {
+      if (!hasHad(key, listed.get(key), since)) {
+        throw wrongList(key, listed.get(key));
       }
-      for (Change change : changes.reversed()) {
-        if (Objects.equals(change.value(), value)) {
-          return;
-        }
-        if (change.number() <= since) {
-          throw wrongList(key, value);
-        }
+    }
+  }
+
+  /** Checks a read in the same way. Keys without the prefix {@link #CHECKED} pass. */
+  public void checkRead(ByteString key, @Nullable ByteString value, long since) {
+    if (key.startsWith(CHECKED) && !hasHad(key, value, since)) {
+      throw new Violation(
+          "a read has all that was committed before it",
+          key.toStringUtf8() + " is " + (value == null ? "absent" : value.toStringUtf8()));
+    }
+  }
+
+  private boolean hasHad(ByteString key, @Nullable ByteString value, long since) {
+    Change decided = unresolved.get(key);
+    if (decided != null && decided.number() <= since) {
+      return Objects.equals(decided.value(), value);
+    }
+    for (Change change : byKey.getOrDefault(key, List.of()).reversed()) {
+      if (Objects.equals(change.value(), value)) {
+        return true;
       }
-      if (value != null) {
-        throw wrongList(key, value);
+      if (change.number() <= since) {
+        return false;
       }
-    });
+    }
+    return value == null;
   }
 
   private static Violation wrongList(ByteString key, @Nullable ByteString value) {

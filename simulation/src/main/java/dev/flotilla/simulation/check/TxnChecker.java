@@ -25,6 +25,7 @@ import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -66,7 +67,7 @@ public final class TxnChecker {
    */
   private record Lock(int group, Place place, long number, List<KeyEffect> keys) {}
 
-  private record Decision(int group, List<SlotLock> locks) {}
+  private record Decision(int group, Attempt attempt, List<SlotLock> locks) {}
 
   private record Fence(int group, long ballot) {}
 
@@ -91,7 +92,7 @@ public final class TxnChecker {
   private final Map<Place, Lock> locks = new HashMap<>();
   private final Set<Place> released = new HashSet<>();
   private final SortedMap<ByteString, Lock> lockedKeys = new TreeMap<>(RangeOrder.BYTES);
-  private final Map<AttemptId, Decision> decisions = new HashMap<>();
+  private final Map<AttemptId, Decision> decisions = new LinkedHashMap<>();
   private final Map<Integer, Fence> fences = new HashMap<>();
   private final Map<CallerNumber, Stored> answers = new HashMap<>();
   private final List<Decided> decided = new ArrayList<>();
@@ -117,6 +118,11 @@ public final class TxnChecker {
   /** The highest ballot that was aborted at this anchor; 0 = none. */
   public long highestAborted(int slot) {
     return fence(slot).ballot;
+  }
+
+  /** The attempts whose decisions are not forgotten yet, oldest first. */
+  public List<Attempt> openDecisions() {
+    return decisions.values().stream().map(Decision::attempt).toList();
   }
 
   /** Oldest first. */
@@ -305,7 +311,7 @@ public final class TxnChecker {
         }
       }
     }
-    decisions.put(new AttemptId(attempt), new Decision(step.group, commit.getLocksList()));
+    decisions.put(new AttemptId(attempt), new Decision(step.group, attempt, commit.getLocksList()));
     decided.add(new Decided(world.timeline().nowNanos(), step.command));
     marks.hit(Mark.TXN_DECIDED);
   }

@@ -32,7 +32,7 @@ public final class TxnFaults implements RequestFilter {
   private static final int MAX_DELAY_MILLIS = 4_000;
 
   private static final long MAX_READ_DELAY_NANOS = 15_000_000;
-  private static final long BEFORE_FREEZE_NANOS = 150_000_000;
+  private static final long BEFORE_FREEZE_NANOS = 100_000_000;
   private static final int LATE_TIMEOUT_MILLIS = 1_000;
 
   private static final Reply IN_DOUBT =

@@ -70,7 +70,7 @@ public final class ElasticWorkload extends Workload {
   }
 
   public TxnWorkload addTransactions(WorkloadPlan plan) {
-    transactions = new TxnWorkload(world, plan, kv.transactions);
+    transactions = new TxnWorkload(world, plan, kv.transactions, kv.keys);
     clients.addAll(transactions.clients());
     return transactions;
   }

@@ -6,15 +6,18 @@ import dev.flotilla.proto.operation.Conditions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 
 /**
  * Transactions of any operations on keys that expire soon, and that read the keys of the plain
  * clients. No history has them; the checks of the groups judge them.
  */
 final class MixedTransactions {
-  private static final int EXPIRING_KEYS = 4;
+  static final List<String> KEYS =
+      IntStream.range(0, 4).mapToObj(i -> Operations.EXPIRING + i).toList();
+
   private static final int MAX_OPS = 5;
-  private static final int MAX_TTL_MILLIS = 300;
+  private static final int MAX_TTL_MILLIS = 100;
 
   private final WorkloadPlan plan;
 
@@ -24,10 +27,6 @@ final class MixedTransactions {
 
   void begin(TxnCaller caller, Runnable done) {
     SplittableRandom random = caller.random;
-    if (random.nextBoolean()) {
-      caller.send(TxnOps.plainGet(expiring(random)), _ -> done.run());
-      return;
-    }
     List<Command> ops = new ArrayList<>();
     for (int left = 2 + random.nextInt(MAX_OPS - 1); left > 0; left--) {
       ops.add(operation(random));
@@ -36,7 +35,7 @@ final class MixedTransactions {
   }
 
   private static String expiring(SplittableRandom random) {
-    return Operations.EXPIRING + random.nextInt(EXPIRING_KEYS);
+    return KEYS.get(random.nextInt(KEYS.size()));
   }
 
   private Command operation(SplittableRandom random) {

@@ -1,13 +1,18 @@
 package dev.flotilla.simulation.workload;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.history.Transaction.Ending;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.check.KeyHistory.Change;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Moves a token between two keys, so that they come and go while snapshots read them. Exactly one
@@ -15,6 +20,7 @@ import java.util.List;
  */
 final class TokenMoves {
   private final List<String> places;
+  private final Set<String> refused = new TreeSet<>();
   private boolean exists;
   private int likelyPlace;
   private int moves;
@@ -23,23 +29,44 @@ final class TokenMoves {
     places = TxnOps.keys(world.topology(), "token", 2);
   }
 
+  List<String> places() {
+    return places;
+  }
+
   void begin(TxnCaller caller, Runnable done) {
     if (exists && caller.random.nextInt(3) == 0) {
       look(caller, done);
       return;
     }
     int to = 1 - likelyPlace;
+    String token = "t" + ++moves;
     List<Command> ops =
         List.of(
             TxnOps.delete(places.get(1 - to), Conditions.NONE),
-            TxnOps.put(places.get(to), "t" + ++moves, Conditions.NONE, 0));
+            TxnOps.put(places.get(to), token, Conditions.NONE, 0));
     caller.send(
         new KvRequest.Txn(TxnOps.some(ops, 2, caller.random)),
         result -> {
           exists |= result.ending() == Ending.COMMITTED;
+          if (result.ending() == Ending.REFUSED) {
+            refused.add(token);
+          }
           likelyPlace = to;
           done.run();
         });
+  }
+
+  /** A move has no condition, so any Commit of it that is still on its way may take effect. */
+  void checkRefused(KeyHistory history) {
+    for (String place : places) {
+      for (Change change :
+          history.byKey().getOrDefault(ByteString.copyFromUtf8(place), List.of())) {
+        ByteString token = change.value();
+        if (token != null && refused.contains(token.toStringUtf8())) {
+          throw new Violation("a refused transaction has no effect", change.toString());
+        }
+      }
+    }
   }
 
   private void look(TxnCaller caller, Runnable done) {

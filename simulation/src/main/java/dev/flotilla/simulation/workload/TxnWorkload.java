@@ -6,6 +6,7 @@ import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Protobufs;
@@ -28,25 +29,26 @@ public final class TxnWorkload {
 
   private final World world;
   private final TxnChecker checker;
+  private final KeyHistory history;
   private final ListAppends lists;
   private final BankTransfers bank;
+  private final TokenMoves token;
   private final List<BiConsumer<TxnCaller, Runnable>> kinds = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
-  private final AbortedCoordinator aborted;
+  private final List<SequentialClient> bystanders = new ArrayList<>();
   private int finalReadsLeft;
 
-  TxnWorkload(World world, WorkloadPlan plan, TxnChecker checker) {
+  TxnWorkload(World world, WorkloadPlan plan, TxnChecker checker, KeyHistory history) {
+    this.history = history;
     this.world = world;
     this.checker = checker;
     lists = new ListAppends(world, 2 + plan.keys() / 8);
     bank = new BankTransfers(world, 2 + plan.keys() / 4);
+    token = new TokenMoves(world);
     SplittableRandom random = world.randomStream(24_001, 0);
     for (BiConsumer<TxnCaller, Runnable> kind :
         List.<BiConsumer<TxnCaller, Runnable>>of(
-            lists::begin,
-            bank::begin,
-            new TokenMoves(world)::begin,
-            new MixedTransactions(plan)::begin)) {
+            lists::begin, bank::begin, token::begin, new MixedTransactions(plan)::begin)) {
       for (int weight = 1 << (2 * random.nextInt(3)); weight > 0; weight--) {
         kinds.add(kind);
       }
@@ -54,7 +56,10 @@ public final class TxnWorkload {
     for (int i = 0; i < plan.clients() + MORE_CLIENTS; i++) {
       clients.add(new Client(world, plan, random.split()));
     }
-    aborted = new AbortedCoordinator(world, plan, checker, bank.accounts(), random.split());
+    bystanders.add(new Stragglers(world, plan, checker, bank.accounts(), random.split()));
+    for (List<String> keys : List.of(bank.accounts(), token.places(), MixedTransactions.KEYS)) {
+      bystanders.add(new PlainReader(world, plan, history, keys, random.split()));
+    }
   }
 
   private final class Client extends SequentialClient {
@@ -87,7 +92,7 @@ public final class TxnWorkload {
 
   List<SequentialClient> clients() {
     List<SequentialClient> all = new ArrayList<>(clients);
-    all.add(aborted);
+    all.addAll(bystanders);
     return all;
   }
 
@@ -146,6 +151,7 @@ public final class TxnWorkload {
   }
 
   int checkHistory() {
+    token.checkRefused(history);
     return lists.checkHistory();
   }
 }

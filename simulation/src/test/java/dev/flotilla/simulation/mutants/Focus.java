@@ -3,6 +3,7 @@ package dev.flotilla.simulation.mutants;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
+import dev.flotilla.simulation.ContendedRuns;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
 import dev.flotilla.simulation.ScriptedRuns;
@@ -253,7 +254,19 @@ enum Focus {
   WRONG_CLOCKS(new Script(ScriptedRuns::wrongClocks)),
 
   /** Cuts meet leaders that have no majority. */
-  DESERTED_LEADERS(new Script(ScriptedRuns::desertedLeaders));
+  DESERTED_LEADERS(new Script(ScriptedRuns::desertedLeaders)),
+
+  /** Transactions follow each other without a pause. */
+  BUSY_TRANSACTIONS(new Script(ContendedRuns::busy)),
+
+  /** The steps of transactions come late and twice. */
+  LATE_TRANSACTIONS(new Script(ContendedRuns::lateSteps)),
+
+  /** Slots move with the locks, decisions and fences of dead coordinators. */
+  MOVING_TRANSACTIONS(new Script(ContendedRuns::moves)),
+
+  /** Cuts meet transactions. */
+  CUT_TRANSACTIONS(new Script(ContendedRuns::cuts));
 
   /** Gives the scenario of each seed. */
   private record Script(LongFunction<Scenario> scenarios) {}

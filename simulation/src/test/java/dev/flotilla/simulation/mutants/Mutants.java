@@ -21,7 +21,8 @@ final class Mutants {
             MoveMutants.all(),
             BatchMutants.all(),
             PlannerMutants.all(),
-            BackupMutants.all())
+            BackupMutants.all(),
+            TxnMutants.all())
         .flatMap(List::stream)
         .toList();
   }

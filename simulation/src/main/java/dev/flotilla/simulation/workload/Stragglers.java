@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.workload;
 
 import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.kv.v1.AbortAttempt;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Commit;
@@ -16,16 +17,17 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Sends the Commit of a snapshot whose attempt was aborted long ago, when its anchor may be in
- * another group. Real coordinators seldom stall that long. {@link TxnChecker} demands a refusal.
+ * Sends steps that real processes send seldom, to whichever group has their anchor by now: the
+ * Commit of a snapshot that was aborted long ago, and an Abort of an attempt that has committed.
+ * Their answers show {@link TxnChecker} whether the fence and the decision are still there.
  */
-final class AbortedCoordinator extends SequentialClient {
+final class Stragglers extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 200;
 
   private final TxnChecker checker;
   private final List<String> keys;
 
-  AbortedCoordinator(
+  Stragglers(
       World world,
       WorkloadPlan plan,
       TxnChecker checker,
@@ -38,27 +40,43 @@ final class AbortedCoordinator extends SequentialClient {
 
   @Override
   void begin() {
-    String key = keys.get(random.nextInt(keys.size()));
+    commitAborted(keys.get(random.nextInt(keys.size())));
+    List<Attempt> decided = checker.openDecisions();
+    if (!decided.isEmpty()) {
+      Attempt attempt = decided.get(random.nextInt(decided.size()));
+      send(
+          attempt.getAnchorSlot(),
+          Command.newBuilder().setAbort(AbortAttempt.newBuilder().setAttempt(attempt)));
+    }
+    think();
+  }
+
+  private void commitAborted(String key) {
     int slot = Slots.of(Operations.bytes(key));
-    Balancer balancer = world.balancers().getLast();
-    int group = balancer.router().layout().slots().groupOf(slot);
-    Host leader = world.leader(group);
     long ballot = checker.highestAborted(slot);
-    if (ballot > 0 && leader != null) {
+    if (ballot > 0) {
       Commit.Builder commit =
           Commit.newBuilder()
               .setAttempt(Attempt.newBuilder().setBallot(ballot).setAnchorSlot(slot))
               .setKeep(Keep.KEEP_NOTHING)
               .setPart(Part.newBuilder().addOps(TxnOps.get(key)))
               .addLocks(SlotLock.newBuilder().setNumber(1));
+      send(slot, Command.newBuilder().setCommit(commit));
+    }
+  }
+
+  private void send(int anchor, Command.Builder step) {
+    Balancer balancer = world.balancers().getLast();
+    int group = balancer.router().layout().slots().groupOf(anchor);
+    Host leader = world.leader(group);
+    if (leader != null) {
       balancer.send(
           leader.id(),
           Request.newBuilder()
               .setGroup(group)
-              .setCommand(Command.newBuilder().setCommit(commit).build().toByteString())
+              .setCommand(step.build().toByteString())
               .setTimeoutMillis(TIMEOUT_MILLIS),
           _ -> {});
     }
-    think();
   }
 }

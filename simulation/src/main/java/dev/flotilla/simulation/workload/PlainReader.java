@@ -1,0 +1,45 @@
+package dev.flotilla.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Reads the keys of transactions one at a time, and does not wait for the answers. A read must have
+ * every write that was committed before it began, even if that is still in its lock.
+ */
+final class PlainReader extends SequentialClient {
+  private final KeyHistory history;
+  private final List<String> keys;
+  private final TxnCaller caller;
+
+  PlainReader(
+      World world,
+      WorkloadPlan plan,
+      KeyHistory history,
+      List<String> keys,
+      SplittableRandom random) {
+    super(world, plan, random);
+    this.history = history;
+    this.keys = keys;
+    this.caller = new TxnCaller(world, plan, random.split());
+  }
+
+  @Override
+  void begin() {
+    String key = keys.get(random.nextInt(keys.size()));
+    long since = history.count();
+    caller.send(
+        TxnOps.plainGet(key),
+        result -> {
+          if (result.answer() != null) {
+            ByteString value = result.answer() instanceof KvAnswer.Found it ? it.value() : null;
+            history.checkRead(ByteString.copyFromUtf8(key), value, since);
+          }
+        });
+    think();
+  }
+}

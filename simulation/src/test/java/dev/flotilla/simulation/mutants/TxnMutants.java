@@ -1,0 +1,204 @@
+package dev.flotilla.simulation.mutants;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Transactions over several groups. Each mutant names the rule of the protocol that it removes, as
+ * docs/verification.md lists them.
+ */
+final class TxnMutants {
+  private TxnMutants() {}
+
+  static List<Mutant> all() {
+    return Stream.of(ofSteps(), ofCoordinator(), ofReadsAndWrites(), ofMoves(), ofRestores())
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static List<Mutant> ofSteps() {
+    return List.of(
+        late("abort-without-fence", "abort_raises_fence", "an aborted attempt may still commit")
+            .edit(
+                "AnchorSteps", "if (fence.ballot() < attempt.getBallot()) {", "if (anchor < 0) {"),
+        late("any-lock-applied", "decision_names_lock_numbers", "a late Prepare's lock is applied")
+            .edit(
+                "ParticipantSteps",
+                "listed.getNumber() == locks.number();",
+                "listed.getNumber() != 0;"),
+        busy("commit-ignores-locks", "commit_respects_locks", "a Commit changes a locked key")
+            .edit("AnchorSteps", "draft.blocked(_ -> true)", "draft.blocked(_ -> false)"),
+        busy("read-keys-unlocked", "read_keys_are_locked", "Prepare locks only what it writes")
+            .edit(
+                "PartDraft",
+                "DataRecord stored = key.stored();",
+                """
+                if (key.write instanceof PendingWrite.None && keep != Keep.KEEP_NOTHING) {
+                  continue;
+                }
+                DataRecord stored = key.stored();
+                """),
+        late("event-in-prepare", "watchers see committed writes", "Prepare reports its puts")
+            .edit(
+                "CommandExecutor",
+                "case PREPARE -> participantSteps.prepare(command.getPrepare());",
+                """
+                case PREPARE -> {
+                  CommandResult prepared = participantSteps.prepare(command.getPrepare());
+                  for (Command op : command.getPrepare().getPart().getOpsList()) {
+                    if (op.hasPut() && prepared.getStatus() == Status.STATUS_OK) {
+                      int slot = Slots.of(op.getPut().getKey());
+                      byte[] key = KeyCodec.data(slot, op.getPut().getKey());
+                      state.history().put(key, state.revision(slot), op.getPut().getValue());
+                    }
+                  }
+                  yield prepared;
+                }
+                """),
+        late("resolve-needs-room", "a full disk ends transactions", "a full disk refuses Resolve")
+            .edit("CommandExecutor", "|| command.hasResolve()", ""));
+  }
+
+  private static List<Mutant> ofCoordinator() {
+    return List.of(
+        late("forget-before-resolve", "forget_after_all_resolves", "a coordinator forgets at once")
+            .edit(
+                "TxnAttempt",
+                "if (decision.isEmpty()) {",
+                """
+                if (!decision.isEmpty()) {
+                  coordinator.decisions.add(id);
+                } else {
+                """),
+        moves("resolver-forgets-early", "forget_after_all_resolves", "the resolver does the same")
+            .edit("LockResolver", "if (unconfirmed.isEmpty()) {", "if (unanswered.isEmpty()) {"),
+        late("attempts-share-an-id", "each_attempt_has_new_id", "a late drop hits the next attempt")
+            .edit("TxnCall", "coordinator.random.nextLong()", "startNanos"),
+        late("rollback-in-doubt", "doubt_forbids_rollback", "locks go while a Commit is in doubt")
+            .edit(
+                "TxnAttempt",
+                "if (inDoubt) { return CompletableFuture.completedFuture(false);",
+                "if (id == null) { return CompletableFuture.completedFuture(false);"),
+        late("doubt-forgotten", "doubt_ends_unknown", "a Commit in doubt ends as not applied")
+            .edit("TxnCall", "inDoubt |= attempt.isInDoubt();", ""),
+        late("answer-taken-for-decision", "only_own_decision_commits", "any success applies locks")
+            .edit(
+                "TxnAttempt",
+                "decision = result.getLocksList();",
+                "decision = answer.isOk() && failure == null && plan.writes() ? locks : List.of();"),
+        late("failure-past-session", "failure_goes_through_session", "Prepare's failure is final")
+            .edit(
+                "TxnAttempt",
+                "if (failure != null) { return commit();",
+                """
+                if (failure != null) {
+                  KvAnswer cause = new KvAnswer.ConditionFailed(0, 0, 0);
+                  return end(new KvAnswer.OpFailed(0, 0, failure.getFailedOp(), cause));
+                """),
+        moves("anchor-by-layout", "anchor_ignores_layout", "the lowest group has the anchor")
+            .edit("TxnPlan", "private final Keep keep;", "private final Keep keep; int anchor;")
+            .edit("TxnPlan", "return slots[0];", "return anchor;")
+            .edit(
+                "TxnPlan",
+                "return TxnPart.divide(ops, slots, table);",
+                """
+                List<TxnPart> parts = new java.util.ArrayList<>(TxnPart.divide(ops, slots, table));
+                parts.sort(java.util.Comparator.comparing(part -> table.groupOf(part.firstSlot())));
+                anchor = parts.getFirst().firstSlot();
+                return parts;
+                """));
+  }
+
+  private static List<Mutant> ofReadsAndWrites() {
+    return List.of(
+        busy("write-ignores-locks", "writes_respect_locks", "a plain write changes a locked key")
+            .edit(
+                "CommandExecutor",
+                "lock == null ? new Accepted(slot, key) : new Locked(lock);",
+                "new Accepted(slot, key);"),
+        late("read-ignores-locks", "reads_respect_locks", "a read misses a committed write")
+            .edit(
+                "QueryExecutor",
+                "if (lock != null && waitsFor(",
+                "if (lock != null && lock.isDue(nowMillis) && waitsFor("),
+        late("read-passes-its-lock", "read_passes_only_later_locks", "a read waits only once")
+            .edit("KeyLock", "hasWaited && lock.getNumber() > met.getNumber();", "hasWaited;")
+            .edit(
+                "KeyListing",
+                "QueryExecutor.waitsFor(lock, query, nowMillis)",
+                "QueryExecutor.waitsFor(lock, query.toBuilder().clearMetLock().build(), nowMillis)"),
+        late("locked-key-expires", "locked_key_does_not_expire", "a due key is read as absent")
+            .edit("KeyLock", "if (isDue(nowMillis)) {", "if (nowMillis < 0) {"),
+        late("list-passes-locks", "a list ends before a lock", "a list misses a committed write")
+            .edit("KeyListing", "QueryExecutor.waitsFor(lock, query, nowMillis)", "nowMillis < 0"),
+        busy("snapshot-reads-once", "snapshot_reads_twice", "a snapshot has no second round")
+            .edit("SnapshotCall", "parts.size() == 1", "parts.size() >= 1"),
+        late("snapshot-ignores-locks", "snapshot_respects_locks", "a snapshot has half a transfer")
+            .edit(
+                "TxnQueries", "lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis)", "false"),
+        busy("absent-keys-alike", "absent_key_uses_slot_revision", "a key comes and goes unseen")
+            .edit("PartDraft", "group.revision(key.slot) << 1", "0"));
+  }
+
+  private static List<Mutant> ofMoves() {
+    return List.of(
+        moves("frozen-slot-takes-steps", "frozen_slot_refuses_steps", "a step misses the copy")
+            .edit(
+                "KeyValues", "return state.serves(slot);", "return state.slotTable().owns(slot);"),
+        moves("refusal-confirms-resolve", "refused_resolve_is_repeated", "a refusal counts as done")
+            .edit("RoutedLockSteps", "confirmed && confirmed.isOk()", "confirmed"),
+        lostInMove("locks", "locks_move", "store.locks().locks().keySet()"),
+        lostInMove("decisions", "decisions_move", "store.locks().decisions().keySet()"),
+        lostInMove(
+            "fences",
+            "fence_moves",
+            "incoming.slots().stream().mapToObj(KeyCodec::fence).toList()"));
+  }
+
+  /** They go after the seal, because the digest of the copy would otherwise show it. */
+  private static Mutant lostInMove(String records, String rule, String keys) {
+    return moves(records + "-lost-in-move", rule, "the new owner of a slot lacks its " + records)
+        .edit(
+            "MoveExecutor",
+            "state.acquire(",
+            """
+            for (byte[] key : List.copyOf(%s)) {
+              if (incoming.slots().get(KeyCodec.slotOf(key)) && state.get(key) != null) {
+                replace(key, state.get(key), null);
+              }
+            }
+            state.acquire(
+            """
+                .formatted(keys));
+  }
+
+  private static List<Mutant> ofRestores() {
+    return List.of(
+        cuts("restore-drops-all-locks", "restore_applies_decided_locks", "half a transfer is lost")
+            .edit(
+                "CutDecisions",
+                "committed.getOrDefault(attempt, Set.of()).contains(lock)",
+                "false"),
+        cuts("restore-keeps-locks", "restore_leaves_no_locks", "locks outlast a restore")
+            .edit("KvRestore", "steps.end(held.recordKey(), locks, commits);", "")
+            .edit("KvRestore", "records.replace(key, decision, null)", "{}"),
+        cuts("commit-below-floor", "commit_refuses_locks_below_floor", "old locks still commit")
+            .edit("AnchorSteps", "lock.getNumber() <= fence.floor()", "false"));
+  }
+
+  private static Mutant busy(String name, String rule, String what) {
+    return Mutant.of(name, rule, what).in(Focus.BUSY_TRANSACTIONS);
+  }
+
+  private static Mutant late(String name, String rule, String what) {
+    return Mutant.of(name, rule, what).in(Focus.LATE_TRANSACTIONS);
+  }
+
+  private static Mutant moves(String name, String rule, String what) {
+    return Mutant.of(name, rule, what).in(Focus.MOVING_TRANSACTIONS);
+  }
+
+  private static Mutant cuts(String name, String rule, String what) {
+    return Mutant.of(name, rule, what).in(Focus.CUT_TRANSACTIONS);
+  }
+}
