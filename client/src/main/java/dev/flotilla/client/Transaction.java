@@ -11,9 +11,9 @@ import java.util.stream.Stream;
  * cluster. Writes wait here until the function returns, and later reads see them. A value that only
  * this run has written has the revision 0.
  *
- * <p>A run uses up to 1,000 keys. After a {@link NotAppliedException} of a read or a write it
- * commits nothing, even if the function catches that. Once the function has ended, every method
- * throws {@link IllegalStateException}.
+ * <p>A run uses up to 1,000 keys. After one key more, or a read that the cluster did not answer, it
+ * commits nothing, even if the function catches the {@link NotAppliedException}. Once the function
+ * has ended, every method throws {@link IllegalStateException}.
  *
  * <p>Thread-safe. Arrays are not copied and must not be changed afterwards.
  */

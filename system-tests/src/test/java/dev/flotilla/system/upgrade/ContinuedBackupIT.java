@@ -3,6 +3,7 @@ package dev.flotilla.system.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.ProcessCluster;
@@ -62,9 +63,7 @@ final class ContinuedBackupIT {
         .containsExactly("back", "finalized", "first", "old", "old-nodes", "upgraded");
 
     run(Release.THIS, "backup create TARGET -c FILE");
-    assertThat(restored(Release.THIS, old, ""))
-        .as("a backup of level 5 in a node of release 0.3")
-        .containsExactly("back", "finalized", "first", "old", "old-nodes", "upgraded");
+    assertNoRestoreInto(old);
     String newest = backups().getLast();
     Awaitility.await("the earlier backups are old enough")
         .atMost(UpgradedCluster.PATIENCE)
@@ -116,6 +115,17 @@ final class ContinuedBackupIT {
       empty.startAll();
       empty.awaitHealthy();
       return run(Release.THIS, "scan --keys-only -c " + empty.file()).lines().toList();
+    }
+  }
+
+  /** Such a node would not know the records of transactions. */
+  private void assertNoRestoreInto(Release old) throws Exception {
+    try (ProcessCluster empty = oneNode("refused", old).withoutBootstrap().processes()) {
+      empty.node(1).start();
+      CommandRun run = CommandRun.quick();
+      assertThat(run.run(words("restore TARGET --open --timeout 2m -c " + empty.file())))
+          .isEqualTo(ExitCode.BAD_CONFIGURATION);
+      assertThat(run.err()).contains("Nothing was changed", "level 5");
     }
   }
 
