@@ -8,6 +8,7 @@ import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Request;
 import dev.flotilla.launcher.connect.HttpApi;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -52,7 +53,8 @@ final class TransactionsAndLevel implements AutoCloseable {
     assertThat(refusal.status()).isEqualTo(503);
     assertThat(refusal.document().toString()).contains(ADVICE, "not_applied");
     for (FlotillaClient client : clients) {
-      assertThatThrownBy(() -> add(client))
+      // A client with a token asks again until its timeout.
+      assertThatThrownBy(() -> add(client.withTimeout(Duration.ofSeconds(5))))
           .isInstanceOf(NotAppliedException.class)
           .hasMessageContaining(ADVICE);
     }
