@@ -49,8 +49,9 @@ public final class ContendedRuns {
     List<Fault> faults = new ArrayList<>();
     faults.add(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 8));
     faults.addAll(Collections.nCopies(6, fault(Kind.RESOLVES_HELD_IN_MOVE, START, 120, 0, 0)));
-    // The moves are left to the coordinators, whose mistakes a hasty resolver would hide.
-    faults.add(fault(Kind.HASTY_RESOLVERS, START, 800, 0, 60));
+    // Fences rise first. Then the coordinators are alone, so that no resolver hides their mistakes.
+    faults.add(fault(Kind.HASTY_RESOLVERS, 600, 1_200, 0, 5));
+    faults.add(fault(Kind.TXN_TROUBLE, 600, 900, 0, 20));
     for (TxnStep step : TxnStep.values()) {
       int atMillis = START + 600 * step.ordinal();
       faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 100, 0, step.amount(seed % 2 == 0)));

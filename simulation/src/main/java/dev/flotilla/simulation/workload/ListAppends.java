@@ -37,6 +37,11 @@ final class ListAppends {
     all = new ArrayList<>(active);
   }
 
+  /** Those in use now. */
+  List<String> keys() {
+    return List.copyOf(active);
+  }
+
   void begin(TxnCaller caller, Runnable done) {
     List<String> keys = TxnOps.some(active, 1 + caller.random.nextInt(MAX_KEYS), caller.random);
     read(

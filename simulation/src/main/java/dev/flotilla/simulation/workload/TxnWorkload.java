@@ -18,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** The clients that send transactions. Each run has its own mixture of their kinds. */
 public final class TxnWorkload {
@@ -56,7 +57,11 @@ public final class TxnWorkload {
     for (int i = 0; i < plan.clients() + MORE_CLIENTS; i++) {
       clients.add(new Client(world, plan, random.split()));
     }
-    bystanders.add(new Stragglers(world, plan, checker, bank.accounts(), random.split()));
+    List<String> anchors =
+        Stream.of(lists.keys(), bank.accounts(), token.places(), MixedTransactions.KEYS)
+            .flatMap(List::stream)
+            .toList();
+    bystanders.add(new Stragglers(world, plan, checker, anchors, random.split()));
     for (List<String> keys : List.of(bank.accounts(), token.places(), MixedTransactions.KEYS)) {
       bystanders.add(new PlainReader(world, plan, history, keys, random.split()));
     }
