@@ -25,6 +25,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -130,7 +131,8 @@ final class CommandExecutor {
   /**
    * Deletes free disk space, and so do ticks, which remove expired keys, and moves to others. The
    * steps that end a transaction count too: until they apply, its keys can be neither read nor
-   * deleted.
+   * deleted. So do the parts of a transaction that store no value, because a group cannot tell
+   * whether its checks guard deletes elsewhere.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
@@ -144,7 +146,13 @@ final class CommandExecutor {
             || command.hasResolve()
             || command.hasForget()
             || command.hasAbort()
+            || ((command.hasPrepare() || command.hasCommit()) && storesNoValue(command))
             || (command.getOpCase() == Command.OpCase.OP_NOT_SET && MoveExecutor.freesSpace(bytes));
+  }
+
+  private static boolean storesNoValue(Command step) {
+    return CommandOperation.of(step).inner(step).stream()
+        .allMatch(op -> op.hasDelete() || CommandOperation.of(op).onlyReads());
   }
 
   private CommandResult write(KeyOperation operation, Command command) {

@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import static dev.flotilla.kv.Commands.add;
+import static dev.flotilla.kv.Commands.delete;
 import static dev.flotilla.kv.Commands.put;
 import static dev.flotilla.kv.Commands.take;
 import static dev.flotilla.kv.TxnSteps.abort;
@@ -199,6 +200,21 @@ final class TwoGroupTxnTest {
     assertThat(List.of(drop(FIRST, "b"), forget(FIRST), abort(FIRST)))
         .allMatch(step -> other.machine.freesSpace(step.toByteArray()));
     assertThat(List.of(prepare(FIRST, add("b", 1)), txn(add("a", 1))))
+        .noneMatch(step -> other.machine.freesSpace(step.toByteArray()));
+  }
+
+  @Test
+  void aFullDiskAcceptsTransactionsThatStoreNoValue() {
+    Command guard = check("c", Commands.IF_PRESENT);
+
+    assertThat(
+            List.of(
+                txn(guard, delete("a")),
+                txn(guard),
+                prepare(FIRST, delete("b"), read("d")),
+                prepare(FIRST, guard)))
+        .allMatch(step -> other.machine.freesSpace(step.toByteArray()));
+    assertThat(List.of(txn(delete("a"), put("b", "1")), prepare(FIRST, guard, add("b", 1))))
         .noneMatch(step -> other.machine.freesSpace(step.toByteArray()));
   }
 
