@@ -483,7 +483,7 @@ public final class FlotillaClient implements AutoCloseable {
    */
   public <T extends @Nullable Object> CompletableFuture<Outcome<T>> transactAsync(
       Function<Transaction, T> function) {
-    return cluster.transactions(options).start(function);
+    return cluster.transactions(options).start(function, cluster::checkMayBlock);
   }
 
   /**

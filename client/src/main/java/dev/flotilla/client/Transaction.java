@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  * commits nothing, even if the function catches the {@link NotAppliedException}. Once the function
  * has ended, every method throws {@link IllegalStateException}.
  *
- * <p>Thread-safe. Arrays are not copied and must not be changed afterwards.
+ * <p>Thread-safe. The arrays of a {@link Request} are not copied and must not be changed
+ * afterwards.
  */
 public final class Transaction {
   private final TransactionRun run;
@@ -80,9 +81,9 @@ public final class Transaction {
     write(Request.put(key, value));
   }
 
-  /** Sets a key to a binary value. */
+  /** Sets a key to a copy of a binary value. */
   public void put(String key, byte[] value) {
-    write(Request.put(key, value));
+    write(Request.put(key, value.clone()));
   }
 
   /**

@@ -4,6 +4,9 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
@@ -12,10 +15,52 @@ import java.util.function.Function;
  */
 final class TransactionFuture<T> extends CompletableFuture<T> {
   private final Object lock = new Object();
+  private final Runnable checkMayBlock;
 
   // Guarded by lock.
   private boolean stopped;
   private boolean mayHaveCommitted;
+
+  TransactionFuture(Runnable checkMayBlock) {
+    this.checkMayBlock = checkMayBlock;
+  }
+
+  @Override
+  public T join() {
+    checkMayWait();
+    return super.join();
+  }
+
+  @Override
+  public T get() throws InterruptedException, ExecutionException {
+    checkMayWait();
+    return super.get();
+  }
+
+  @Override
+  public T get(long timeout, TimeUnit unit)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    checkMayWait();
+    return super.get(timeout, unit);
+  }
+
+  /** A thread of the client would wait for answers that it has to receive itself. */
+  private void checkMayWait() {
+    if (isDone()) {
+      return;
+    }
+    try {
+      checkMayBlock.run();
+    } catch (IllegalStateException refusal) {
+      if (cancel(false)) {
+        throw refusal;
+      }
+      if (!isDone()) {
+        throw new UnknownOutcomeException(
+            refusal.getMessage() + ". The commit is under way, and the future tells its outcome");
+      }
+    }
+  }
 
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {

@@ -84,11 +84,15 @@ record TransactionLoop(
     }
   }
 
-  /** Like {@link #run}, on a virtual thread. */
+  /**
+   * Like {@link #run}, on a virtual thread.
+   *
+   * @param checkMayBlock throws on a thread that must not wait for the future
+   */
   <T extends @Nullable Object> CompletableFuture<Outcome<T>> start(
-      Function<Transaction, T> function) {
+      Function<Transaction, T> function, Runnable checkMayBlock) {
     requireNotNested();
-    TransactionFuture<Outcome<T>> future = new TransactionFuture<>();
+    TransactionFuture<Outcome<T>> future = new TransactionFuture<>(checkMayBlock);
     return future.completeAsync(
         () -> {
           try {

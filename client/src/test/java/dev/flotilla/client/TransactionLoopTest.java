@@ -25,10 +25,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 
 /** The cluster here tests conditions and answers reads. It records writes, and applies none. */
@@ -64,6 +67,10 @@ final class TransactionLoopTest {
       someoneWaits.complete(true);
     }
     return () -> {};
+  }
+
+  private <T> CompletableFuture<Outcome<T>> start(Function<Transaction, T> function) {
+    return loop.start(function, () -> {});
   }
 
   private void store(String key, String text) {
@@ -287,7 +294,7 @@ final class TransactionLoopTest {
   void itNeverRunsAgainAfterAnUnknownOutcome() {
     timesOut = KvRequest::command;
     Outcome<Integer> outcome =
-        loop.start(
+        start(
                 tx -> {
                   tx.add("n", 1);
                   return ++runs;
@@ -363,7 +370,7 @@ final class TransactionLoopTest {
     CompletableFuture<CompletableFuture<?>> own = new CompletableFuture<>();
     CompletableFuture<Thread> thread = new CompletableFuture<>();
     CompletableFuture<Outcome<Integer>> future =
-        loop.start(tx -> {
+        start(tx -> {
           thread.complete(Thread.currentThread());
           runs++;
           function.apply(own.join()).accept(tx);
@@ -422,6 +429,59 @@ final class TransactionLoopTest {
   }
 
   @Test
+  void waitingOnAThreadOfTheClientIsRefusedAndStopsTheTransaction() {
+    List<ThrowingConsumer<CompletableFuture<?>>> waits =
+        List.of(future -> future.get(0, TimeUnit.SECONDS), Future::get, CompletableFuture::join);
+    CompletableFuture<Integer> gate = new CompletableFuture<>();
+    for (ThrowingConsumer<CompletableFuture<?>> wait : waits) {
+      CompletableFuture<?> future = loop.start(tx -> gate.join(), TransactionLoopTest::mayNotBlock);
+
+      assertThatIllegalStateException()
+          .isThrownBy(() -> wait.acceptThrows(future))
+          .withMessage("may not block");
+      assertThat(future).isCancelled();
+    }
+    gate.complete(1);
+  }
+
+  @Test
+  void aRefusedWaitDuringTheCommitSaysThatTheOutcomeIsUnknown() {
+    CompletableFuture<Boolean> committing = new CompletableFuture<>();
+    CompletableFuture<Boolean> gate = new CompletableFuture<>();
+    timesOut = request -> committing.complete(true) && gate.join();
+    CompletableFuture<?> future =
+        loop.start(
+            tx -> {
+              tx.put("a", "1");
+              return 1;
+            },
+            TransactionLoopTest::mayNotBlock);
+    committing.join();
+
+    assertThatThrownBy(() -> future.get(0, TimeUnit.SECONDS))
+        .isInstanceOf(UnknownOutcomeException.class);
+    gate.complete(false);
+  }
+
+  private static void mayNotBlock() {
+    throw new IllegalStateException("may not block");
+  }
+
+  @Test
+  void anArrayMayBeReusedAfterPut() {
+    byte[] buffer = {'1'};
+
+    String kept =
+        loop.run(tx -> {
+          tx.put("a", buffer);
+          buffer[0] = '2';
+          return text(tx.get("a"));
+        });
+
+    assertThat(kept).isEqualTo("1");
+  }
+
+  @Test
   void misuseFailsClearly() {
     Transaction escaped = loop.run(tx -> tx);
 
@@ -432,7 +492,7 @@ final class TransactionLoopTest {
     assertThatIllegalStateException()
         .isThrownBy(() -> loop.run(tx -> loop.run(inner -> 1)))
         .withMessageContaining("within transact");
-    assertThatIllegalStateException().isThrownBy(() -> loop.run(tx -> loop.start(inner -> 1)));
+    assertThatIllegalStateException().isThrownBy(() -> loop.run(tx -> start(inner -> 1)));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> escaped.write(Request.put("a", "1").ifAbsent()));
     assertThatIllegalArgumentException().isThrownBy(() -> Request.txn(Request.scan("a")));
