@@ -35,12 +35,14 @@ import org.jline.terminal.Terminal.Signal;
 import org.jline.terminal.impl.ExternalTerminal;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The shell in front of a real cluster: from a pipe, and typed into a terminal. */
+@Tag("slow")
 final class ShellCommandTest {
   @TempDir private static Path temp;
   private static SmallCluster cluster;
