@@ -16,7 +16,10 @@ final class StateMachineMutants {
                 "() -> context.clock.wallMillis()"),
         Mutant.of("retry-takes-effect-twice", "H57", "a repeated command is carried out again")
             .in(Focus.RETRIES)
-            .edit("SessionTable", "? new Given(before.answer())", "? new Given(effect.get())"),
+            .edit(
+                "SessionTable",
+                "return earlier;",
+                "return earlier instanceof Given ? new Given(effect.get()) : earlier;"),
         Mutant.of(
                 "reused-number-taken-for-a-retry",
                 "H57",
@@ -101,8 +104,8 @@ final class StateMachineMutants {
             .in(Focus.RETRIES)
             .edit(
                 "SessionTable",
-                "? new Given(before.answer())",
-                "? new Given(before.answer()[0] >>> 1 == 2 ? effect.get() : before.answer())"),
+                "return earlier;",
+                "return earlier instanceof Given given && given.bytes()[0] >>> 1 == 2 ? new Given(effect.get()) : earlier;"),
         Mutant.of("bound-not-looked-at", "H37", "an add ignores its least sum allowed")
             .in(Focus.RETRIES)
             .edit(
