@@ -63,6 +63,17 @@ public final class ContendedRuns {
     return scenario(seed, 24, 15, faults, 4_500);
   }
 
+  /** A group goes down with the locks of commits, for longer than a resolver waits for it. */
+  public static Scenario absentParticipant(long seed) {
+    List<Fault> faults = new ArrayList<>();
+    faults.add(fault(Kind.KILL, 1_000, 6_000, 2, 0));
+    faults.add(fault(Kind.HASTY_RESOLVERS, 1_000, 9_000, 0, 5));
+    for (int atMillis = 800; atMillis < 1_000; atMillis += 50) {
+      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.amount(false)));
+    }
+    return scenario(seed, 24, 15, faults, 7_200);
+  }
+
   /** Cuts are taken while dead coordinators have left committed writes in their locks. */
   public static Scenario cuts(long seed) {
     List<Fault> faults = new ArrayList<>();

@@ -265,6 +265,9 @@ enum Focus {
   /** Slots move with the locks, decisions and fences of dead coordinators. */
   MOVING_TRANSACTIONS(new Script(ContendedRuns::moves)),
 
+  /** A resolver cannot reach the locks of a decision. */
+  ABSENT_PARTICIPANT(new Script(ContendedRuns::absentParticipant)),
+
   /** Cuts meet transactions. */
   CUT_TRANSACTIONS(new Script(ContendedRuns::cuts));
 

@@ -70,7 +70,8 @@ final class TxnMutants {
                   coordinator.decisions.add(id);
                 } else {
                 """),
-        moves("resolver-forgets-early", "forget_after_all_resolves", "the resolver does the same")
+        Mutant.of("resolver-forgets-early", "forget_after_all_resolves", "so does the resolver")
+            .in(Focus.ABSENT_PARTICIPANT)
             .edit("LockResolver", "if (unconfirmed.isEmpty()) {", "if (unanswered.isEmpty()) {"),
         late("attempts-share-an-id", "each_attempt_has_new_id", "a late drop hits the next attempt")
             .edit("TxnCall", "coordinator.random.nextLong()", "startNanos"),
