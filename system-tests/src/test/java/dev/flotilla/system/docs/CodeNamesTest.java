@@ -57,7 +57,9 @@ final class CodeNamesTest {
   /** The file that declares each type. */
   private static Map<String, String> sources() throws IOException {
     Map<String, String> sources = new HashMap<>();
-    for (Path file : javaFiles()) {
+    List<Path> files = new ArrayList<>(javaFilesIn(ROOT.resolve("simulation/history")));
+    files.addAll(javaFiles());
+    for (Path file : files) {
       String text = Files.readString(file);
       DECLARED.matcher(text).results().forEach(type -> sources.put(type.group(1), text));
     }
@@ -71,10 +73,14 @@ final class CodeNamesTest {
     }
     List<Path> found = new ArrayList<>();
     for (Path module : modules) {
-      try (Stream<Path> files = Files.walk(module)) {
-        files.filter(path -> path.toString().endsWith(".java")).forEach(found::add);
-      }
+      found.addAll(javaFilesIn(module));
     }
     return found;
+  }
+
+  private static List<Path> javaFilesIn(Path folder) throws IOException {
+    try (Stream<Path> files = Files.walk(folder)) {
+      return files.filter(path -> path.toString().endsWith(".java")).toList();
+    }
   }
 }

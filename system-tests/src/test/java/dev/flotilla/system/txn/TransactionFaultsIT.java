@@ -251,7 +251,7 @@ final class TransactionFaultsIT {
           IntStream.range(0, 2 * pairs)
               .mapToObj(i -> (i % 2 == 0 ? "owed/" : "due/") + i / 2)
               .toList();
-      var numbers = Transfers.numbers(new JavaSender(client), keys);
+      var numbers = BankClients.numbers(new JavaSender(client), keys);
       assertThat(IntStream.range(0, pairs))
           .allMatch(i ->
               numbers.getOrDefault("owed/" + i, 0L) + numbers.getOrDefault("due/" + i, 0L) == 0);

@@ -39,8 +39,8 @@ public final class TransactionLoad implements AutoCloseable {
   private final KeyChooser chooser;
   private final FlotillaClient direct;
   private final FlotillaClient throughBalancers;
-  private final Transfers transfers;
-  private final ListAppends lists;
+  private final BankClients transfers;
+  private final AppendClients lists;
   private final List<HttpSender> httpSenders = new ArrayList<>();
   private final List<String> overSeveralGroups = new ArrayList<>();
   private final List<Thread> callers = new ArrayList<>();
@@ -57,8 +57,8 @@ public final class TransactionLoad implements AutoCloseable {
     chooser = new KeyChooser(meta::layout);
     direct = client(balancers).connect();
     throughBalancers = client(balancers).throughBalancers().connect();
-    transfers = new Transfers(direct, chooser, prefix);
-    lists = new ListAppends(chooser, prefix);
+    transfers = new BankClients(direct, chooser, prefix);
+    lists = new AppendClients(chooser, prefix);
     for (int i = 0; i < 2; i++) {
       httpSenders.add(new HttpSender(http, balancers));
       start("http", "http-" + i, httpSenders.getLast(), List.of());
@@ -119,7 +119,7 @@ public final class TransactionLoad implements AutoCloseable {
     return chooser.groupOf(key);
   }
 
-  Transfers transfers() {
+  BankClients transfers() {
     return transfers;
   }
 

@@ -73,7 +73,7 @@ final class TransactionRestoreIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path temp;
 
-  private Transfers transfers;
+  private BankClients transfers;
   private List<String> keys;
 
   @Test
@@ -223,7 +223,7 @@ final class TransactionRestoreIT {
               .timeout(TransactionLoad.PATIENCE)
               .connect()) {
         TxnSender sender = new JavaSender(client);
-        assertThat(Transfers.numbers(sender, keys)).isEqualTo(cut.numbers);
+        assertThat(BankClients.numbers(sender, keys)).isEqualTo(cut.numbers);
         assertThat(sender.send(keys.stream().map(key -> new TxnSender.Add(key, 1)).toList()))
             .isPresent();
       }

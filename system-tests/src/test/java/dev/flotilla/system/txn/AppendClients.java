@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  * appends to two, so that a check without effect would show as write skew. Methods return the keys
  * that they wrote.
  */
-final class ListAppends {
+final class AppendClients {
   private static final int LISTS = 16;
   private static final int ELEMENTS_PER_GENERATION = 400;
 
@@ -32,7 +32,7 @@ final class ListAppends {
   private final KeyChooser chooser;
   private final String prefix;
 
-  ListAppends(KeyChooser chooser, String prefix) {
+  AppendClients(KeyChooser chooser, String prefix) {
     this.chooser = chooser;
     this.prefix = prefix;
   }

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
  * which is lost or applied twice shows at the caller's next. Methods return the keys that they
  * wrote.
  */
-final class Transfers {
+final class BankClients {
   private static final int ACCOUNTS = 20;
 
   /** So little that some transfers are refused. */
@@ -36,7 +36,7 @@ final class Transfers {
   private final Bank bank;
   private final Map<String, Long> counters = new ConcurrentHashMap<>();
 
-  Transfers(FlotillaClient client, KeyChooser chooser, String prefix) {
+  BankClients(FlotillaClient client, KeyChooser chooser, String prefix) {
     this.chooser = chooser;
     this.prefix = prefix;
     accounts = IntStream.range(0, ACCOUNTS).mapToObj(i -> prefix + "account/" + i).toList();
