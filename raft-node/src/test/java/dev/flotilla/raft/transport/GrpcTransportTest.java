@@ -330,6 +330,8 @@ final class GrpcTransportTest extends TransportContract {
     stop(1);
     try (StallingProxy proxy = new StallingProxy(ports.get(2), 100_000)) {
       GrpcTransport sender = create(1, 101, "c1", network);
+      // Otherwise node 2 may dial first, and the chunk goes round the proxy.
+      endServer(1);
       RecordingReceiver events = new RecordingReceiver();
       sender.start(events);
       sender.connect(new TreeMap<>(Map.of(2, "127.0.0.1:" + proxy.port())));
