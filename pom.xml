@@ -28,6 +28,7 @@
     <module>control</module>
     <module>backup</module>
     <module>backup-plugins</module>
+    <module>redis</module>
     <module>load-balancer</module>
     <module>server</module>
     <module>simulation</module>
@@ -74,6 +75,7 @@
     <protobuf.version>4.35.1</protobuf.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <hash4j.version>0.31.0</hash4j.version>
+    <luaj.version>3.0.1</luaj.version>
     <resilience4j.version>2.4.0</resilience4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <nimbus.version>10.10</nimbus.version>
@@ -152,6 +154,16 @@
         <groupId>dev.flotilla</groupId>
         <artifactId>flotilla-control</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-redis</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.luaj</groupId>
+        <artifactId>luaj-jse</artifactId>
+        <version>${luaj.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.flotilla</groupId>

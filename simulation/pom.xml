@@ -29,6 +29,10 @@
     </dependency>
     <dependency>
       <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-redis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.flotilla</groupId>
       <artifactId>flotilla-backup</artifactId>
     </dependency>
     <!-- Logback keeps the simulated nodes' log lines for the report of a failure. -->

@@ -48,6 +48,12 @@
       <artifactId>snakeyaml</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- A Redis client that is not ours tries the Redis port. -->
+    <dependency>
+      <groupId>io.lettuce</groupId>
+      <artifactId>lettuce-core</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- What the client offers to ShedLock and to Spring Boot is tried with a cluster. -->
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>

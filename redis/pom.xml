@@ -1,0 +1,50 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>dev.flotilla</groupId>
+    <artifactId>flotilla</artifactId>
+    <version>0.4.0</version>
+  </parent>
+
+  <artifactId>flotilla-redis</artifactId>
+  <name>Flotilla Redis</name>
+  <description>Redis's commands and scripts, run in batches on the sharded keys and committed as transactions.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-client-core</artifactId>
+    </dependency>
+    <!-- LuaJ runs the scripts. -->
+    <dependency>
+      <groupId>org.luaj</groupId>
+      <artifactId>luaj-jse</artifactId>
+    </dependency>
+    <!-- hash4j's XXH3-64 orders the fields of hashes and sets. -->
+    <dependency>
+      <groupId>com.dynatrace.hash4j</groupId>
+      <artifactId>hash4j</artifactId>
+    </dependency>
+    <!-- The tests run against real state machines. -->
+    <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-kv-fsm</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Logback prints the log lines of tests. -->
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <properties>
+    <!-- The simulated disk. -->
+    <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>
+  </properties>
+</project>
