@@ -55,7 +55,7 @@
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
-    <!-- `import --redis` is a client of two Redis ports. -->
+    <!-- The import from Redis is a client of two Redis ports. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-redis</artifactId>
