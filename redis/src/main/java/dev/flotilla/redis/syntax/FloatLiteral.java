@@ -1,0 +1,106 @@
+package dev.flotilla.redis.syntax;
+
+import com.google.protobuf.ByteString;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A text that C's {@code strtod} reads to its end, other than "nan".
+ *
+ * @param digits those of the mantissa, without the point and without leading zeros
+ * @param exponent of two if the digits are hexadecimal, and else of ten
+ */
+record FloatLiteral(
+    boolean negative, boolean infinite, boolean hex, String digits, int exponent) {
+  /** Redis's limit for long doubles. It also bounds the arithmetic on the digits. */
+  private static final int MAX_LENGTH = 5 * 1024 - 1;
+
+  /** Beyond this, every number of {@link #MAX_LENGTH} digits is zero or infinite. */
+  private static final int MAX_EXPONENT = 1_000_000;
+
+  static @Nullable FloatLiteral parse(ByteString bytes) {
+    if (bytes.isEmpty() || bytes.size() > MAX_LENGTH) {
+      return null;
+    }
+    String text = bytes.toString(StandardCharsets.ISO_8859_1);
+    boolean negative = text.charAt(0) == '-';
+    int at = negative || text.charAt(0) == '+' ? 1 : 0;
+    String unsigned = text.substring(at);
+    if (unsigned.equalsIgnoreCase("inf") || unsigned.equalsIgnoreCase("infinity")) {
+      return new FloatLiteral(negative, true, false, "", 0);
+    }
+    boolean hex = text.regionMatches(true, at, "0x", 0, 2);
+    StringBuilder digits = new StringBuilder();
+    boolean anyDigit = false;
+    boolean afterPoint = false;
+    int exponent = 0;
+    for (at += hex ? 2 : 0; at < text.length(); at++) {
+      char c = text.charAt(at);
+      if (c == '.' && !afterPoint) {
+        afterPoint = true;
+      } else if (Character.digit(c, hex ? 16 : 10) >= 0) {
+        anyDigit = true;
+        if (c != '0' || !digits.isEmpty()) {
+          digits.append(c);
+        }
+        if (afterPoint) {
+          exponent -= hex ? 4 : 1;
+        }
+      } else {
+        break;
+      }
+    }
+    Integer written = exponent(text, at, hex ? 'p' : 'e');
+    if (!anyDigit || written == null) {
+      return null;
+    }
+    return new FloatLiteral(negative, false, hex, digits.toString(), exponent + written);
+  }
+
+  private static @Nullable Integer exponent(String text, int start, char letter) {
+    if (start == text.length()) {
+      return 0;
+    }
+    if (Character.toLowerCase(text.charAt(start)) != letter) {
+      return null;
+    }
+    int at = start + 1;
+    boolean negative = text.startsWith("-", at);
+    if (negative || text.startsWith("+", at)) {
+      at++;
+    }
+    if (at == text.length()) {
+      return null;
+    }
+    int value = 0;
+    for (; at < text.length(); at++) {
+      int digit = Character.digit(text.charAt(at), 10);
+      if (digit < 0) {
+        return null;
+      }
+      value = Math.min(MAX_EXPONENT, value * 10 + digit);
+    }
+    return negative ? -value : value;
+  }
+
+  boolean isZero() {
+    return !infinite && digits.isEmpty();
+  }
+
+  BigInteger mantissa() {
+    return new BigInteger(digits, hex ? 16 : 10);
+  }
+
+  double toDouble() {
+    double magnitude;
+    if (infinite) {
+      magnitude = Double.POSITIVE_INFINITY;
+    } else if (isZero()) {
+      magnitude = 0;
+    } else {
+      magnitude = Double.parseDouble(hex ? "0x" + digits + "p" + exponent : digits + "e" + exponent);
+    }
+    return negative ? -magnitude : magnitude;
+  }
+}

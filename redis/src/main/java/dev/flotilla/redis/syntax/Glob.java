@@ -1,0 +1,111 @@
+package dev.flotilla.redis.syntax;
+
+import com.google.protobuf.ByteString;
+
+/**
+ * A pattern of KEYS, SCAN and PSUBSCRIBE, with {@code *}, {@code ?}, {@code [a-z]}, {@code [^a]}
+ * and a backslash that quotes. Every byte string is a pattern.
+ *
+ * <p>Only the last star is ever tried again, so a match takes at most the product of the two
+ * lengths in steps.
+ */
+public final class Glob {
+  private final byte[] pattern;
+
+  private Glob(byte[] pattern) {
+    this.pattern = pattern;
+  }
+
+  /** The pattern with this text. */
+  public static Glob of(ByteString pattern) {
+    return new Glob(pattern.toByteArray());
+  }
+
+  /** Whether this is a single star. */
+  public boolean matchesAll() {
+    return pattern.length == 1 && pattern[0] == '*';
+  }
+
+  /** The bytes with which every match begins. */
+  public ByteString literalPrefix() {
+    ByteString.Output prefix = ByteString.newOutput();
+    for (int at = 0; at < pattern.length; at++) {
+      if (pattern[at] == '*' || pattern[at] == '?' || pattern[at] == '[') {
+        break;
+      }
+      prefix.write(pattern[quotes(at) ? ++at : at]);
+    }
+    return prefix.toByteString();
+  }
+
+  /** Whether the whole text matches. */
+  public boolean matches(ByteString text) {
+    if (matchesAll()) {
+      return true;
+    }
+    if (text.isEmpty()) {
+      return pattern.length == 0;
+    }
+    int at = 0;
+    int afterStar = -1;
+    int textAtStar = 0;
+    int position = 0;
+    while (position < text.size()) {
+      if (at < pattern.length && pattern[at] == '*') {
+        afterStar = ++at;
+        textAtStar = position;
+        continue;
+      }
+      int next = at < pattern.length ? step(at, text.byteAt(position)) : -1;
+      if (next >= 0) {
+        at = next;
+        position++;
+      } else if (afterStar >= 0) {
+        at = afterStar;
+        position = ++textAtStar;
+      } else {
+        return false;
+      }
+    }
+    while (at < pattern.length && pattern[at] == '*') {
+      at++;
+    }
+    return at == pattern.length;
+  }
+
+  /** Where the pattern goes on if its element at this place matches the byte, and else -1. */
+  private int step(int at, byte c) {
+    if (pattern[at] == '?') {
+      return at + 1;
+    }
+    if (pattern[at] == '[') {
+      return stepOverClass(at + 1, c);
+    }
+    int literal = quotes(at) ? at + 1 : at;
+    return pattern[literal] == c ? literal + 1 : -1;
+  }
+
+  /** A class without its closing bracket ends with the pattern. */
+  private int stepOverClass(int start, byte c) {
+    boolean negated = start < pattern.length && pattern[start] == '^';
+    boolean found = false;
+    int at = negated ? start + 1 : start;
+    for (; at < pattern.length && pattern[at] != ']'; at++) {
+      if (quotes(at)) {
+        found |= pattern[++at] == c;
+      } else if (at + 2 < pattern.length && pattern[at + 1] == '-') {
+        int from = pattern[at] & 0xff;
+        int to = pattern[at + 2] & 0xff;
+        found |= (c & 0xff) >= Math.min(from, to) && (c & 0xff) <= Math.max(from, to);
+        at += 2;
+      } else {
+        found |= pattern[at] == c;
+      }
+    }
+    return found == negated ? -1 : Math.min(at + 1, pattern.length);
+  }
+
+  private boolean quotes(int at) {
+    return pattern[at] == '\\' && at + 1 < pattern.length;
+  }
+}

@@ -1,0 +1,42 @@
+package dev.flotilla.redis.syntax;
+
+import com.google.protobuf.ByteString;
+import java.util.OptionalLong;
+
+/** Redis's integers: 64 bits in decimal, without a plus sign, spaces or leading zeros. */
+public final class Integers {
+  private static final int MAX_LENGTH = 20;
+
+  private Integers() {}
+
+  /** The number, or nothing unless {@link #format} would write exactly this text for it. */
+  public static OptionalLong parse(ByteString text) {
+    int length = text.size();
+    if (length == 0 || length > MAX_LENGTH) {
+      return OptionalLong.empty();
+    }
+    boolean negative = text.byteAt(0) == '-';
+    int start = negative ? 1 : 0;
+    if (start == length || (text.byteAt(start) == '0' && length > 1)) {
+      return OptionalLong.empty();
+    }
+    // The sum is negative, because the smallest number has no positive twin.
+    long sum = 0;
+    for (int i = start; i < length; i++) {
+      int digit = text.byteAt(i) - '0';
+      if (digit < 0 || digit > 9 || sum < (Long.MIN_VALUE + digit) / 10) {
+        return OptionalLong.empty();
+      }
+      sum = sum * 10 - digit;
+    }
+    if (negative) {
+      return OptionalLong.of(sum);
+    }
+    return sum == Long.MIN_VALUE ? OptionalLong.empty() : OptionalLong.of(-sum);
+  }
+
+  /** The number in decimal. */
+  public static ByteString format(long value) {
+    return ByteString.copyFromUtf8(Long.toString(value));
+  }
+}

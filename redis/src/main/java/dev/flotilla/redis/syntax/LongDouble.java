@@ -1,0 +1,117 @@
+package dev.flotilla.redis.syntax;
+
+import com.google.protobuf.ByteString;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The 80-bit float of x86, in which Redis computes INCRBYFLOAT and HINCRBYFLOAT. With doubles, 0.1
+ * and 0.2 would not add up to 0.3; with decimals, large sums would differ from Redis's.
+ */
+public final class LongDouble {
+  /** The value of a key or field that does not exist. */
+  public static final LongDouble ZERO = new LongDouble(BigInteger.ZERO, 0);
+
+  private static final int MANTISSA_BITS = 64;
+  private static final int MIN_EXPONENT = -16_445;
+  private static final int MAX_BITS = 16_384;
+  private static final int DECIMALS = 17;
+
+  /** No sum with it is stored, so its sign does not matter. */
+  private static final LongDouble INFINITE = new LongDouble(BigInteger.ONE, MAX_BITS);
+
+  private final BigInteger mantissa;
+  private final int exponent;
+
+  private LongDouble(BigInteger mantissa, int exponent) {
+    this.mantissa = mantissa;
+    this.exponent = exponent;
+  }
+
+  /** The number, which may be infinite. "nan", spaces, overflow and underflow give null. */
+  public static @Nullable LongDouble parse(ByteString text) {
+    FloatLiteral literal = FloatLiteral.parse(text);
+    if (literal == null) {
+      return null;
+    }
+    if (literal.infinite()) {
+      return INFINITE;
+    }
+    if (literal.isZero()) {
+      return ZERO;
+    }
+    int power = literal.exponent();
+    if (Math.abs(power) > (literal.hex() ? 40_000 : 11_000)) {
+      return null;
+    }
+    BigInteger digits = literal.negative() ? literal.mantissa().negate() : literal.mantissa();
+    LongDouble value;
+    if (literal.hex()) {
+      value = nearest(digits, power);
+    } else if (power >= 0) {
+      value = nearest(digits.multiply(BigInteger.TEN.pow(power)), 0);
+    } else {
+      value = quotient(digits, BigInteger.TEN.pow(-power));
+    }
+    return value.isInfinite() || value.mantissa.signum() == 0 ? null : value;
+  }
+
+  private static LongDouble quotient(BigInteger dividend, BigInteger divisor) {
+    int shift = divisor.bitLength() + MANTISSA_BITS + 2;
+    BigInteger[] result = dividend.shiftLeft(shift).divideAndRemainder(divisor);
+    // One more bit says whether anything remains, which decides a tie.
+    BigInteger rest = BigInteger.valueOf(result[1].signum());
+    return nearest(result[0].shiftLeft(1).add(rest), -shift - 1);
+  }
+
+  /** Rounds {@code exact} times two to the {@code power}, and a tie to the even neighbour. */
+  private static LongDouble nearest(BigInteger exact, int power) {
+    if (exact.signum() == 0) {
+      return ZERO;
+    }
+    BigInteger kept = exact.abs();
+    int dropped = Math.max(0, Math.max(kept.bitLength() - MANTISSA_BITS, MIN_EXPONENT - power));
+    if (dropped > 0) {
+      boolean up =
+          kept.testBit(dropped - 1)
+              && (kept.testBit(dropped) || kept.getLowestSetBit() < dropped - 1);
+      kept = kept.shiftRight(dropped).add(up ? BigInteger.ONE : BigInteger.ZERO);
+    }
+    if (kept.bitLength() + power + dropped > MAX_BITS) {
+      return INFINITE;
+    }
+    return new LongDouble(exact.signum() < 0 ? kept.negate() : kept, power + dropped);
+  }
+
+  /** Whether this is infinite, or a sum with such a number. */
+  public boolean isInfinite() {
+    return exponent == MAX_BITS;
+  }
+
+  /** The rounded sum. */
+  public LongDouble plus(LongDouble other) {
+    if (isInfinite() || other.isInfinite()) {
+      return INFINITE;
+    }
+    int power = Math.min(exponent, other.exponent);
+    return nearest(
+        mantissa.shiftLeft(exponent - power).add(other.mantissa.shiftLeft(other.exponent - power)),
+        power);
+  }
+
+  /** A finite number with up to 17 decimals and no exponent, as Redis stores it. */
+  public ByteString format() {
+    BigDecimal value =
+        exponent >= 0
+            ? new BigDecimal(mantissa.shiftLeft(exponent))
+            : new BigDecimal(mantissa)
+                .divide(
+                    new BigDecimal(BigInteger.ONE.shiftLeft(-exponent)),
+                    DECIMALS,
+                    RoundingMode.HALF_EVEN)
+                .stripTrailingZeros();
+    return ByteString.copyFromUtf8(value.toPlainString());
+  }
+}
