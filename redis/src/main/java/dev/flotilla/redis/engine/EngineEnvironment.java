@@ -1,0 +1,14 @@
+package dev.flotilla.redis.engine;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+
+/**
+ * Time, randomness and threads of the engine.
+ *
+ * @param wallMillis since 1970; it orders the claims of different balancers
+ * @param scripts runs the batches that have scripts; if it rejects one, that gets TRYAGAIN
+ */
+public record EngineEnvironment(
+    RouterEnvironment router, LongSupplier wallMillis, Executor scripts) {}

@@ -1,0 +1,38 @@
+package dev.flotilla.redis.engine;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The connection behind a {@link RedisSession}. It is called only on the session's executor. */
+public interface SessionPeer {
+  /**
+   * Asked once for each command, in order, after all earlier local commands have run. In a MULTI it
+   * is asked when the command is queued.
+   *
+   * @return null to go on, or the error that answers the command
+   */
+  @Nullable Reply admit(List<ByteString> command);
+
+  /** The rights for the command that was just admitted. */
+  KeyRights rights();
+
+  /** Whether the connection runs this command itself, as it does AUTH. */
+  boolean isLocal(List<ByteString> command);
+
+  /**
+   * Runs a local command. All earlier commands have been answered, and later ones wait for the
+   * result. Those of a MULTI run in their order after its commit.
+   *
+   * @return completes normally, on any thread
+   */
+  CompletableFuture<Reply> runLocal(List<ByteString> command);
+
+  /** The answer to the oldest command that has none yet. Each command gets exactly one. */
+  void reply(Reply reply);
+
+  /** No further reply is ready for now. */
+  void flush();
+}

@@ -1,0 +1,65 @@
+package dev.flotilla.redis.view;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** A command's surroundings. It is also the view of the selected database. */
+public interface CommandContext extends KeyView {
+  int DATABASES = 16;
+
+  /** The number of the selected database. */
+  int database();
+
+  /**
+   * Another database, as for COPY.
+   *
+   * @param number from 0 to 15
+   */
+  KeyView inDatabase(int number);
+
+  /**
+   * The port's own keys, such as {@code scripts/SHA}, which are stored below {@code redis/}. They
+   * need no rights, and reads of them are not checked at the commit.
+   */
+  KeyView internal();
+
+  RandomGenerator random();
+
+  /** The most bytes that a string or an element may have. */
+  int maxValueBytes();
+
+  /**
+   * Whether something was not read yet, so that this run is discarded. Going on is useful as long
+   * as it finds further keys to read.
+   */
+  boolean isDiscarded();
+
+  /**
+   * Runs a command for a script, which may also be SELECT; that lasts until the script ends.
+   * Errors, among them an unknown command, a wrong arity and a command that scripts may not use,
+   * are returned in Redis's words for scripts. A command that lacks a part returns an error too,
+   * and the run is discarded.
+   *
+   * @param readOnly refuses commands that write
+   * @throws RunAborted which the script must let pass
+   */
+  Reply call(List<ByteString> arguments, boolean readOnly);
+
+  /**
+   * Says that a blocking command has found nothing. The handler returns the result. In a MULTI or a
+   * script that is {@code onTimeout}; otherwise the command runs again when a key changes.
+   *
+   * @param timeoutMillis 0 = no limit
+   * @param again the arguments for later runs, which differ where XREAD has resolved {@code $}
+   */
+  Reply block(List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> again);
+
+  /**
+   * Sends a message if this run commits.
+   *
+   * @return the number of this balancer's subscribers that it will reach
+   */
+  long publish(ByteString channel, ByteString message);
+}

@@ -1,0 +1,34 @@
+package dev.flotilla.redis.view;
+
+import dev.flotilla.redis.resp.Reply;
+
+/**
+ * Ends a command with an error reply, and undoes what that command has written. A handler whose
+ * writes must stay, such as a script's, returns its error instead.
+ */
+public final class CommandError extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  private final transient Reply reply;
+
+  /**
+   * @param text with its code, such as {@code ERR syntax error}
+   */
+  public CommandError(String text) {
+    super(text, null, false, false);
+    this.reply = Reply.error(text);
+  }
+
+  public CommandError(Reply.Failure reply) {
+    super(reply.text().toStringUtf8(), null, false, false);
+    this.reply = reply;
+  }
+
+  public static CommandError wrongType() {
+    return new CommandError("WRONGTYPE Operation against a key holding the wrong kind of value");
+  }
+
+  public Reply reply() {
+    return reply;
+  }
+}
