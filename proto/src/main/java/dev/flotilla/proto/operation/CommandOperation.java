@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Splice;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
@@ -39,7 +42,23 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      return command.getPut().getKeepTtl() ? Levels.V0_4 : super.level(command);
+      Put put = command.getPut();
+      return put.getKeepTtl()
+              || put.getTypeValue() != 0
+              || put.getExpiresAtMillis() != 0
+              || put.getKeepParts()
+              || put.getEditsCount() > 0
+          ? Levels.V0_4
+          : super.level(command);
+    }
+
+    @Override
+    int partBytes(Command command) {
+      int bytes = 0;
+      for (int i = 0; i < command.getPut().getEditsCount(); i++) {
+        bytes += bytesOf(command.getPut().getEdits(i));
+      }
+      return bytes;
     }
   },
 
@@ -102,6 +121,11 @@ public enum CommandOperation implements Operation<Command> {
     public boolean returnsValue(Command command) {
       return command.getTouch().getReturnValue();
     }
+
+    @Override
+    public int level(Command command) {
+      return command.getTouch().getExpiresAtMillis() != 0 ? Levels.V0_4 : super.level(command);
+    }
   },
 
   CHECK("check", Levels.V0_4, false) {
@@ -130,6 +154,11 @@ public enum CommandOperation implements Operation<Command> {
     @Override
     public boolean returnsValue(Command command) {
       return true;
+    }
+
+    @Override
+    int partBytes(Command command) {
+      return command.getRead().getPartsCount() * TxnLimits.PART_OVERHEAD_BYTES;
     }
   },
 
@@ -306,9 +335,26 @@ public enum CommandOperation implements Operation<Command> {
     return 0;
   }
 
-  /** The size of its keys and values. */
+  /** What the parts that it edits or asks for add to its size. */
+  int partBytes(Command command) {
+    return 0;
+  }
+
+  /** What an edit adds to the size of its put. */
+  public static int bytesOf(PartEdit edit) {
+    int bytes = TxnLimits.PART_OVERHEAD_BYTES + edit.getContent().size();
+    for (Splice splice : edit.getSplicesList()) {
+      bytes += TxnLimits.PART_OVERHEAD_BYTES + splice.getInsert().size();
+    }
+    return bytes;
+  }
+
+  /** The size of its keys, values and parts. */
   public int bytes(Command command) {
-    return key(command).size() + valueBytes(command) + bytesOfAll(inner(command));
+    return key(command).size()
+        + valueBytes(command)
+        + partBytes(command)
+        + bytesOfAll(inner(command));
   }
 
   /** The size of the keys and values of all these operations. */

@@ -17,6 +17,24 @@ public final class TxnLimits {
   /** The values that a transaction returns if its session keeps them. */
   public static final int MAX_KEPT_VALUE_BYTES = 16 << 10;
 
+  /** One part of a typed key: room for a field and a value of the largest size. */
+  public static final int MAX_PART_BYTES = (2 << 20) + (64 << 10);
+
+  /**
+   * What each edit of a part, each splice and each part that a read asks for counts towards {@link
+   * #MAX_BYTES}, besides its content. It covers their encoding.
+   */
+  public static final int PART_OVERHEAD_BYTES = 20;
+
+  /**
+   * The stored values and parts that a transaction's touches and edits make one group write again.
+   * A replica holds them in memory at once, although the command is small.
+   */
+  public static final int MAX_REWRITTEN_BYTES = 32 << 20;
+
+  /** The latest expiry that a command may name. */
+  public static final long MAX_EXPIRES_AT_MILLIS = 1L << 62;
+
   /** An encoded step or its answer: {@link #MAX_BYTES}, and 96 bytes around each operation. */
   public static final int MAX_STEP_BYTES = MAX_BYTES + 96 * MAX_OPS;
 
