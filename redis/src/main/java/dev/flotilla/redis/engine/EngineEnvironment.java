@@ -8,7 +8,8 @@ import java.util.function.LongSupplier;
  * Time, randomness and threads of the engine.
  *
  * @param wallMillis since 1970; it orders the claims of different balancers
+ * @param loop the one thread that may use the engine and its sessions; it never runs a task at once
  * @param scripts runs the batches that have scripts; if it rejects one, that gets TRYAGAIN
  */
 public record EngineEnvironment(
-    RouterEnvironment router, LongSupplier wallMillis, Executor scripts) {}
+    RouterEnvironment router, LongSupplier wallMillis, Executor loop, Executor scripts) {}

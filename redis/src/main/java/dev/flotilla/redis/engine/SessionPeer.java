@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The connection behind a {@link RedisSession}. It is called only on the session's executor. */
+/** The connection behind a {@link RedisSession}. It is called only on the engine's loop. */
 public interface SessionPeer {
   /**
    * Asked once for each command, in order, after all earlier local commands have run. In a MULTI it
@@ -32,6 +32,9 @@ public interface SessionPeer {
 
   /** The answer to the oldest command that has none yet. Each command gets exactly one. */
   void reply(Reply reply);
+
+  /** One of its commands was refused for lack of a right to this key or range. */
+  default void denied(ByteString key, boolean write) {}
 
   /** No further reply is ready for now. */
   void flush();

@@ -25,6 +25,7 @@ public interface CommandContext extends KeyView {
    */
   KeyView internal();
 
+  /** Gives the same numbers in each run of a command, so that it picks what it has asked for. */
   RandomGenerator random();
 
   /** The most bytes that a string or an element may have. */
@@ -46,6 +47,14 @@ public interface CommandContext extends KeyView {
    * @throws RunAborted which the script must let pass
    */
   Reply call(List<ByteString> arguments, boolean readOnly);
+
+  /** False in a MULTI or a script. */
+  boolean mayBlock();
+
+  boolean inScript();
+
+  /** Whether the command has blocked before. */
+  boolean isRetry();
 
   /**
    * Says that a blocking command has found nothing. The handler returns the result. In a MULTI or a

@@ -73,6 +73,9 @@ public interface KeyView {
 
   void deletePart(ByteString key, long number);
 
+  /** A random number for a page that is written. It differs in each run. */
+  long newStamp();
+
   /** The groups' time in milliseconds since 1970. It stands still during a run. */
   long now();
 }
