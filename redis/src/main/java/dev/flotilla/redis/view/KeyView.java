@@ -59,6 +59,17 @@ public interface KeyView {
    */
   @Nullable ByteString part(ByteString key, long number);
 
+  /**
+   * A part that repeats the stamp in its bytes 1 to 8, big-endian. It may come from the cache.
+   *
+   * @return null if it is not read yet
+   * @throws StaleRead if it is absent or has another stamp
+   */
+  @Nullable ByteString part(ByteString key, long number, long stamp);
+
+  /** Like {@link #prefetchPart(ByteString, long)}, unless the part is in the cache. */
+  void prefetchPart(ByteString key, long number, long stamp);
+
   /** Reads the part too if anything else has to be read. It never causes a new run. */
   void prefetchPart(ByteString key, long number);
 
