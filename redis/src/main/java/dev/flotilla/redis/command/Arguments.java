@@ -1,0 +1,108 @@
+package dev.flotilla.redis.command;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.syntax.Floats;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.syntax.LongDouble;
+import dev.flotilla.redis.view.CommandError;
+import java.nio.charset.StandardCharsets;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+
+/**
+ * Reads a command's arguments, and throws Redis's {@link CommandError} for a bad one. Where a method
+ * takes an {@code error}, that text, with its code, replaces all of the usual ones.
+ */
+public final class Arguments {
+  private static final int MAX_KEYWORD = 32;
+
+  private Arguments() {}
+
+  /** Whether the argument is this ASCII word, in either case. */
+  public static boolean is(ByteString argument, String word) {
+    if (argument.size() != word.length()) {
+      return false;
+    }
+    for (int i = 0; i < word.length(); i++) {
+      if (upperCase(argument.byteAt(i)) != upperCase(word.charAt(i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** The argument in upper case, for a {@code switch}. It is empty if no option is that long. */
+  public static String keyword(ByteString argument) {
+    if (argument.size() > MAX_KEYWORD) {
+      return "";
+    }
+    byte[] word = argument.toByteArray();
+    for (int i = 0; i < word.length; i++) {
+      word[i] = (byte) upperCase(word[i]);
+    }
+    return new String(word, StandardCharsets.ISO_8859_1);
+  }
+
+  static int upperCase(int c) {
+    return c >= 'a' && c <= 'z' ? c - ('a' - 'A') : c;
+  }
+
+  public static long integer(ByteString argument) {
+    return integer(argument, Errors.NOT_AN_INTEGER);
+  }
+
+  public static long integer(ByteString argument, String error) {
+    OptionalLong value = Integers.parse(argument);
+    if (value.isEmpty()) {
+      throw new CommandError(error);
+    }
+    return value.getAsLong();
+  }
+
+  /** An integer from {@code min} to {@code max}, both included. */
+  public static long integer(ByteString argument, long min, long max) {
+    long value = integer(argument);
+    if (value < min || value > max) {
+      // The missing word is Redis 7.0's.
+      throw new CommandError("ERR value is out of range, value must between " + min + " and " + max);
+    }
+    return value;
+  }
+
+  /** An integer from {@code min} to {@code max}, both included. */
+  public static long integer(ByteString argument, long min, long max, String error) {
+    long value = integer(argument, error);
+    if (value < min || value > max) {
+      throw new CommandError(error);
+    }
+    return value;
+  }
+
+  /** An integer of zero or more, such as the count of LPOP. */
+  public static long count(ByteString argument) {
+    return integer(argument, 0, Long.MAX_VALUE, "ERR value is out of range, must be positive");
+  }
+
+  /** A double, which may be infinite. */
+  public static double real(ByteString argument) {
+    return real(argument, Errors.NOT_A_FLOAT);
+  }
+
+  /** A double, which may be infinite. */
+  public static double real(ByteString argument, String error) {
+    OptionalDouble value = Floats.parse(argument);
+    if (value.isEmpty()) {
+      throw new CommandError(error);
+    }
+    return value.getAsDouble();
+  }
+
+  /** An operand of INCRBYFLOAT, which may be infinite. */
+  public static LongDouble longDouble(ByteString argument, String error) {
+    LongDouble value = LongDouble.parse(argument);
+    if (value == null) {
+      throw new CommandError(error);
+    }
+    return value;
+  }
+}

@@ -1,0 +1,162 @@
+package dev.flotilla.redis.command;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandHandler;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** All commands by name. It does not change once it is built. */
+public final class CommandTable {
+  private static final int SLOTS = 1024;
+
+  private record Row(CommandSpec command, List<CommandSpec> subcommands) {}
+
+  /** Open addressing, so that looking up a name in any case allocates nothing. */
+  private final @Nullable Row[] rows = new Row[SLOTS];
+
+  private final List<CommandSpec> commands = new ArrayList<>();
+
+  private CommandTable() {}
+
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * The command or subcommand that these arguments call, or null if there is none. Their number is
+   * not checked.
+   */
+  public @Nullable CommandSpec find(List<ByteString> arguments) {
+    Row row = rows[slot(arguments.getFirst())];
+    if (row == null) {
+      return null;
+    }
+    if (row.subcommands.isEmpty() || arguments.size() == 1) {
+      return row.command;
+    }
+    for (CommandSpec subcommand : row.subcommands) {
+      if (Arguments.is(arguments.get(1), lastName(subcommand))) {
+        return subcommand;
+      }
+    }
+    return null;
+  }
+
+  /** Redis's error for arguments that {@link #find} knows nothing of, or whose number is wrong. */
+  public Reply refusal(List<ByteString> arguments) {
+    CommandSpec command = find(arguments);
+    if (command != null) {
+      return Errors.arity(command.name()).reply();
+    }
+    Row row = rows[slot(arguments.getFirst())];
+    return row == null
+        ? Errors.unknownCommand(arguments)
+        : Errors.unknownSubcommand(row.command.name(), arguments.get(1)).reply();
+  }
+
+  /** The commands without their subcommands, by name. */
+  public List<CommandSpec> commands() {
+    return Collections.unmodifiableList(commands);
+  }
+
+  /** Those of a command such as CLIENT, by name. */
+  public List<CommandSpec> subcommands(CommandSpec command) {
+    Row row = rows[slot(ByteString.copyFromUtf8(command.name()))];
+    return row == null ? List.of() : row.subcommands;
+  }
+
+  /** Each command, followed by its subcommands. */
+  public List<CommandSpec> all() {
+    List<CommandSpec> all = new ArrayList<>();
+    for (CommandSpec command : commands) {
+      all.add(command);
+      all.addAll(subcommands(command));
+    }
+    return all;
+  }
+
+  static String lastName(CommandSpec command) {
+    return command.name().substring(command.name().indexOf('|') + 1);
+  }
+
+  /** The slot that has this name, or the free one where it belongs. */
+  private int slot(ByteString name) {
+    int hash = 0;
+    for (int i = Math.min(name.size(), 32) - 1; i >= 0; i--) {
+      hash = hash * 31 + Arguments.upperCase(name.byteAt(i));
+    }
+    int slot = hash & (SLOTS - 1);
+    while (rows[slot] instanceof Row row && !Arguments.is(name, row.command.name())) {
+      slot = (slot + 1) & (SLOTS - 1);
+    }
+    return slot;
+  }
+
+  /** Collects the families' commands. */
+  public static final class Builder {
+    private final NavigableMap<String, CommandSpec> added = new TreeMap<>();
+    private CommandGroup group = CommandGroup.SERVER;
+
+    private Builder() {}
+
+    /** Sets the group of the commands that are added next. */
+    public Builder group(CommandGroup group) {
+      this.group = group;
+      return this;
+    }
+
+    /**
+     * Adds a command, or a subcommand of one that is added as well.
+     *
+     * @param usage the name and the syntax, such as {@code SET key value [NX | XX]} or {@code
+     *     CLIENT|SETNAME name}
+     * @see CommandSpec
+     */
+    public Builder add(
+        String usage,
+        int arity,
+        KeyPositions keys,
+        String summary,
+        @Nullable CommandHandler handler,
+        CommandFlag... flags) {
+      String[] words = usage.split(" ", 2);
+      String name = words[0].toLowerCase(Locale.ROOT);
+      Set<CommandFlag> set = EnumSet.noneOf(CommandFlag.class);
+      Collections.addAll(set, flags);
+      String syntax = words.length > 1 ? words[1] : "";
+      var command = new CommandSpec(name, syntax, group, arity, set, keys, summary, handler);
+      if (added.put(name, command) != null) {
+        throw new IllegalArgumentException("the command " + name + " is defined twice");
+      }
+      return this;
+    }
+
+    /** Adds a command such as CLIENT, which does nothing without a subcommand. */
+    public Builder container(String name, String summary) {
+      return add(name, -2, KeyPositions.NONE, summary, null);
+    }
+
+    public CommandTable build() {
+      CommandTable table = new CommandTable();
+      for (CommandSpec command : added.values()) {
+        String name = command.name();
+        if (name.indexOf('|') < 0) {
+          List<CommandSpec> subcommands = List.copyOf(added.subMap(name + "|", name + "}").values());
+          table.rows[table.slot(ByteString.copyFromUtf8(name))] = new Row(command, subcommands);
+          table.commands.add(command);
+        } else if (!added.containsKey(name.substring(0, name.indexOf('|')))) {
+          throw new IllegalStateException("the subcommand " + name + " has no command");
+        }
+      }
+      return table;
+    }
+  }
+}

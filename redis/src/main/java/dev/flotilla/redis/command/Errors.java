@@ -1,0 +1,82 @@
+package dev.flotilla.redis.command;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+import java.util.Locale;
+
+/** The errors that several commands share, in Redis's words, because libraries match them. */
+public final class Errors {
+  public static final String NOT_AN_INTEGER = "ERR value is not an integer or out of range";
+  public static final String NOT_A_FLOAT = "ERR value is not a valid float";
+  public static final String OVERFLOW = "ERR increment or decrement would overflow";
+  public static final String NOT_FINITE = "ERR increment would produce NaN or Infinity";
+
+  /** So many bytes of a client's text are repeated in an error. */
+  private static final int MAX_QUOTED = 128;
+
+  private Errors() {}
+
+  public static CommandError syntax() {
+    return new CommandError("ERR syntax error");
+  }
+
+  public static CommandError noSuchKey() {
+    return new CommandError("ERR no such key");
+  }
+
+  /**
+   * @param command in lower case, such as {@code mset} or {@code client|list}
+   */
+  public static CommandError arity(String command) {
+    return new CommandError("ERR wrong number of arguments for '" + command + "' command");
+  }
+
+  /** An error that repeats the start of an argument, which need not be UTF-8. */
+  public static CommandError quoting(String before, ByteString argument, String after) {
+    return new CommandError(
+        new Reply.Failure(text(before).concat(quoted(argument, MAX_QUOTED)).concat(text(after))));
+  }
+
+  /** For a subcommand that exists, but whose arguments fit none of its forms. */
+  public static CommandError subcommandSyntax(List<ByteString> arguments) {
+    return quoting(
+        "ERR unknown subcommand or wrong number of arguments for '",
+        arguments.get(1),
+        "'. Try " + Arguments.keyword(arguments.getFirst()) + " HELP.");
+  }
+
+  static CommandError unknownSubcommand(String command, ByteString subcommand) {
+    return quoting(
+        "ERR unknown subcommand '",
+        subcommand,
+        "'. Try " + command.toUpperCase(Locale.ROOT) + " HELP.");
+  }
+
+  static Reply unknownCommand(List<ByteString> arguments) {
+    ByteString listed = ByteString.EMPTY;
+    for (int i = 1; i < arguments.size() && listed.size() < MAX_QUOTED; i++) {
+      ByteString argument = quoted(arguments.get(i), MAX_QUOTED - listed.size());
+      listed = listed.concat(text("'")).concat(argument).concat(text("' "));
+    }
+    return new Reply.Failure(
+        text("ERR unknown command '")
+            .concat(quoted(arguments.getFirst(), MAX_QUOTED))
+            .concat(text("', with args beginning with: "))
+            .concat(listed));
+  }
+
+  /** Redis's text ends at a zero byte. */
+  private static ByteString quoted(ByteString argument, int limit) {
+    int end = 0;
+    while (end < Math.min(argument.size(), limit) && argument.byteAt(end) != 0) {
+      end++;
+    }
+    return argument.substring(0, end);
+  }
+
+  private static ByteString text(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+}

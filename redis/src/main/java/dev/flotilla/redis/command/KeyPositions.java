@@ -1,0 +1,98 @@
+package dev.flotilla.redis.command;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.syntax.Integers;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Which of a command's arguments are keys. The command's name has the index 0. */
+public sealed interface KeyPositions {
+  KeyPositions NONE = new Range(0, 0, 0);
+
+  /** As in GET. */
+  KeyPositions FIRST = new Range(1, 1, 1);
+
+  /** As in RENAME. */
+  KeyPositions FIRST_TWO = new Range(1, 2, 1);
+
+  /** As in DEL. */
+  KeyPositions ALL = new Range(1, -1, 1);
+
+  /** As in BLPOP. */
+  KeyPositions ALL_BUT_LAST = new Range(1, -2, 1);
+
+  /** As in XREAD. */
+  KeyPositions STREAMS = new Streams();
+
+  /** The keys among these arguments. Arguments that make no sense have none. */
+  List<ByteString> keys(List<ByteString> arguments);
+
+  /** The number of keys is at this index, and they follow it, as in EVAL. */
+  static KeyPositions counted(int index) {
+    return new Counted(index);
+  }
+
+  /** A destination, and then counted keys, as in ZUNIONSTORE. */
+  static KeyPositions firstAndCounted(int index) {
+    return new FirstAndCounted(new Counted(index));
+  }
+
+  /** Keys at fixed places. A negative {@code last} counts from the end. */
+  record Range(int first, int last, int step) implements KeyPositions {
+    @Override
+    public List<ByteString> keys(List<ByteString> arguments) {
+      int end = Math.min(last < 0 ? arguments.size() + last + 1 : last + 1, arguments.size());
+      if (step == 0 || end <= first) {
+        return List.of();
+      }
+      if (end - first <= step) {
+        return List.of(arguments.get(first));
+      }
+      List<ByteString> keys = new ArrayList<>();
+      for (int i = first; i < end; i += step) {
+        keys.add(arguments.get(i));
+      }
+      return keys;
+    }
+  }
+
+  /** See {@link #counted}. */
+  record Counted(int index) implements KeyPositions {
+    @Override
+    public List<ByteString> keys(List<ByteString> arguments) {
+      long count = index < arguments.size() ? Integers.parse(arguments.get(index)).orElse(0) : 0;
+      if (count <= 0 || count >= arguments.size() - index) {
+        return List.of();
+      }
+      return arguments.subList(index + 1, index + 1 + (int) count);
+    }
+  }
+
+  /** See {@link #firstAndCounted}. */
+  record FirstAndCounted(Counted sources) implements KeyPositions {
+    @Override
+    public List<ByteString> keys(List<ByteString> arguments) {
+      List<ByteString> counted = sources.keys(arguments);
+      if (counted.isEmpty()) {
+        return counted;
+      }
+      List<ByteString> keys = new ArrayList<>(counted);
+      keys.addFirst(arguments.get(1));
+      return keys;
+    }
+  }
+
+  /** The first half of what follows the word STREAMS. */
+  record Streams() implements KeyPositions {
+    @Override
+    public List<ByteString> keys(List<ByteString> arguments) {
+      for (int i = 1; i < arguments.size(); i++) {
+        if (Arguments.is(arguments.get(i), "STREAMS")) {
+          int rest = arguments.size() - i - 1;
+          return rest % 2 == 0 ? arguments.subList(i + 1, i + 1 + rest / 2) : List.of();
+        }
+      }
+      return List.of();
+    }
+  }
+}
