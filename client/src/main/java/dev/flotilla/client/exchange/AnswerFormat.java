@@ -72,6 +72,8 @@ public final class AnswerFormat {
           case KvAnswer.Committed done ->
               out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
           case KvAnswer.OpFailed failed -> ofKeys(failed.cause()).setFailedOp(failed.op());
+          case KvAnswer.Claimed unused ->
+              throw new IllegalArgumentException("no call carries a claim");
           case KvAnswer.Failed failed ->
               failure(knownToAll(failed.code()), failed.outcome().isUnknown(), failed.message());
         };

@@ -12,15 +12,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param options for each request
  */
-public record DirectFeeds(MvccService service, TaskLoop loop, CallOptions options)
+public record DirectFeeds(MvccService service, TaskLoop loop, CallOptions options, EventFilter filter)
     implements Feeds {
+
+  public DirectFeeds(MvccService service, TaskLoop loop, CallOptions options) {
+    this(service, loop, options, EventFilter.NONE);
+  }
 
   @Override
   public Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Subscriber subscriber) {
     Poller poller =
         new Poller(
-            new HistoryReader(service, group, options),
+            new HistoryReader(service, group, options, filter),
             keys,
             Cursor.after(state).at(from),
             subscriber);

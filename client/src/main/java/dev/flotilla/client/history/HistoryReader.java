@@ -26,7 +26,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param options for each request
  */
-public record HistoryReader(MvccService service, int group, CallOptions options) {
+public record HistoryReader(
+    MvccService service, int group, CallOptions options, EventFilter filter) {
   /** Asks for a group's newest and oldest revision. The answer is small. */
   public static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();
@@ -36,6 +37,10 @@ public record HistoryReader(MvccService service, int group, CallOptions options)
    * without previous values, which etcd's clients must expect anyway.
    */
   private static final long MAX_BYTES_WITH_PREVIOUS = 48 << 20;
+
+  public HistoryReader(MvccService service, int group, CallOptions options) {
+    this(service, group, options, EventFilter.NONE);
+  }
 
   /**
    * A place in the history.
@@ -112,7 +117,8 @@ public record HistoryReader(MvccService service, int group, CallOptions options)
    */
   public CompletableFuture<Result> read(Cursor from, KeyInterval keys, boolean previous) {
     ReadEvents query =
-        ReadEvents.newBuilder()
+        filter
+            .query()
             .setRevision(from.next)
             .setKey(keys.start())
             .setRangeEnd(keys.end() == null ? KeyInterval.UNBOUNDED : keys.end())

@@ -79,6 +79,7 @@ public final class KeyWatch {
   }
 
   private final KeyWatches watches;
+  private final Feeds feeds;
   private final TaskLoop loop;
   private final PeriodicTask progress;
   private final KeyInterval range;
@@ -97,8 +98,9 @@ public final class KeyWatch {
   private boolean begun;
   private boolean closed;
 
-  KeyWatch(KeyWatches watches, KeyInterval range, Optional<WatchPosition> from, Listener listener) {
+  KeyWatch(KeyWatches watches, Feeds feeds, KeyInterval range, Optional<WatchPosition> from, Listener listener) {
     this.watches = watches;
+    this.feeds = feeds;
     this.loop = watches.loop;
     this.progress = loop.environment().task("watch-progress");
     this.range = range;
@@ -280,7 +282,7 @@ public final class KeyWatch {
       Feeds.Subscription old = subscription;
       state = now;
       subscription =
-          watches.feeds.subscribe(group, range, positions.getOrDefault(group, 1L), now, this);
+          feeds.subscribe(group, range, positions.getOrDefault(group, 1L), now, this);
       if (old != null) {
         old.close();
       }

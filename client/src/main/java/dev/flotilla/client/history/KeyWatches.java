@@ -28,8 +28,8 @@ public final class KeyWatches implements AutoCloseable {
   /** How long a round waits for a group that has never had a slot. */
   private static final long NEW_GROUP_NANOS = 250_000_000L;
 
-  final Feeds feeds;
   final TaskLoop loop;
+  private final Feeds feeds;
   private final MvccService service;
   private final LiveLayout layouts;
   private final CallOptions options;
@@ -61,7 +61,17 @@ public final class KeyWatches implements AutoCloseable {
    */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
-    return new KeyWatch(this, range, from, listener);
+    return new KeyWatch(this, feeds, range, from, listener);
+  }
+
+  /** Like {@link #watch}, but the groups filter the events. Such a watch shares no reads. */
+  public KeyWatch watch(
+      KeyInterval range,
+      Optional<WatchPosition> from,
+      EventFilter filter,
+      KeyWatch.Listener listener) {
+    Feeds own = filter.equals(EventFilter.NONE) ? feeds : new DirectFeeds(service, loop, options, filter);
+    return new KeyWatch(this, own, range, from, listener);
   }
 
   /**

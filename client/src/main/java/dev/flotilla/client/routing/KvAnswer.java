@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.ValueTypes;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -163,6 +165,14 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
   }
 
+  /** A transaction with a claim had no effect, because an older batch claims a key that it writes. */
+  record Claimed(int group, long term) implements KvAnswer {
+    @Override
+    public OutcomeCode outcome() {
+      return OutcomeCode.NOT_APPLIED;
+    }
+  }
+
   /**
    * A page of keys, in ascending order.
    *
@@ -183,14 +193,29 @@ public sealed interface KvAnswer extends GroupAnswer {
   /**
    * @param sizeBytes of the value
    * @param expiresAtMillis on the group's clock, 0 = never
-   * @param value null when it was not asked for, or is too large for a list
+   * @param value null when it was not asked for, is too large for a list, or is no string
    */
   record Key(
       ByteString name,
       long revision,
       long sizeBytes,
       long expiresAtMillis,
-      @Nullable ByteString value) {}
+      @Nullable ByteString value,
+      ValueType type) {
+    /** A string. */
+    public Key(
+        ByteString name,
+        long revision,
+        long sizeBytes,
+        long expiresAtMillis,
+        @Nullable ByteString value) {
+      this(name, revision, sizeBytes, expiresAtMillis, value, ValueType.VALUE_TYPE_STRING);
+    }
+
+    public boolean isTyped() {
+      return type != ValueType.VALUE_TYPE_STRING;
+    }
+  }
 
   /**
    * The state machine gave no answer, or refused the request.
@@ -202,6 +227,10 @@ public sealed interface KvAnswer extends GroupAnswer {
       implements KvAnswer, MvccAnswer, RawAnswer {
     static Failed notApplied(int group, long term, FailureCode code, String message) {
       return new Failed(group, term, code, OutcomeCode.NOT_APPLIED, message);
+    }
+
+    public static Failed wrongType(int group, long term, ValueType type) {
+      return notApplied(group, term, FailureCode.WRONG_TYPE, ValueTypes.wrongType(type));
     }
 
     /** The answer is missing or unreadable. A command may have taken effect; a query has none. */
@@ -240,6 +269,8 @@ public sealed interface KvAnswer extends GroupAnswer {
     TOO_LARGE(false),
     /** An add to a value that is not a number. */
     NOT_A_NUMBER(false),
+    /** The operation needs a string, and the key is typed. The message names its type. */
+    WRONG_TYPE(false),
     /** A limit is exceeded. */
     OVERLOADED(true),
     /** No leader answered. */

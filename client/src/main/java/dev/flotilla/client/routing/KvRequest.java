@@ -2,6 +2,7 @@ package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
@@ -168,8 +169,23 @@ public sealed interface KvRequest {
    * @param maxValueBytes of all values that a snapshot returns; see {@link #needsMoreRoom}
    * @param outcomeOnly the session keeps no results, so a repeated request gets none. In return the
    *     transaction may have {@link TxnLimits#MAX_OPS} operations
+   * @param claim without writes, it claims its keys. With writes, it gives way to older claims: the
+   *     answer may be {@link KvAnswer.Claimed}
    */
-  record Txn(List<Command> ops, int maxValueBytes, boolean outcomeOnly) implements KvRequest {
+  record Txn(
+      List<Command> ops, int maxValueBytes, boolean outcomeOnly, Mode mode, @Nullable Claim claim)
+      implements KvRequest {
+    public enum Mode {
+      /** It waits for the router's other transactions on its keys. */
+      QUEUED,
+      /** Its caller orders the transactions that share keys. */
+      ORDERED,
+      /** See {@link #looseRead}. */
+      LOOSE,
+      /** See {@link #endClaims}. */
+      END_CLAIMS
+    }
+
     public Txn {
       if (maxValueBytes < 1 || maxValueBytes > TxnLimits.MAX_BYTES) {
         throw new IllegalArgumentException("maxValueBytes is out of range: " + maxValueBytes);
@@ -177,12 +193,34 @@ public sealed interface KvRequest {
       ops = List.copyOf(ops);
     }
 
+    public Txn(List<Command> ops, int maxValueBytes, boolean outcomeOnly) {
+      this(ops, maxValueBytes, outcomeOnly, Mode.QUEUED, null);
+    }
+
     public Txn(List<Command> ops) {
       this(ops, TxnLimits.MAX_BYTES, false);
     }
 
+    /** A transaction or snapshot of the largest size, which does not wait for others' turns. */
+    public static Txn ordered(List<Command> ops, @Nullable Claim claim) {
+      return new Txn(ops, TxnLimits.MAX_BYTES, true, Mode.ORDERED, claim);
+    }
+
+    /**
+     * Reads each group at an instant of its own, in one round. Where a group's answer is full, a
+     * result has fewer parts than were asked for, or the status VALUE_TOO_LARGE.
+     */
+    public static Txn looseRead(List<Command> reads, @Nullable Claim claim) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.LOOSE, claim);
+    }
+
+    /** Ends a batch's claims in the groups of these reads. The answer has no results. */
+    public static Txn endClaims(List<Command> reads, Claim claim) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.END_CLAIMS, claim);
+    }
+
     public Txn withMaxValueBytes(int bytes) {
-      return new Txn(ops, bytes, outcomeOnly);
+      return new Txn(ops, bytes, outcomeOnly, mode, claim);
     }
 
     public boolean writes() {

@@ -20,6 +20,7 @@ import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -76,6 +77,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                       .setMaxBytes(scan.maxBytes())
                       .setMaxValueBytes(scan.maxValueBytes())
                       .setFollowsMoves(true))
+              .setKnowsTypes(true)
               .build()
               .toByteString();
       case KvRequest.Probe unused ->
@@ -207,7 +209,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
       case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
       case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
-      case STATUS_INVALID -> invalid(group, term, result.getMessage());
+      case STATUS_INVALID -> invalid(group, term, result.getType(), result.getMessage());
       default -> unknownStatus(group, term, true);
     };
   }
@@ -220,7 +222,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
       case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
-      case STATUS_INVALID -> invalid(group, term, result.getMessage());
+      case STATUS_INVALID -> invalid(group, term, result.getType(), result.getMessage());
       default -> unknownStatus(group, term, false);
     };
   }
@@ -234,7 +236,8 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               key.getRevision(),
               key.getSizeBytes(),
               key.getExpiresAtMillis(),
-              key.hasValue() ? key.getValue() : null));
+              key.hasValue() ? key.getValue() : null,
+              key.getType()));
     }
     return new KvAnswer.Keys(
         group,
@@ -264,7 +267,10 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return Failed.notApplied(group, term, reason.code(), reason.message());
   }
 
-  private static KvAnswer invalid(int group, long term, String message) {
+  private static KvAnswer invalid(int group, long term, ValueType type, String message) {
+    if (type != ValueType.VALUE_TYPE_STRING) {
+      return Failed.wrongType(group, term, type);
+    }
     return Failed.notApplied(
         group,
         term,

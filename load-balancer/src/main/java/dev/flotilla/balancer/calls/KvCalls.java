@@ -173,7 +173,7 @@ public final class KvCalls {
       case KvAnswer.ConditionFailed failed -> failed.revision();
       case KvAnswer.Found found -> found.revision();
       case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Failed _ -> 0;
-      case KvAnswer.Committed _, KvAnswer.OpFailed _ -> 0;
+      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
     };
   }
 
@@ -203,7 +203,7 @@ public final class KvCalls {
     return switch (code) {
       case BAD_REQUEST -> 400;
       case FORBIDDEN -> 403;
-      case SESSION_EXPIRED, NOT_A_NUMBER -> 409;
+      case SESSION_EXPIRED, NOT_A_NUMBER, WRONG_TYPE -> 409;
       case TOO_LARGE -> 413;
       case OVERLOADED -> 429;
       case INTERNAL -> 500;
@@ -225,7 +225,7 @@ public final class KvCalls {
       case KvAnswer.Absent _, KvAnswer.Written _ ->
           notApplied(404, "NOT_FOUND", answer, "the key is absent");
       case KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _ -> unexpected(answer);
-      case KvAnswer.Committed _, KvAnswer.OpFailed _ -> unexpected(answer);
+      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> unexpected(answer);
     };
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.watch;
 
+import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.Feeds;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.KeyWatches;
@@ -53,6 +54,15 @@ public final class KeyFeeds implements AutoCloseable {
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
     return watches.watch(range, from, listener);
+  }
+
+  /** A watch whose events the groups filter. It does not widen what the shared feeds read. */
+  public KeyWatch watch(
+      KeyInterval range,
+      Optional<WatchPosition> from,
+      EventFilter filter,
+      KeyWatch.Listener listener) {
+    return watches.watch(range, from, filter, listener);
   }
 
   private Feeds.Subscription subscribe(

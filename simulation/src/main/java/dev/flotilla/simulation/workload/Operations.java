@@ -178,7 +178,7 @@ final class Operations {
           case KvAnswer.OutOfBounds refused -> refused.revision();
           case KvAnswer.Returned returned -> returned.revision();
           case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Failed _ -> 0;
-          case KvAnswer.Committed _, KvAnswer.OpFailed _ -> 0;
+          case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
         };
     if (revision > 0) {
       revisions.put(key, revision);
@@ -198,7 +198,7 @@ final class Operations {
       case KvAnswer.Returned returned ->
           new Answer.Found(name(returned.value()), returned.revision());
       case KvAnswer.Keys keys -> throw new IllegalArgumentException("unexpected key list");
-      case KvAnswer.Committed _, KvAnswer.OpFailed _ ->
+      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ ->
           throw new IllegalArgumentException("unexpected answer of a transaction");
       case KvAnswer.Failed failed -> throw new IllegalArgumentException("no answer: " + failed);
     };

@@ -1,0 +1,36 @@
+package dev.flotilla.client.history;
+
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.mvcc.v1.ReadEvents;
+
+/**
+ * What a group with slots leaves out of its events. The markers of moves pass every filter.
+ *
+ * @param omitTypes has the bit {@code 1 << number} of each {@link ValueType} that is left out
+ */
+public record EventFilter(int omitTypes, boolean omitValues, boolean onlyRemovals) {
+  public static final EventFilter NONE = new EventFilter(0, false, false);
+
+  /** Deletes and expiries, of all types. */
+  public static final EventFilter REMOVALS = new EventFilter(0, true, true);
+
+  /** The changes of keys of these types, without values. */
+  public static EventFilter ofTypes(ValueType... types) {
+    int omitted = 0;
+    for (ValueType type : ValueType.values()) {
+      omitted |= type == ValueType.UNRECOGNIZED ? 0 : 1 << type.getNumber();
+    }
+    for (ValueType type : types) {
+      omitted &= ~(1 << type.getNumber());
+    }
+    return new EventFilter(omitted, true, false);
+  }
+
+  ReadEvents.Builder query() {
+    return ReadEvents.newBuilder()
+        .setKnowsTypes(true)
+        .setOmitTypes(omitTypes)
+        .setOmitValues(omitValues)
+        .setOnlyRemovals(onlyRemovals);
+  }
+}
