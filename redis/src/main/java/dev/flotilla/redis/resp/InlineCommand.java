@@ -1,0 +1,94 @@
+package dev.flotilla.redis.resp;
+
+import com.google.protobuf.ByteString;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A command as people type it: words between blanks, with the quotes and escapes of redis-cli. */
+public final class InlineCommand {
+  private final ByteString line;
+  private final ByteArrayOutputStream word = new ByteArrayOutputStream();
+  private int position;
+
+  private InlineCommand(ByteString line) {
+    this.line = line;
+  }
+
+  /** Returns the words of a line, or null if a quote is not closed at the end of a word. */
+  public static @Nullable List<ByteString> split(ByteString line) {
+    return new InlineCommand(line).words();
+  }
+
+  private @Nullable List<ByteString> words() {
+    List<ByteString> words = new ArrayList<>();
+    while (position < line.size()) {
+      if (isBlank(peek(0))) {
+        position++;
+      } else if (readWord()) {
+        words.add(ByteString.copyFrom(word.toByteArray()));
+        word.reset();
+      } else {
+        return null;
+      }
+    }
+    return words;
+  }
+
+  private boolean readWord() {
+    while (!atEndOfWord()) {
+      int next = take();
+      if (next == '"' || next == '\'') {
+        return readUntil(next) && atEndOfWord();
+      }
+      word.write(next);
+    }
+    return true;
+  }
+
+  private boolean readUntil(int quote) {
+    while (position < line.size()) {
+      int next = take();
+      if (next == quote) {
+        return true;
+      }
+      boolean escapes = next == '\\' && (quote == '"' ? peek(0) >= 0 : peek(0) == quote);
+      word.write(escapes ? takeEscaped() : next);
+    }
+    return false;
+  }
+
+  private int takeEscaped() {
+    int letter = take();
+    if (letter == 'x' && HexFormat.isHexDigit(peek(0)) && HexFormat.isHexDigit(peek(1))) {
+      return 16 * HexFormat.fromHexDigit(take()) + HexFormat.fromHexDigit(take());
+    }
+    return switch (letter) {
+      case 'n' -> '\n';
+      case 'r' -> '\r';
+      case 't' -> '\t';
+      case 'b' -> '\b';
+      case 'a' -> 7;
+      default -> letter;
+    };
+  }
+
+  private boolean atEndOfWord() {
+    return position == line.size() || isBlank(peek(0));
+  }
+
+  private static boolean isBlank(int character) {
+    return character == ' ' || (character >= '\t' && character <= '\r');
+  }
+
+  /** Returns -1 beyond the end. */
+  private int peek(int ahead) {
+    return position + ahead < line.size() ? line.byteAt(position + ahead) & 0xff : -1;
+  }
+
+  private int take() {
+    return line.byteAt(position++) & 0xff;
+  }
+}

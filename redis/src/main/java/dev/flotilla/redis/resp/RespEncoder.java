@@ -1,0 +1,214 @@
+package dev.flotilla.redis.resp;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replies that one connection has yet to send. They are encoded only as the connection takes
+ * bytes, so a client that does not read costs no copy of its values.
+ */
+public final class RespEncoder {
+  /** The least room in which {@link #fill} makes progress: the longest line with a number. */
+  public static final int MIN_ROOM_BYTES = 32;
+
+  /** What a reply or an item takes in memory besides its strings. More than its framing. */
+  private static final int ITEM_OVERHEAD_BYTES = 48;
+
+  private static final ByteString COLON = ByteString.copyFromUtf8(":");
+
+  private record Waiting(RespVersion version, Reply reply, long heapBytes) {}
+
+  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
+
+  /** The arrays that have begun, the innermost first. */
+  private final ArrayDeque<Iterator<? extends Reply>> open = new ArrayDeque<>(1);
+
+  /** The reply that has begun; null = none. */
+  private @Nullable Waiting current;
+
+  /** What remains of a string whose line end is still due; null = none. */
+  private @Nullable ByteString text;
+
+  private long heapBytes;
+
+  /** Returns a reply as it is sent. */
+  public static ByteString bytes(RespVersion version, Reply reply) {
+    RespEncoder encoder = new RespEncoder();
+    encoder.add(version, reply);
+    ByteBuffer out = ByteBuffer.allocate(Math.toIntExact(encoder.heapBytes + MIN_ROOM_BYTES));
+    encoder.fill(out);
+    return ByteString.copyFrom(out.flip());
+  }
+
+  /** Adds a reply, and returns about what it takes in memory. */
+  public long add(RespVersion version, Reply reply) {
+    long bytes = heapBytes(version, reply);
+    waiting.add(new Waiting(version, reply, bytes));
+    heapBytes += bytes;
+    return bytes;
+  }
+
+  public boolean isEmpty() {
+    return heapBytes == 0;
+  }
+
+  /** The memory of the replies that are not wholly encoded. Their encoding is never larger. */
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Drops all replies. */
+  public void clear() {
+    waiting.clear();
+    open.clear();
+    current = null;
+    text = null;
+    heapBytes = 0;
+  }
+
+  private static long heapBytes(RespVersion version, Reply reply) {
+    return ITEM_OVERHEAD_BYTES
+        + switch (reply) {
+          case Reply.Bulk bulk -> bulk.value().size();
+          case Reply.Status status -> status.text().size();
+          case Reply.Int _, Reply.Null _, Reply.Real _, Reply.Bool _ -> 0;
+          case Reply.Array array -> heapBytes(version, array.items());
+          case Reply.Failure failure -> failure.text().size();
+          case Reply.MapOf map -> heapBytes(version, map.items());
+          case Reply.SetOf set -> heapBytes(version, set.items());
+          case Reply.Push push -> heapBytes(version, push.items());
+          case Reply.Pairs pairs -> heapBytes(version, pairs.items());
+          case Reply.BigNumber number -> number.digits().size();
+          case Reply.Verbatim verbatim -> verbatim.text().size();
+          case Reply.Versioned both ->
+              heapBytes(version, version == RespVersion.RESP2 ? both.resp2() : both.resp3());
+        };
+  }
+
+  private static long heapBytes(RespVersion version, List<? extends Reply> items) {
+    long bytes = 0;
+    for (Reply item : items) {
+      bytes += heapBytes(version, item);
+    }
+    return bytes;
+  }
+
+  /** Encodes until no reply is left, or the buffer has less than {@link #MIN_ROOM_BYTES} of room. */
+  public void fill(ByteBuffer out) {
+    while (!isEmpty()) {
+      Waiting reply = current;
+      Iterator<? extends Reply> items = open.peek();
+      if (reply != null && text == null && items == null) {
+        heapBytes -= reply.heapBytes;
+        current = null;
+      } else if (text == null && items != null && !items.hasNext()) {
+        open.pop();
+      } else if (out.remaining() < MIN_ROOM_BYTES) {
+        return;
+      } else if (text != null) {
+        continueText(text, out);
+      } else if (reply != null && items != null) {
+        begin(reply.version, items.next(), out);
+      } else {
+        Waiting next = waiting.remove();
+        current = next;
+        begin(next.version, next.reply, out);
+      }
+    }
+  }
+
+  private void continueText(ByteString rest, ByteBuffer out) {
+    int room = out.remaining() - 2;
+    if (rest.size() <= room) {
+      rest.copyTo(out);
+      endLine(out);
+      text = null;
+    } else {
+      rest.substring(0, room).copyTo(out);
+      text = rest.substring(room);
+    }
+  }
+
+  private void begin(RespVersion version, Reply reply, ByteBuffer out) {
+    switch (reply instanceof Reply.Bulk ? reply : Reply.in(version, reply)) {
+      case Reply.Bulk bulk -> beginString('$', bulk.value(), out);
+      case Reply.Status status -> beginLine('+', status.text(), out);
+      case Reply.Int integer -> number(':', integer.value(), out);
+      case Reply.Null none -> {
+        if (version == RespVersion.RESP3) {
+          endLine(out.put((byte) '_'));
+        } else {
+          number(none == Reply.Null.BULK ? '$' : '*', -1, out);
+        }
+      }
+      case Reply.Array array -> beginItems('*', array.items(), 1, out);
+      case Reply.Failure failure -> beginLine('-', failure.text(), out);
+      case Reply.MapOf map -> beginItems('%', map.items(), 2, out);
+      case Reply.SetOf set -> beginItems('~', set.items(), 1, out);
+      case Reply.Push push -> beginItems('>', push.items(), 1, out);
+      case Reply.Real real ->
+          beginLine(',', ByteString.copyFromUtf8(DoubleText.of(real.value())), out);
+      case Reply.Bool bool -> endLine(out.put((byte) '#').put((byte) (bool.value() ? 't' : 'f')));
+      case Reply.BigNumber number -> beginLine('(', number.digits(), out);
+      case Reply.Verbatim verbatim ->
+          beginString(
+              '=',
+              ByteString.copyFromUtf8(verbatim.format()).concat(COLON).concat(verbatim.text()),
+              out);
+      case Reply.Pairs _, Reply.Versioned _ ->
+          throw new IllegalStateException("a reply that belongs to no version");
+    }
+  }
+
+  private void beginString(char type, ByteString value, ByteBuffer out) {
+    number(type, value.size(), out);
+    text = value;
+  }
+
+  private void beginLine(char type, ByteString line, ByteBuffer out) {
+    out.put((byte) type);
+    text = withoutLineBreaks(line);
+  }
+
+  private void beginItems(char type, List<? extends Reply> items, int perEntry, ByteBuffer out) {
+    number(type, items.size() / perEntry, out);
+    open.push(items.iterator());
+  }
+
+  /** Errors quote what users have sent, which must not pass for the next reply. */
+  private static ByteString withoutLineBreaks(ByteString line) {
+    byte[] copy = null;
+    for (int i = 0; i < line.size(); i++) {
+      if (line.byteAt(i) == '\r' || line.byteAt(i) == '\n') {
+        copy = copy == null ? line.toByteArray() : copy;
+        copy[i] = ' ';
+      }
+    }
+    return copy == null ? line : UnsafeByteOperations.unsafeWrap(copy);
+  }
+
+  private static void number(char type, long value, ByteBuffer out) {
+    out.put((byte) type);
+    if (value < 0) {
+      out.put((byte) '-');
+    }
+    int end = out.position() + 1;
+    for (long rest = value / 10; rest != 0; rest /= 10) {
+      end++;
+    }
+    long rest = value;
+    for (int i = end - 1; i >= out.position(); i--, rest /= 10) {
+      out.put(i, (byte) ('0' + Math.abs((int) (rest % 10))));
+    }
+    endLine(out.position(end));
+  }
+
+  private static void endLine(ByteBuffer out) {
+    out.put((byte) '\r').put((byte) '\n');
+  }
+}
