@@ -1,5 +1,9 @@
 package dev.flotilla.redis;
 
+import dev.flotilla.redis.string.BitCommands;
+import dev.flotilla.redis.keys.ExpiryCommands;
+import dev.flotilla.redis.string.StringCommands;
+
 import dev.flotilla.redis.command.CommandTable;
 
 /** Names every family of commands. */
@@ -10,6 +14,9 @@ public final class RedisCommands {
   public static CommandTable.Builder builder() {
     CommandTable.Builder table = CommandTable.builder();
     // Strings and keys
+    StringCommands.register(table);
+    BitCommands.register(table);
+    ExpiryCommands.register(table);
 
     // Collections
 

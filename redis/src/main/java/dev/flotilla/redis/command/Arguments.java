@@ -1,5 +1,7 @@
 package dev.flotilla.redis.command;
 
+import dev.flotilla.redis.view.CommandContext;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.syntax.Floats;
 import dev.flotilla.redis.syntax.Integers;
@@ -81,6 +83,15 @@ public final class Arguments {
   /** An integer of zero or more, such as the count of LPOP. */
   public static long count(ByteString argument) {
     return integer(argument, 0, Long.MAX_VALUE, "ERR value is out of range, must be positive");
+  }
+
+  /** The number of a database. */
+  public static int database(ByteString argument) {
+    long number = integer(argument, Integer.MIN_VALUE, Integer.MAX_VALUE);
+    if (number < 0 || number >= CommandContext.DATABASES) {
+      throw new CommandError("ERR DB index is out of range");
+    }
+    return (int) number;
   }
 
   /** A double, which may be infinite. */

@@ -144,19 +144,30 @@ public final class CommandTable {
       return add(name, -2, KeyPositions.NONE, summary, null);
     }
 
+    /** Adds COMMAND and each container's HELP. It can be called once. */
     public CommandTable build() {
       CommandTable table = new CommandTable();
+      Introspection introspection = new Introspection(table);
+      introspection.register(this);
+      for (CommandSpec command : List.copyOf(added.values())) {
+        if (!subcommandsOf(command.name()).isEmpty()) {
+          introspection.registerHelp(this, command);
+        }
+      }
       for (CommandSpec command : added.values()) {
         String name = command.name();
         if (name.indexOf('|') < 0) {
-          List<CommandSpec> subcommands = List.copyOf(added.subMap(name + "|", name + "}").values());
-          table.rows[table.slot(ByteString.copyFromUtf8(name))] = new Row(command, subcommands);
+          table.rows[table.slot(ByteString.copyFromUtf8(name))] = new Row(command, subcommandsOf(name));
           table.commands.add(command);
         } else if (!added.containsKey(name.substring(0, name.indexOf('|')))) {
           throw new IllegalStateException("the subcommand " + name + " has no command");
         }
       }
       return table;
+    }
+
+    private List<CommandSpec> subcommandsOf(String name) {
+      return List.copyOf(added.subMap(name + "|", name + "}").values());
     }
   }
 }

@@ -26,6 +26,10 @@ public final class Errors {
     return new CommandError("ERR no such key");
   }
 
+  public static CommandError invalidExpireTime(String command) {
+    return new CommandError("ERR invalid expire time in '" + command + "' command");
+  }
+
   /**
    * @param command in lower case, such as {@code mset} or {@code client|list}
    */

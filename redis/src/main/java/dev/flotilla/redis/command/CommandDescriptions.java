@@ -1,0 +1,147 @@
+package dev.flotilla.redis.command;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import dev.flotilla.redis.resp.Reply;
+
+/** A command as COMMAND INFO, COMMAND DOCS and HELP describe it. */
+final class CommandDescriptions {
+  private CommandDescriptions() {}
+
+  static Reply info(CommandTable table, CommandSpec command) {
+    KeyPositions.Range range =
+        switch (command.keyPositions()) {
+          case KeyPositions.Range fixed -> fixed;
+          case KeyPositions.FirstAndCounted _ -> new KeyPositions.Range(1, 1, 1);
+          default -> new KeyPositions.Range(0, 0, 0);
+        };
+    List<Reply> subcommands = table.subcommands(command).stream().map(sub -> info(table, sub)).toList();
+    return Reply.array(
+        Reply.bulk(command.name()),
+        Reply.integer(command.arity()),
+        statuses(flags(command)),
+        Reply.integer(range.first()),
+        Reply.integer(range.last()),
+        Reply.integer(range.step()),
+        statuses(categories(command).stream().map(category -> "@" + category).toList()),
+        Reply.set(List.of()),
+        Reply.set(keySpecs(command)),
+        subcommands.isEmpty() ? Reply.set(subcommands) : Reply.array(subcommands));
+  }
+
+  private static List<String> flags(CommandSpec command) {
+    List<String> flags = new ArrayList<>();
+    for (CommandFlag flag : command.flags()) {
+      if (flag != CommandFlag.RUNS_SCRIPT) {
+        flags.add(flag.name().toLowerCase(Locale.ROOT));
+      }
+    }
+    if (!(command.keyPositions() instanceof KeyPositions.Range)) {
+      flags.add("movablekeys");
+    }
+    return flags;
+  }
+
+  /** The ACL categories that follow from the group and the flags. */
+  static List<String> categories(CommandSpec command) {
+    List<String> categories = new ArrayList<>();
+    if (!command.group().category().isEmpty()) {
+      categories.add(command.group().category());
+    }
+    for (CommandFlag flag : command.flags()) {
+      switch (flag) {
+        case WRITE, PUBSUB, BLOCKING -> categories.add(flag.name().toLowerCase(Locale.ROOT));
+        case READONLY -> categories.add("read");
+        case ADMIN -> categories.addAll(List.of("admin", "dangerous"));
+        default -> {}
+      }
+    }
+    categories.add(command.has(CommandFlag.FAST) ? "fast" : "slow");
+    return categories;
+  }
+
+  /** How a client finds the keys. Each gets the most that the command does to any of them. */
+  private static List<Reply> keySpecs(CommandSpec command) {
+    Reply flags = statuses(command.has(CommandFlag.READONLY) ? List.of("RO", "access") : List.of("RW", "access", "update"));
+    return switch (command.keyPositions()) {
+      case KeyPositions.Range(int first, int last, int step) ->
+          step == 0 ? List.of() : List.of(keySpec(flags, index(first), range(last < 0 ? last : last - first, step, 0)));
+      case KeyPositions.Counted counted -> List.of(counted(flags, counted));
+      case KeyPositions.FirstAndCounted both ->
+          List.of(keySpec(flags, index(1), range(0, 1, 0)), counted(flags, both.sources()));
+      case KeyPositions.Streams _ ->
+          List.of(keySpec(flags, search("keyword", map("keyword", "STREAMS", "startfrom", 1)), range(-1, 1, 2)));
+    };
+  }
+
+  private static Reply counted(Reply flags, KeyPositions.Counted keys) {
+    return keySpec(flags, index(keys.index()), search("keynum", map("keynumidx", 0, "firstkey", 1, "keystep", 1)));
+  }
+
+  private static Reply keySpec(Reply flags, Reply begin, Reply find) {
+    return map("flags", flags, "begin_search", begin, "find_keys", find);
+  }
+
+  private static Reply index(int index) {
+    return search("index", map("index", index));
+  }
+
+  private static Reply range(int last, int step, int limit) {
+    return search("range", map("lastkey", last, "keystep", step, "limit", limit));
+  }
+
+  private static Reply search(String type, Reply spec) {
+    return map("type", type, "spec", spec);
+  }
+
+  static Reply docs(CommandTable table, CommandSpec command) {
+    List<Reply> fields = new ArrayList<>();
+    put(fields, "summary", Reply.bulk(command.summary()));
+    put(fields, "group", Reply.bulk(command.group().redisName()));
+    if (!command.syntax().isEmpty()) {
+      put(fields, "arguments", SyntaxTree.arguments(command.syntax()));
+    }
+    List<Reply> subcommands = new ArrayList<>();
+    for (CommandSpec subcommand : table.subcommands(command)) {
+      put(subcommands, subcommand.name(), docs(table, subcommand));
+    }
+    if (!subcommands.isEmpty()) {
+      put(fields, "subcommands", Reply.map(subcommands));
+    }
+    return Reply.map(fields);
+  }
+
+  static Reply help(CommandTable table, CommandSpec command) {
+    List<Reply> lines = new ArrayList<>();
+    lines.add(Reply.status(command.name().toUpperCase(Locale.ROOT) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
+    for (CommandSpec subcommand : table.subcommands(command)) {
+      String name = CommandTable.lastName(subcommand).toUpperCase(Locale.ROOT);
+      lines.add(Reply.status((name + " " + subcommand.syntax()).trim()));
+      lines.add(Reply.status("    " + subcommand.summary()));
+    }
+    return Reply.array(lines);
+  }
+
+  static void put(List<Reply> map, String name, Reply value) {
+    map.add(Reply.bulk(name));
+    map.add(value);
+  }
+
+  private static Reply map(Object... namesAndValues) {
+    List<Reply> items = new ArrayList<>();
+    for (Object item : namesAndValues) {
+      items.add(
+          switch (item) {
+            case Reply reply -> reply;
+            case Integer number -> Reply.integer(number);
+            default -> Reply.bulk(item.toString());
+          });
+    }
+    return Reply.map(items);
+  }
+
+  private static Reply statuses(List<String> words) {
+    return Reply.set(words.stream().map(Reply::status).toList());
+  }
+}

@@ -1,0 +1,126 @@
+package dev.flotilla.redis.command;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.stream.Collectors;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
+import dev.flotilla.redis.resp.Reply;
+import java.util.Set;
+
+/** Turns a command's syntax into the arguments of COMMAND DOCS, which give redis-cli its hints. */
+final class SyntaxTree {
+  private static final Set<String> KEYS = Set.of("key", "newkey", "source", "destination");
+
+  private record Node(String name, String type, List<Node> children, boolean optional, boolean multiple) {
+    Reply reply() {
+      List<Reply> fields = new ArrayList<>();
+      CommandDescriptions.put(fields, "name", Reply.bulk(name.toLowerCase(Locale.ROOT)));
+      CommandDescriptions.put(fields, "type", Reply.bulk(type));
+      if (type.equals("pure-token")) {
+        CommandDescriptions.put(fields, "token", Reply.bulk(name));
+      }
+      List<Reply> flags = new ArrayList<>();
+      if (optional) {
+        flags.add(Reply.status("optional"));
+      }
+      if (multiple) {
+        flags.add(Reply.status("multiple"));
+      }
+      if (!flags.isEmpty()) {
+        CommandDescriptions.put(fields, "flags", Reply.set(flags));
+      }
+      if (!children.isEmpty()) {
+        CommandDescriptions.put(fields, "arguments", replies(children));
+      }
+      return Reply.map(fields);
+    }
+
+    Node with(boolean isOptional, boolean isMultiple) {
+      return new Node(name, type, children, optional || isOptional, multiple || isMultiple);
+    }
+  }
+
+  private final Deque<String> tokens = new ArrayDeque<>();
+
+  private SyntaxTree(String syntax) {
+    Collections.addAll(tokens, syntax.replaceAll("[\\[\\]()|]", " $0 ").trim().split(" +"));
+  }
+
+  /**
+   * @param syntax not empty
+   */
+  static Reply arguments(String syntax) {
+    SyntaxTree tree = new SyntaxTree(syntax);
+    Node all = tree.choice();
+    if (!tree.tokens.isEmpty()) {
+      throw new IllegalArgumentException("this is no syntax of a command: " + syntax);
+    }
+    boolean plain = all.type.equals("block") && !all.optional && !all.multiple;
+    return replies(plain ? all.children : List.of(all));
+  }
+
+  private static Reply replies(List<Node> nodes) {
+    return Reply.array(nodes.stream().map(Node::reply).toList());
+  }
+
+  private Node choice() {
+    List<Node> choices = new ArrayList<>();
+    do {
+      choices.add(sequence());
+    } while (take("|"));
+    return group("oneof", choices).with(false, take("..."));
+  }
+
+  private Node sequence() {
+    List<Node> nodes = new ArrayList<>();
+    while (!tokens.isEmpty() && !List.of("|", "]", ")", "...").contains(tokens.getFirst())) {
+      if (take("[")) {
+        addOptional(nodes, choice());
+        take("]");
+      } else if (take("(")) {
+        nodes.add(choice());
+        take(")");
+      } else {
+        nodes.add(word(tokens.removeFirst()));
+      }
+    }
+    return group("block", nodes);
+  }
+
+  /** In {@code a b [a b ...]}, the brackets only say that what is before them may be repeated. */
+  private static void addOptional(List<Node> nodes, Node inner) {
+    List<Node> repeated = inner.type.equals("block") ? inner.children : List.of(new Node(inner.name, inner.type, inner.children, false, false));
+    List<Node> before = nodes.subList(Math.max(0, nodes.size() - repeated.size()), nodes.size());
+    if (inner.multiple && before.equals(repeated)) {
+      before.clear();
+      nodes.add(inner);
+    } else {
+      nodes.add(inner.with(true, false));
+    }
+  }
+
+  private static Node word(String word) {
+    boolean literal = word.equals(word.toUpperCase(Locale.ROOT));
+    String type = literal ? "pure-token" : KEYS.contains(word) ? "key" : "string";
+    return new Node(word, type, List.of(), false, false);
+  }
+
+  private static Node group(String type, List<Node> nodes) {
+    if (nodes.size() == 1) {
+      return nodes.getFirst();
+    }
+    String name = nodes.stream().map(Node::name).collect(Collectors.joining("_"));
+    return new Node(name, type, nodes, false, false);
+  }
+
+  private boolean take(String token) {
+    boolean found = token.equals(tokens.peekFirst());
+    if (found) {
+      tokens.removeFirst();
+    }
+    return found;
+  }
+}

@@ -1,0 +1,152 @@
+package dev.flotilla.redis.string;
+
+import dev.flotilla.redis.command.Arguments;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import java.util.List;
+import dev.flotilla.redis.resp.Reply;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+
+/** The commands that see a string as bits. Bit 0 is the highest of the first byte. */
+public final class BitCommands {
+  private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";
+
+  /** The last bit of Redis's largest string. */
+  private static final long MAX_OFFSET = (1L << 32) - 1;
+
+  private BitCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    KeyPositions key = KeyPositions.FIRST;
+    table.group(CommandGroup.BITMAP)
+        .add("GETBIT key offset", 3, key, "Returns one bit of a string.", BitCommands::getbit, READONLY, FAST)
+        .add("SETBIT key offset value", 4, key, "Sets or clears one bit, and returns the old one.", BitCommands::setbit, WRITE, DENYOOM)
+        .add("BITCOUNT key [start end [BYTE | BIT]]", -2, key, "Counts the bits that are set.", BitCommands::bitcount, READONLY)
+        .add("BITPOS key bit [start [end [BYTE | BIT]]]", -3, key, "Finds the first bit that is set, or the first that is clear.", BitCommands::bitpos, READONLY)
+        .add("BITFIELD key [(GET encoding offset | SET encoding offset value | INCRBY encoding offset increment | OVERFLOW (WRAP | SAT | FAIL)) ...]", -2, key, "Reads, writes and adds to integers of any width in a string.", (context, arguments) -> BitFields.run(context, arguments, false), WRITE, DENYOOM)
+        .add("BITFIELD_RO key [GET encoding offset ...]", -2, key, "Reads integers of any width in a string.", (context, arguments) -> BitFields.run(context, arguments, true), READONLY, FAST);
+  }
+
+  /** The offset of a bit, which the argument gives in units of so many bits. */
+  static long offset(ByteString argument, int unit) {
+    return Arguments.integer(argument, 0, MAX_OFFSET / unit, BAD_OFFSET) * unit;
+  }
+
+  /** Bits beyond the end are clear. */
+  static boolean bit(ByteString value, long offset) {
+    return offset < value.size() * 8L && (value.byteAt((int) (offset >> 3)) & mask(offset)) != 0;
+  }
+
+  static void setBit(byte[] bytes, long offset, boolean set) {
+    int index = (int) (offset >> 3);
+    bytes[index] = (byte) (set ? bytes[index] | mask(offset) : bytes[index] & ~mask(offset));
+  }
+
+  private static int mask(long offset) {
+    return 0x80 >> (int) (offset & 7);
+  }
+
+  private static Reply getbit(CommandContext context, List<ByteString> arguments) {
+    long offset = offset(arguments.get(2), 1);
+    return Reply.flag(bit(Strings.getOrEmpty(context, arguments.get(1)), offset));
+  }
+
+  private static Reply setbit(CommandContext context, List<ByteString> arguments) {
+    long offset = offset(arguments.get(2), 1);
+    boolean set = Arguments.integer(arguments.get(3), 0, 1, "ERR bit is not an integer or out of range") == 1;
+    ByteString old = Strings.getOrEmpty(context, arguments.get(1));
+    boolean wasSet = bit(old, offset);
+    if (set != wasSet || offset >= old.size() * 8L) {
+      byte[] value = Strings.grown(context, old, offset >> 3, 1);
+      setBit(value, offset, set);
+      Strings.update(context, arguments.get(1), value);
+    }
+    return Reply.flag(wasSet);
+  }
+
+  private static Reply bitcount(CommandContext context, List<ByteString> arguments) {
+    ByteString value = Strings.get(context, arguments.get(1));
+    if (value == null) {
+      return Reply.ZERO;
+    }
+    if (arguments.size() == 3 || arguments.size() > 5) {
+      throw Errors.syntax();
+    }
+    long start = arguments.size() > 2 ? Arguments.integer(arguments.get(2)) : 0;
+    long end = arguments.size() > 2 ? Arguments.integer(arguments.get(3)) : -1;
+    if (start < 0 && start > end) {
+      return Reply.ZERO;
+    }
+    Span span = Span.of(value, start, end, unit(arguments, 4));
+    long count = 0;
+    for (long at = span.from; at < span.to; ) {
+      if (span.hasByteAt(at)) {
+        count += Integer.bitCount(value.byteAt((int) (at >> 3)) & 0xff);
+        at += 8;
+      } else {
+        count += bit(value, at++) ? 1 : 0;
+      }
+    }
+    return Reply.integer(count);
+  }
+
+  private static Reply bitpos(CommandContext context, List<ByteString> arguments) {
+    long wanted = Arguments.integer(arguments.get(2));
+    if (wanted != 0 && wanted != 1) {
+      throw new CommandError("ERR The bit argument must be 1 or 0.");
+    }
+    boolean set = wanted == 1;
+    ByteString value = Strings.get(context, arguments.get(1));
+    if (value == null) {
+      return Reply.integer(set ? -1 : 0);
+    }
+    if (arguments.size() > 6) {
+      throw Errors.syntax();
+    }
+    long start = arguments.size() > 3 ? Arguments.integer(arguments.get(3)) : 0;
+    int unit = unit(arguments, 5);
+    boolean hasEnd = arguments.size() > 4;
+    Span span = Span.of(value, start, hasEnd ? Arguments.integer(arguments.get(4)) : -1, unit);
+    for (long at = span.from; at < span.to; ) {
+      if (span.hasByteAt(at) && value.byteAt((int) (at >> 3)) == (set ? 0 : -1)) {
+        at += 8;
+      } else if (bit(value, at) == set) {
+        return Reply.integer(at);
+      } else {
+        at++;
+      }
+    }
+    // Without an end, the string counts as followed by zeros.
+    return Reply.integer(set || hasEnd || span.from >= span.to ? -1 : span.to);
+  }
+
+  private static int unit(List<ByteString> arguments, int index) {
+    return switch (index < arguments.size() ? Arguments.keyword(arguments.get(index)) : "BYTE") {
+      case "BYTE" -> 8;
+      case "BIT" -> 1;
+      default -> throw Errors.syntax();
+    };
+  }
+
+  /** The bits from {@code from} up to but without {@code to}. */
+  private record Span(long from, long to) {
+    static Span of(ByteString value, long start, long end, int unit) {
+      long length = value.size() * 8L / unit;
+      long first = Math.min(Strings.fromStart(start, length), length);
+      long last = Math.min(Strings.fromStart(end, length), length - 1);
+      return new Span(first * unit, (last + 1) * unit);
+    }
+
+    boolean hasByteAt(long offset) {
+      return (offset & 7) == 0 && offset + 8 <= to;
+    }
+  }
+}

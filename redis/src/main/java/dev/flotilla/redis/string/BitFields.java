@@ -1,0 +1,157 @@
+package dev.flotilla.redis.string;
+
+import dev.flotilla.redis.command.Arguments;
+import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.command.Errors;
+import java.util.List;
+import dev.flotilla.redis.resp.Reply;
+import com.google.protobuf.UnsafeByteOperations;
+
+/** BITFIELD and BITFIELD_RO. */
+final class BitFields {
+  private static final String BAD_ENCODING =
+      "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";
+
+  private enum Action {
+    GET,
+    SET,
+    INCRBY
+  }
+
+  private enum Overflow {
+    WRAP,
+    SAT,
+    FAIL
+  }
+
+  private record Field(boolean signed, int width, long offset) {
+    long max() {
+      return -1L >>> 1 >>> (signed ? 64 - width : 63 - width);
+    }
+
+    long min() {
+      return signed ? ~max() : 0;
+    }
+
+    /** The number that the lowest bits of this one mean in the field. */
+    long wrap(long number) {
+      long top = number << (64 - width);
+      return signed ? top >> (64 - width) : top >>> (64 - width);
+    }
+
+    long read(ByteString value) {
+      long bits = 0;
+      for (int i = 0; i < width; i++) {
+        bits = (bits << 1) | (BitCommands.bit(value, offset + i) ? 1 : 0);
+      }
+      return wrap(bits);
+    }
+
+    void write(byte[] bytes, long number) {
+      for (int i = 0; i < width; i++) {
+        BitCommands.setBit(bytes, offset + i, ((number >> (width - 1 - i)) & 1) != 0);
+      }
+    }
+  }
+
+  private record Step(Action action, Field field, long operand, Overflow overflow) {}
+
+  private BitFields() {}
+
+  static Reply run(CommandContext context, List<ByteString> arguments, boolean readOnly) {
+    List<Step> steps = steps(arguments);
+    long lastWritten = -1;
+    for (Step step : steps) {
+      if (step.action != Action.GET) {
+        lastWritten = Math.max(lastWritten, step.field.offset + step.field.width - 1);
+      }
+    }
+    if (readOnly && lastWritten >= 0) {
+      throw new CommandError("ERR BITFIELD_RO only supports the GET subcommand");
+    }
+    ByteString old = Strings.getOrEmpty(context, arguments.get(1));
+    byte[] bytes = lastWritten < 0 ? new byte[0] : Strings.grown(context, old, lastWritten >> 3, 1);
+    // It shares the array, so that each step sees those before it.
+    ByteString value = lastWritten < 0 ? old : UnsafeByteOperations.unsafeWrap(bytes);
+    List<Reply> replies = new ArrayList<>(steps.size());
+    for (Step step : steps) {
+      long before = step.field.read(value);
+      replies.add(step.action == Action.GET ? Reply.integer(before) : write(step, before, bytes));
+    }
+    if (!value.equals(old)) {
+      Strings.update(context, arguments.get(1), bytes);
+    }
+    return Reply.array(replies);
+  }
+
+  private static Reply write(Step step, long before, byte[] bytes) {
+    Field field = step.field;
+    long base = step.action == Action.SET ? 0 : before;
+    long after = base + step.operand;
+    boolean wrapped = (after < base) != (step.operand < 0);
+    if (wrapped || after < field.min() || after > field.max()) {
+      if (step.overflow == Overflow.FAIL) {
+        return Reply.NULL;
+      }
+      // An unsigned SET takes a negative number for a very large one.
+      boolean tooLarge = step.operand > 0 || (step.action == Action.SET && !field.signed);
+      after = step.overflow == Overflow.WRAP ? field.wrap(after) : tooLarge ? field.max() : field.min();
+    }
+    field.write(bytes, after);
+    return Reply.integer(step.action == Action.SET ? before : after);
+  }
+
+  private static List<Step> steps(List<ByteString> arguments) {
+    List<Step> steps = new ArrayList<>();
+    Overflow overflow = Overflow.WRAP;
+    for (int i = 2; i < arguments.size(); ) {
+      String word = Arguments.keyword(arguments.get(i));
+      int length =
+          switch (word) {
+            case "OVERFLOW" -> 2;
+            case "GET" -> 3;
+            case "SET", "INCRBY" -> 4;
+            default -> throw Errors.syntax();
+          };
+      if (i + length > arguments.size()) {
+        throw Errors.syntax();
+      }
+      if (word.equals("OVERFLOW")) {
+        overflow = overflow(arguments.get(i + 1));
+      } else {
+        Action action = Action.valueOf(word);
+        Field field = field(arguments.get(i + 1), arguments.get(i + 2));
+        long operand = action == Action.GET ? 0 : Arguments.integer(arguments.get(i + 3));
+        steps.add(new Step(action, field, operand, overflow));
+      }
+      i += length;
+    }
+    return steps;
+  }
+
+  private static Overflow overflow(ByteString argument) {
+    for (Overflow overflow : Overflow.values()) {
+      if (Arguments.is(argument, overflow.name())) {
+        return overflow;
+      }
+    }
+    throw new CommandError("ERR Invalid OVERFLOW type specified");
+  }
+
+  private static Field field(ByteString encoding, ByteString offset) {
+    boolean signed = startsWith(encoding, 'i');
+    if (!signed && !startsWith(encoding, 'u')) {
+      throw new CommandError(BAD_ENCODING);
+    }
+    int width = (int) Arguments.integer(encoding.substring(1), 1, signed ? 64 : 63, BAD_ENCODING);
+    long first = startsWith(offset, '#') ? BitCommands.offset(offset.substring(1), width) : BitCommands.offset(offset, 1);
+    return new Field(signed, width, first);
+  }
+
+  private static boolean startsWith(ByteString text, char c) {
+    return !text.isEmpty() && text.byteAt(0) == c;
+  }
+}

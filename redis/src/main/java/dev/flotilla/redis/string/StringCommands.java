@@ -1,0 +1,223 @@
+package dev.flotilla.redis.string;
+
+import dev.flotilla.redis.command.Arguments;
+import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.view.KeyType;
+import java.util.List;
+import dev.flotilla.redis.syntax.LongDouble;
+import dev.flotilla.redis.resp.Reply;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+
+import dev.flotilla.redis.string.SetOptions.Condition;
+import dev.flotilla.redis.string.SetOptions.Expiry;
+
+/** The commands that read and write strings and counters. */
+public final class StringCommands {
+  private static final String TIMES =
+      "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
+  private static final KeyPositions PAIRS = new KeyPositions.Range(1, -1, 2);
+
+  private StringCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    KeyPositions key = KeyPositions.FIRST;
+    table.group(CommandGroup.STRING)
+        .add("GET key", 2, key, "Returns a string.", StringCommands::get, READONLY, FAST)
+        .add("SET key value [NX | XX] [GET] [" + TIMES + " | KEEPTTL]", -3, key, "Stores a string in place of whatever the key holds.", StringCommands::set, WRITE, DENYOOM)
+        .add("SETNX key value", 3, key, "Stores a string if the key is absent.", StringCommands::msetnx, WRITE, DENYOOM, FAST)
+        .add("SETEX key seconds value", 4, key, "Stores a string for so many seconds.", (context, arguments) -> setFor(context, arguments, Expiry.EX, "setex"), WRITE, DENYOOM)
+        .add("PSETEX key milliseconds value", 4, key, "Stores a string for so many milliseconds.", (context, arguments) -> setFor(context, arguments, Expiry.PX, "psetex"), WRITE, DENYOOM)
+        .add("GETSET key value", 3, key, "Stores a string and returns the old one.", StringCommands::getset, WRITE, DENYOOM, FAST)
+        .add("GETDEL key", 2, key, "Returns a string and deletes its key.", StringCommands::getdel, WRITE, FAST)
+        .add("GETEX key [" + TIMES + " | PERSIST]", -2, key, "Returns a string and changes its expiry.", StringCommands::getex, WRITE, FAST)
+        .add("MGET key [key ...]", -2, KeyPositions.ALL, "Returns several strings.", StringCommands::mget, READONLY, FAST)
+        .add("MSET key value [key value ...]", -3, PAIRS, "Stores several strings at once.", StringCommands::mset, WRITE, DENYOOM)
+        .add("MSETNX key value [key value ...]", -3, PAIRS, "Stores several strings if all their keys are absent.", StringCommands::msetnx, WRITE, DENYOOM)
+        .add("INCR key", 2, key, "Adds one to an integer.", (context, arguments) -> add(context, arguments.get(1), 1), WRITE, DENYOOM, FAST)
+        .add("DECR key", 2, key, "Subtracts one from an integer.", (context, arguments) -> add(context, arguments.get(1), -1), WRITE, DENYOOM, FAST)
+        .add("INCRBY key increment", 3, key, "Adds to an integer.", StringCommands::incrby, WRITE, DENYOOM, FAST)
+        .add("DECRBY key decrement", 3, key, "Subtracts from an integer.", StringCommands::decrby, WRITE, DENYOOM, FAST)
+        .add("INCRBYFLOAT key increment", 3, key, "Adds to a floating-point number.", StringCommands::incrbyfloat, WRITE, DENYOOM, FAST)
+        .add("APPEND key value", 3, key, "Appends to a string.", StringCommands::append, WRITE, DENYOOM, FAST)
+        .add("STRLEN key", 2, key, "Returns the length of a string.", StringCommands::strlen, READONLY, FAST)
+        .add("GETRANGE key start end", 4, key, "Returns a part of a string.", StringCommands::getrange, READONLY)
+        .add("SUBSTR key start end", 4, key, "Is the old name of GETRANGE.", StringCommands::getrange, READONLY)
+        .add("SETRANGE key offset value", 4, key, "Overwrites a part of a string.", StringCommands::setrange, WRITE, DENYOOM);
+  }
+
+  private static Reply get(CommandContext context, List<ByteString> arguments) {
+    return Reply.bulk(Strings.get(context, arguments.get(1)));
+  }
+
+  private static Reply set(CommandContext context, List<ByteString> arguments) {
+    ByteString key = arguments.get(1);
+    SetOptions options = SetOptions.ofSet(arguments);
+    long expiresAt = options.amount == null ? 0 : options.expiry.at(context, options.amount, "set");
+    Reply reply = Reply.OK;
+    // Any other SET needs no read, and so cannot conflict.
+    if (options.returnsOld || options.condition != Condition.ALWAYS || options.expiry == Expiry.KEEPTTL) {
+      Item old = options.returnsOld ? context.get(key, KeyType.STRING) : context.get(key);
+      if (options.returnsOld) {
+        reply = Reply.bulk(old == null ? null : old.value());
+      }
+      if (options.condition == (old == null ? Condition.IF_PRESENT : Condition.IF_ABSENT)) {
+        return options.returnsOld ? reply : Reply.NULL;
+      }
+      if (old != null && options.expiry == Expiry.KEEPTTL) {
+        expiresAt = old.expiresAtMillis();
+      }
+    }
+    context.put(key, KeyType.STRING, arguments.get(2), expiresAt);
+    return reply;
+  }
+
+  private static Reply setFor(CommandContext context, List<ByteString> arguments, Expiry unit, String command) {
+    long expiresAt = unit.at(context, arguments.get(2), command);
+    context.put(arguments.get(1), KeyType.STRING, arguments.get(3), expiresAt);
+    return Reply.OK;
+  }
+
+  private static Reply getset(CommandContext context, List<ByteString> arguments) {
+    Reply old = get(context, arguments);
+    context.put(arguments.get(1), KeyType.STRING, arguments.get(2), 0);
+    return old;
+  }
+
+  private static Reply getdel(CommandContext context, List<ByteString> arguments) {
+    Reply old = get(context, arguments);
+    context.delete(arguments.get(1));
+    return old;
+  }
+
+  private static Reply getex(CommandContext context, List<ByteString> arguments) {
+    ByteString key = arguments.get(1);
+    SetOptions options = SetOptions.ofGetex(arguments);
+    Item item = context.get(key, KeyType.STRING);
+    if (item == null) {
+      return Reply.NULL;
+    }
+    if (options.amount != null) {
+      context.expire(key, options.expiry.at(context, options.amount, "getex"));
+    } else if (options.expiry == Expiry.PERSIST && item.expiresAtMillis() != 0) {
+      context.expire(key, 0);
+    }
+    return Reply.bulk(item.value());
+  }
+
+  private static Reply mget(CommandContext context, List<ByteString> arguments) {
+    List<Reply> values = new ArrayList<>(arguments.size() - 1);
+    for (int i = 1; i < arguments.size(); i++) {
+      Item item = context.get(arguments.get(i));
+      values.add(item != null && item.type() == KeyType.STRING ? Reply.bulk(item.value()) : Reply.NULL);
+    }
+    return Reply.array(values);
+  }
+
+  private static Reply mset(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() % 2 == 0) {
+      throw Errors.arity("mset");
+    }
+    for (int i = 1; i < arguments.size(); i += 2) {
+      context.put(arguments.get(i), KeyType.STRING, arguments.get(i + 1), 0);
+    }
+    return Reply.OK;
+  }
+
+  private static Reply msetnx(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() % 2 == 0) {
+      throw Errors.arity("msetnx");
+    }
+    for (int i = 1; i < arguments.size(); i += 2) {
+      if (context.get(arguments.get(i)) != null) {
+        return Reply.ZERO;
+      }
+    }
+    mset(context, arguments);
+    return Reply.ONE;
+  }
+
+  private static Reply incrby(CommandContext context, List<ByteString> arguments) {
+    return add(context, arguments.get(1), Arguments.integer(arguments.get(2)));
+  }
+
+  private static Reply decrby(CommandContext context, List<ByteString> arguments) {
+    long decrement = Arguments.integer(arguments.get(2));
+    if (decrement == Long.MIN_VALUE) {
+      throw new CommandError("ERR decrement would overflow");
+    }
+    return add(context, arguments.get(1), -decrement);
+  }
+
+  private static Reply add(CommandContext context, ByteString key, long increment) {
+    ByteString text = Strings.get(context, key);
+    long old = text == null ? 0 : Arguments.integer(text);
+    long sum = old + increment;
+    if ((sum < old) != (increment < 0)) {
+      throw new CommandError(Errors.OVERFLOW);
+    }
+    context.update(key, KeyType.STRING, Integers.format(sum));
+    return Reply.integer(sum);
+  }
+
+  private static Reply incrbyfloat(CommandContext context, List<ByteString> arguments) {
+    ByteString text = Strings.get(context, arguments.get(1));
+    LongDouble old = text == null ? LongDouble.ZERO : Arguments.longDouble(text, Errors.NOT_A_FLOAT);
+    LongDouble sum = old.plus(Arguments.longDouble(arguments.get(2), Errors.NOT_A_FLOAT));
+    if (sum.isInfinite()) {
+      throw new CommandError(Errors.NOT_FINITE);
+    }
+    ByteString result = sum.format();
+    context.update(arguments.get(1), KeyType.STRING, result);
+    return Reply.bulk(result);
+  }
+
+  private static Reply append(CommandContext context, List<ByteString> arguments) {
+    ByteString value = Strings.getOrEmpty(context, arguments.get(1)).concat(arguments.get(2));
+    context.update(arguments.get(1), KeyType.STRING, value);
+    return Reply.integer(value.size());
+  }
+
+  private static Reply strlen(CommandContext context, List<ByteString> arguments) {
+    return Reply.integer(Strings.getOrEmpty(context, arguments.get(1)).size());
+  }
+
+  private static Reply getrange(CommandContext context, List<ByteString> arguments) {
+    long start = Arguments.integer(arguments.get(2));
+    long end = Arguments.integer(arguments.get(3));
+    ByteString value = Strings.getOrEmpty(context, arguments.get(1));
+    long first = Strings.fromStart(start, value.size());
+    long last = Math.min(Strings.fromStart(end, value.size()), value.size() - 1L);
+    if (first > last || (start < 0 && start > end)) {
+      return Reply.EMPTY_BULK;
+    }
+    return Reply.bulk(value.substring((int) first, (int) last + 1));
+  }
+
+  private static Reply setrange(CommandContext context, List<ByteString> arguments) {
+    long offset = Arguments.integer(arguments.get(2));
+    if (offset < 0) {
+      throw new CommandError("ERR offset is out of range");
+    }
+    ByteString old = Strings.getOrEmpty(context, arguments.get(1));
+    ByteString part = arguments.get(3);
+    if (part.isEmpty()) {
+      return Reply.integer(old.size());
+    }
+    byte[] value = Strings.grown(context, old, offset, part.size());
+    part.copyTo(value, (int) offset);
+    Strings.update(context, arguments.get(1), value);
+    return Reply.integer(value.length);
+  }
+}
