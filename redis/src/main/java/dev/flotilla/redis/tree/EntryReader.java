@@ -1,0 +1,7 @@
+package dev.flotilla.redis.tree;
+
+/** Turns an entry of a leaf into an element. */
+@FunctionalInterface
+interface EntryReader<T> {
+  T read(Page leaf, int index);
+}

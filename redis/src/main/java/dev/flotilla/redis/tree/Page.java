@@ -1,0 +1,282 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.Arrays;
+
+/**
+ * A command's own copy of a page. The entries stay encoded, because a command usually touches one
+ * of a hundred.
+ */
+final class Page {
+  static final int STAMP_OFFSET = 1;
+  static final int HEADER_BYTES = 10;
+
+  private static final int MAX_HEIGHT = 64;
+  private static final int SPARE_BYTES = 128;
+
+  // The fields of a child, counted from the end of its entry.
+  private static final int NUMBER = 25;
+  private static final int ELEMENTS = 19;
+  private static final int BYTES = 14;
+  private static final int STAMP = 8;
+
+  final int height;
+
+  /** 0 for a root. */
+  long number;
+
+  long stamp;
+
+  /** The part as the view has it; empty if it is new. */
+  ByteString stored = ByteString.EMPTY;
+
+  boolean changed;
+
+  private byte[] data;
+
+  /** The offset of each entry, and then the end of the last. */
+  private int[] starts = new int[16];
+
+  private int count;
+
+  Page(int height) {
+    this(height, PageBytes.NONE);
+  }
+
+  private Page(int height, byte[] data) {
+    this.height = height;
+    this.data = data;
+  }
+
+  static Page ofEntries(int height, ByteString entries) {
+    if (height < 0 || height > MAX_HEIGHT) {
+      throw PageBytes.unreadable();
+    }
+    int length = entries.size();
+    Page page = new Page(height, new byte[length + SPARE_BYTES]);
+    entries.copyTo(page.data, 0);
+    for (int at = 0; at < length; ) {
+      int keyEnd = PageBytes.endOf(page.data, at, length);
+      at = PageBytes.endOf(page.data, keyEnd, length);
+      if (at < 0 || (height > 0 && at - keyEnd != NUMBER + 1)) {
+        throw PageBytes.unreadable();
+      }
+      page.reserveEntry();
+      page.starts[++page.count] = at;
+    }
+    return page;
+  }
+
+  static Page ofPart(long number, long stamp, ByteString part) {
+    if (part.size() <= HEADER_BYTES || part.byteAt(0) != PageBytes.FORMAT) {
+      throw PageBytes.unreadable();
+    }
+    Page page = ofEntries(part.byteAt(HEADER_BYTES - 1), part.substring(HEADER_BYTES));
+    page.number = number;
+    page.stamp = stamp;
+    page.stored = part;
+    return page;
+  }
+
+  ByteString toPart() {
+    byte[] part = new byte[HEADER_BYTES + length()];
+    part[0] = PageBytes.FORMAT;
+    PageBytes.putFixed(part, STAMP_OFFSET, Long.BYTES, stamp);
+    part[HEADER_BYTES - 1] = (byte) height;
+    System.arraycopy(data, 0, part, HEADER_BYTES, length());
+    return UnsafeByteOperations.unsafeWrap(part);
+  }
+
+  /** The encoded entries are the first {@link #length} bytes. They are valid until a change. */
+  byte[] data() {
+    return data;
+  }
+
+  boolean isLeaf() {
+    return height == 0;
+  }
+
+  int count() {
+    return count;
+  }
+
+  int length() {
+    return starts[count];
+  }
+
+  int entryBytes(int index) {
+    return starts[index + 1] - starts[index];
+  }
+
+  /** The elements in and below this page. */
+  long elements() {
+    return isLeaf() ? count : elementsBefore(count);
+  }
+
+  long elementsBefore(int child) {
+    long sum = 0;
+    for (int i = 0; i < child; i++) {
+      sum += childElements(i);
+    }
+    return sum;
+  }
+
+  /** The bytes of the leaves in and below this page. */
+  long leafBytes() {
+    if (isLeaf()) {
+      return length();
+    }
+    long sum = 0;
+    for (int i = 0; i < count; i++) {
+      sum += childBytes(i);
+    }
+    return sum;
+  }
+
+  int keyStart(int index) {
+    return PageBytes.contentOf(data, starts[index]);
+  }
+
+  int keyEnd(int index) {
+    return PageBytes.endOf(data, starts[index], data.length);
+  }
+
+  int keyLength(int index) {
+    return keyEnd(index) - keyStart(index);
+  }
+
+  byte[] keyBytes(int index) {
+    return Arrays.copyOfRange(data, keyStart(index), keyEnd(index));
+  }
+
+  ByteString key(int index) {
+    return keyFrom(index, 0);
+  }
+
+  ByteString keyFrom(int index, int offset) {
+    int start = keyStart(index) + offset;
+    return ByteString.copyFrom(data, start, keyEnd(index) - start);
+  }
+
+  long keyNumber(int index, int offset, int width) {
+    return PageBytes.fixed(data, keyStart(index) + offset, width);
+  }
+
+  int compareKey(int index, byte[] key) {
+    return Arrays.compareUnsigned(data, keyStart(index), keyEnd(index), key, 0, key.length);
+  }
+
+  boolean keyIsPrefixOf(int index, byte[] key) {
+    int length = keyLength(index);
+    return length <= key.length
+        && Arrays.equals(data, keyStart(index), keyEnd(index), key, 0, length);
+  }
+
+  /** The entry with this key, or -1. It needs no order. */
+  int indexOf(byte[] key) {
+    for (int i = 0; i < count; i++) {
+      if (Arrays.equals(data, keyStart(i), keyEnd(i), key, 0, key.length)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  int valueLength(int index) {
+    return starts[index + 1] - PageBytes.contentOf(data, keyEnd(index));
+  }
+
+  ByteString value(int index) {
+    int length = valueLength(index);
+    return ByteString.copyFrom(data, starts[index + 1] - length, length);
+  }
+
+  /** The last eight bytes of the value. */
+  long valueNumber(int index) {
+    return field(index, Long.BYTES, 0);
+  }
+
+  long childNumber(int index) {
+    return field(index, NUMBER, ELEMENTS);
+  }
+
+  long childElements(int index) {
+    return field(index, ELEMENTS, BYTES);
+  }
+
+  long childBytes(int index) {
+    return field(index, BYTES, STAMP);
+  }
+
+  long childStamp(int index) {
+    return field(index, STAMP, 0);
+  }
+
+  void insertChild(int index, byte[] separator, Page child) {
+    insert(index, separator, UnsafeByteOperations.unsafeWrap(new byte[NUMBER]));
+    setChild(index, child);
+  }
+
+  void setChild(int index, Page child) {
+    int end = starts[index + 1];
+    PageBytes.putFixed(data, end - NUMBER, NUMBER - ELEMENTS, child.number);
+    PageBytes.putFixed(data, end - ELEMENTS, ELEMENTS - BYTES, child.elements());
+    PageBytes.putFixed(data, end - BYTES, BYTES - STAMP, child.leafBytes());
+    PageBytes.putFixed(data, end - STAMP, STAMP, child.stamp);
+  }
+
+  void insert(int index, byte[] key, ByteString value) {
+    int keyField = PageBytes.varintBytes(key.length) + key.length;
+    int at = open(index, keyField + PageBytes.varintBytes(value.size()) + value.size());
+    System.arraycopy(key, 0, data, PageBytes.putVarint(data, at, key.length), key.length);
+    value.copyTo(data, PageBytes.putVarint(data, at + keyField, value.size()));
+  }
+
+  void append(Page source, int index) {
+    int bytes = source.entryBytes(index);
+    int at = open(count, bytes);
+    System.arraycopy(source.data, source.starts[index], data, at, bytes);
+  }
+
+  void remove(int from, int to) {
+    int bytes = starts[to] - starts[from];
+    System.arraycopy(data, starts[to], data, starts[from], length() - starts[to]);
+    for (int i = to; i <= count; i++) {
+      starts[i - (to - from)] = starts[i] - bytes;
+    }
+    count -= to - from;
+  }
+
+  /** Takes over the entries of a page that is not used again. */
+  void takeEntries(Page source) {
+    data = source.data;
+    starts = source.starts;
+    count = source.count;
+  }
+
+  private long field(int index, int from, int to) {
+    return PageBytes.fixed(data, starts[index + 1] - from, from - to);
+  }
+
+  /** Makes room for an entry, and returns its offset. */
+  private int open(int index, int bytes) {
+    int length = length();
+    if (length + bytes > data.length) {
+      data = Arrays.copyOf(data, length + bytes + Math.max(SPARE_BYTES, length / 2));
+    }
+    reserveEntry();
+    int at = starts[index];
+    System.arraycopy(data, at, data, at + bytes, length - at);
+    for (int i = count++; i >= index; i--) {
+      starts[i + 1] = starts[i] + bytes;
+    }
+    return at;
+  }
+
+  private void reserveEntry() {
+    if (count + 1 == starts.length) {
+      starts = Arrays.copyOf(starts, 4 * starts.length);
+    }
+  }
+}

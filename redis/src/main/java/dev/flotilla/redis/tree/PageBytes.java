@@ -1,0 +1,72 @@
+package dev.flotilla.redis.tree;
+
+import dev.flotilla.redis.view.CommandError;
+
+/** The numbers of the page format. */
+final class PageBytes {
+  static final byte FORMAT = 1;
+  static final byte[] NONE = new byte[0];
+
+  private PageBytes() {}
+
+  static long fixed(byte[] bytes, int offset, int width) {
+    long value = 0;
+    for (int i = 0; i < width; i++) {
+      value = value << 8 | (bytes[offset + i] & 0xff);
+    }
+    return value;
+  }
+
+  static void putFixed(byte[] bytes, int offset, int width, long value) {
+    for (int i = 0; i < width; i++) {
+      bytes[offset + i] = (byte) (value >>> 8 * (width - 1 - i));
+    }
+  }
+
+  static byte[] ofFixed(int width, long value) {
+    byte[] bytes = new byte[width];
+    putFixed(bytes, 0, width, value);
+    return bytes;
+  }
+
+  static int varintBytes(int value) {
+    return (38 - Integer.numberOfLeadingZeros(value | 1)) / 7;
+  }
+
+  /** Returns the offset after the number. */
+  static int putVarint(byte[] bytes, int offset, int value) {
+    int at = offset;
+    int rest = value;
+    for (; rest >= 0x80; rest >>>= 7) {
+      bytes[at++] = (byte) (rest | 0x80);
+    }
+    bytes[at] = (byte) rest;
+    return at + 1;
+  }
+
+  /** Where the content begins of the field whose length is at this offset. */
+  static int contentOf(byte[] bytes, int offset) {
+    int at = offset;
+    while (bytes[at] < 0) {
+      at++;
+    }
+    return at + 1;
+  }
+
+  /** Where the field ends whose length is at this offset, or -1 if that is beyond the limit. */
+  static int endOf(byte[] bytes, int offset, int limit) {
+    int length = 0;
+    for (int at = offset, shift = 0; at >= 0 && at < limit && shift < 28; shift += 7) {
+      byte next = bytes[at++];
+      length |= (next & 0x7f) << shift;
+      if (next >= 0) {
+        return length <= limit - at ? at + length : -1;
+      }
+    }
+    return -1;
+  }
+
+  static CommandError unreadable() {
+    return new CommandError("ERR the collection is damaged, or a later release has written it");
+  }
+}

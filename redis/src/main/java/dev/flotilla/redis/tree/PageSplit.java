@@ -1,0 +1,140 @@
+package dev.flotilla.redis.tree;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Divides the entries of a page that has grown too large. */
+final class PageSplit {
+  /** With fewer, halves of one child each could make a tree grow without end. */
+  private static final int MIN_CHILDREN = 4;
+
+  /** Where the page has grown. A tree that grows at one end leaves full pages behind. */
+  enum Growth {
+    FRONT,
+    MIDDLE,
+    BACK
+  }
+
+  /** Entries for a page, and what separates them from the piece before. */
+  static final class Piece {
+    final byte[] separator;
+    final Page page;
+
+    private Piece(byte[] separator, Page page) {
+      this.separator = separator;
+      this.page = page;
+    }
+  }
+
+  private final Page page;
+  private final Order order;
+  private final PageSizes sizes;
+  private final boolean byHash;
+  private final long[] hashes;
+
+  /** The page's entries in the tree's order. */
+  private final int[] sorted;
+
+  /** The bytes before each of the sorted entries, and then those of all. */
+  private final int[] offsets;
+
+  private final List<Piece> pieces = new ArrayList<>();
+
+  private PageSplit(PageStore store, Order order, Page page) {
+    this.page = page;
+    this.order = order;
+    this.sizes = store.sizes;
+    byHash = order == Order.HASH && page.isLeaf();
+    long[] keyHashes = new long[byHash ? page.count() : 0];
+    Arrays.setAll(keyHashes, i -> store.hash(page.data(), page.keyStart(i), page.keyEnd(i)));
+    hashes = keyHashes;
+    IntStream entries = IntStream.range(0, page.count());
+    sorted =
+        byHash
+            ? entries
+                .boxed()
+                .sorted(Comparator.comparingLong(i -> keyHashes[i]))
+                .mapToInt(i -> i)
+                .toArray()
+            : entries.toArray();
+    offsets = new int[sorted.length + 1];
+    for (int i = 0; i < sorted.length; i++) {
+      offsets[i + 1] = offsets[i] + page.entryBytes(sorted[i]);
+    }
+  }
+
+  static boolean isDue(Page page, PageSizes sizes) {
+    return isDue(page, page.count(), page.length(), sizes);
+  }
+
+  private static boolean isDue(Page page, int entries, int bytes, PageSizes sizes) {
+    return bytes > sizes.pageBytes() && entries >= (page.isLeaf() ? 2 : MIN_CHILDREN);
+  }
+
+  /** Each piece fits a page, or is one large element, or has elements of one hash only. */
+  static List<Piece> of(PageStore store, Order order, Page page, Growth growth) {
+    PageSplit split = new PageSplit(store, order, page);
+    int count = page.count();
+    if (order == Order.HASH || growth == Growth.MIDDLE || !isDue(page, store.sizes)) {
+      split.halve(0, count);
+    } else {
+      int cut = growth == Growth.FRONT ? 1 : count - 1;
+      split.halve(0, cut);
+      split.halve(cut, count);
+    }
+    return split.pieces;
+  }
+
+  private void halve(int from, int to) {
+    int cut = isDue(page, to - from, offsets[to] - offsets[from], sizes) ? middle(from, to) : -1;
+    if (cut >= 0) {
+      halve(from, cut);
+      halve(cut, to);
+      return;
+    }
+    // The entries keep their order, so that the stored page only loses some.
+    int[] entries = Arrays.copyOfRange(sorted, from, to);
+    Arrays.sort(entries);
+    Page piece = new Page(page.height);
+    for (int entry : entries) {
+      piece.append(page, entry);
+    }
+    pieces.add(new Piece(from == 0 ? PageBytes.NONE : separator(from), piece));
+  }
+
+  /** The cut that divides the bytes most evenly, or -1 if there is none. */
+  private int middle(int from, int to) {
+    int least = page.isLeaf() ? 1 : MIN_CHILDREN / 2;
+    int best = -1;
+    int bestDifference = Integer.MAX_VALUE;
+    for (int cut = from + least; cut <= to - least; cut++) {
+      int difference = Math.abs(2 * offsets[cut] - offsets[from] - offsets[to]);
+      if (difference < bestDifference
+          && !(byHash && hashes[sorted[cut - 1]] == hashes[sorted[cut]])) {
+        best = cut;
+        bestDifference = difference;
+      }
+    }
+    return best;
+  }
+
+  private byte[] separator(int cut) {
+    int left = sorted[cut - 1];
+    int right = sorted[cut];
+    if (byHash) {
+      // The gap goes to the smaller element, so that few lookups have to read a large one.
+      boolean leftIsLarger = page.entryBytes(left) > page.entryBytes(right);
+      return PageBytes.ofFixed(
+          PageStore.HASH_BYTES, leftIsLarger ? hashes[left] + 1 : hashes[right]);
+    }
+    byte[] key = page.keyBytes(right);
+    if (order == Order.POSITION || !page.isLeaf()) {
+      return key;
+    }
+    int common = Arrays.mismatch(page.keyBytes(left), key);
+    return Arrays.copyOf(key, Math.min(common + 1, sizes.separatorBytes()));
+  }
+}

@@ -1,0 +1,182 @@
+package dev.flotilla.redis.tree;
+
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The pages of one key while a command works on them. The view gets no write before the save. */
+final class PageStore {
+  static final int HASH_BITS = 53;
+
+  /** Whole bytes, as in a separator. */
+  static final int HASH_BYTES = 7;
+
+  final PageSizes sizes;
+  final RootRecord root;
+
+  private final KeyView view;
+  private final ByteString key;
+  private final KeyType type;
+  private final @Nullable Item item;
+  private final Map<Long, Page> held = new LinkedHashMap<>();
+  private final List<Long> removed = new ArrayList<>();
+  private @Nullable Hasher64 hasher;
+  private boolean changed;
+  private boolean dropsParts;
+  private boolean incomplete;
+
+  private PageStore(
+      KeyView view, ByteString key, KeyType type, @Nullable Item item, PageSizes sizes) {
+    this.view = view;
+    this.key = key;
+    this.type = type;
+    this.item = item;
+    this.sizes = sizes;
+    this.root = item == null ? new RootRecord(type) : RootRecord.decode(type, item.value());
+  }
+
+  static PageStore open(KeyView view, ByteString key, KeyType type, PageSizes sizes) {
+    return new PageStore(view, key, type, view.get(key, type), sizes);
+  }
+
+  static PageStore replacing(KeyView view, ByteString key, KeyType type) {
+    PageStore store = new PageStore(view, key, type, null, PageSizes.STANDARD);
+    store.clear();
+    return store;
+  }
+
+  boolean existed() {
+    return item != null;
+  }
+
+  boolean incomplete() {
+    return incomplete;
+  }
+
+  long hash(byte[] bytes, int from, int to) {
+    if (hasher == null) {
+      while (root.seed == 0) {
+        root.seed = view.newStamp();
+      }
+      hasher = Hashing.xxh3_64(root.seed);
+    }
+    return hasher.hashBytesToLong(bytes, from, to - from) >>> (Long.SIZE - HASH_BITS);
+  }
+
+  /** A child that may be changed. Null if it is not read yet. */
+  @Nullable Page child(Page parent, int index) {
+    Page child = peek(parent, index);
+    if (child != null) {
+      held.put(child.number, child);
+    }
+    return child;
+  }
+
+  /** A child that is only read, and so need not stay in memory. Null if it is not read yet. */
+  @Nullable Page peek(Page parent, int index) {
+    long number = parent.childNumber(index);
+    Page child = held.get(number);
+    if (child != null) {
+      return child;
+    }
+    long stamp = parent.childStamp(index);
+    ByteString part = view.part(key, number, stamp);
+    if (part == null) {
+      incomplete = true;
+      return null;
+    }
+    child = Page.ofPart(number, stamp, part);
+    if (child.height != parent.height - 1 || child.elements() != parent.childElements(index)) {
+      throw PageBytes.unreadable();
+    }
+    return child;
+  }
+
+  /** Has a child read along with the pages that are missing. */
+  void prefetch(Page parent, int index) {
+    long number = parent.childNumber(index);
+    if (!held.containsKey(number)) {
+      view.prefetchPart(key, number, parent.childStamp(index));
+    }
+  }
+
+  /** Makes a new page a part of the key. */
+  void add(Page page) {
+    page.number = root.numbers.take();
+    held.put(page.number, page);
+    markChanged(page);
+  }
+
+  void markChanged(Page page) {
+    if (!page.changed) {
+      page.changed = true;
+      page.stamp = view.newStamp();
+    }
+  }
+
+  void markRootChanged() {
+    changed = true;
+  }
+
+  void remove(long number) {
+    Page page = held.remove(number);
+    if (page == null || !page.stored.isEmpty()) {
+      removed.add(number);
+    }
+    root.numbers.release(number);
+  }
+
+  /** Empties all trees in constant time. The group collects the parts later. */
+  void clear() {
+    for (int i = 0; i < root.tops.length; i++) {
+      root.tops[i] = new Page(0);
+    }
+    root.numbers.releaseAll();
+    held.clear();
+    removed.clear();
+    changed = true;
+    dropsParts = true;
+  }
+
+  void save() {
+    if (incomplete || !changed) {
+      return;
+    }
+    if (root.tops[0].count() == 0 && type != KeyType.STREAM) {
+      view.delete(key);
+      clear();
+    } else {
+      write();
+    }
+    changed = false;
+  }
+
+  private void write() {
+    if (dropsParts) {
+      view.put(key, type, root.encode(), item == null ? 0 : item.expiresAtMillis());
+      dropsParts = false;
+    } else {
+      view.update(key, type, root.encode());
+    }
+    for (long number : removed) {
+      view.deletePart(key, number);
+    }
+    removed.clear();
+    for (Page page : held.values()) {
+      if (page.changed) {
+        ByteString part = page.toPart();
+        view.putPart(key, page.number, page.stored, part);
+        page.stored = part;
+        page.changed = false;
+      }
+    }
+  }
+}

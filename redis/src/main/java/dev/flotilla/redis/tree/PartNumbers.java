@@ -1,0 +1,83 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The part numbers that a key does not use. Giving them out again lets a queue overwrite the same
+ * few records, where new numbers would leave a trail of tombstones. A root remembers only the
+ * largest ranges. That is safe, because 48 bits last for centuries even if none is used twice.
+ */
+final class PartNumbers {
+  private static final int STORED_RANGES = 16;
+
+  /** This number and all higher ones are free. */
+  private long next = 1;
+
+  /** From the first number of each free range to the one after its last. */
+  private final TreeMap<Long, Long> ranges = new TreeMap<>();
+
+  long take() {
+    Map.Entry<Long, Long> lowest = ranges.pollFirstEntry();
+    if (lowest == null) {
+      return next++;
+    }
+    long number = lowest.getKey();
+    if (number + 1 < lowest.getValue()) {
+      ranges.put(number + 1, lowest.getValue());
+    }
+    return number;
+  }
+
+  void release(long number) {
+    Map.Entry<Long, Long> below = ranges.lowerEntry(number);
+    long first = below != null && below.getValue() == number ? below.getKey() : number;
+    Long above = ranges.remove(number + 1);
+    long end = above == null ? number + 1 : above;
+    if (end == next) {
+      ranges.remove(first);
+      next = first;
+    } else {
+      ranges.put(first, end);
+    }
+  }
+
+  void releaseAll() {
+    next = 1;
+    ranges.clear();
+  }
+
+  void readFrom(CodedInputStream in) throws IOException {
+    next = in.readUInt64();
+    for (int left = in.readUInt32(); left > 0; left--) {
+      long first = in.readUInt64();
+      ranges.put(first, first + in.readUInt64());
+    }
+  }
+
+  /** Forgets the ranges that a root has no room for, and returns the most bytes of the rest. */
+  int trim() {
+    if (ranges.size() > STORED_RANGES) {
+      ranges.entrySet().stream()
+          .sorted(Comparator.comparingLong(range -> range.getKey() - range.getValue()))
+          .skip(STORED_RANGES)
+          .map(Map.Entry::getKey)
+          .toList()
+          .forEach(ranges::remove);
+    }
+    return (1 + 2 * ranges.size()) * CodedOutputStream.computeUInt64SizeNoTag(next) + 1;
+  }
+
+  void writeTo(CodedOutputStream out) throws IOException {
+    out.writeUInt64NoTag(next);
+    out.writeUInt32NoTag(ranges.size());
+    for (Map.Entry<Long, Long> range : ranges.entrySet()) {
+      out.writeUInt64NoTag(range.getKey());
+      out.writeUInt64NoTag(range.getValue() - range.getKey());
+    }
+  }
+}

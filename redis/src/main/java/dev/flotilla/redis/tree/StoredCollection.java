@@ -1,0 +1,137 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.LimitExceeded;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A collection as one command sees it. An absent key is an empty collection. Changes reach the view
+ * only with {@link #save}, so a command must not open one key twice and change both.
+ *
+ * <p>Ranks count from 0. A range includes its start but not its end, which may lie beyond the size.
+ *
+ * @param <T> an element
+ */
+public abstract sealed class StoredCollection<T>
+    permits TreeList, TreeHash, TreeMembers, TreeZSet, TreeStream {
+  /** When more pages than this go and fewer stay, the collection is written anew. */
+  private static final int REBUILD_PAGES = 256;
+
+  final PageStore store;
+
+  /** The tree that ranks refer to. */
+  final Tree tree;
+
+  final TreeReader<T> reader;
+
+  StoredCollection(Tree tree, EntryReader<T> entries) {
+    this.store = tree.store;
+    this.tree = tree;
+    this.reader = new TreeReader<>(tree, entries);
+  }
+
+  /**
+   * Returns an element, a field or a value that is about to be stored.
+   *
+   * @throws LimitExceeded if it is too large
+   */
+  public static ByteString requireStorable(CommandContext context, ByteString element) {
+    if (element.size() > context.maxValueBytes()) {
+      throw new LimitExceeded(
+          "ERR an element exceeds the limit of "
+              + context.maxValueBytes()
+              + " bytes (limits.value-bytes)");
+    }
+    return element;
+  }
+
+  /** Whether the key was present when it was opened. */
+  public final boolean exists() {
+    return store.existed();
+  }
+
+  public final long size() {
+    return tree.size();
+  }
+
+  public final boolean isEmpty() {
+    return tree.top().count() == 0;
+  }
+
+  /** The bytes of all elements, with a few for each one's lengths. */
+  public final long bytes() {
+    return tree.bytes();
+  }
+
+  /**
+   * Whether a page was not read yet, so that the run is discarded. Lookups may then have found
+   * nothing, ranges may be short, and changes may have been skipped.
+   */
+  public final boolean incomplete() {
+    return store.incomplete();
+  }
+
+  /**
+   * @throws LimitExceeded if the range passes the {@link ReplyLimit}
+   */
+  public final List<T> range(long from, long to) {
+    return reader.range(from, to, ReadAhead.RANGE);
+  }
+
+  public final List<T> all() {
+    return range(0, Long.MAX_VALUE);
+  }
+
+  /** The elements with these ranks, which may repeat. */
+  public final List<T> at(long[] ranks) {
+    return reader.at(ranks);
+  }
+
+  /** Writes the changes, if there are any. The key of an empty collection goes, except a stream's. */
+  public final void save() {
+    store.save();
+  }
+
+  /** Removes a range from a collection that has only one tree. */
+  final void cut(long from, long to) {
+    long end = Math.min(to, size());
+    if (!rebuildWithout(from, end)) {
+      tree.removeRange(from, end);
+    }
+  }
+
+  /** Adds an element, at the end if the collection has an order. */
+  abstract void restore(T element);
+
+  /**
+   * Removes a range by writing the rest anew, if that is cheaper. So trimming a collection of any
+   * size to a few elements stays within the limit of a write.
+   *
+   * @return false if the range is still to be removed
+   */
+  final boolean rebuildWithout(long from, long to) {
+    long size = size();
+    if (from >= to || (to - from < size && !isMostlyWithin(from, to))) {
+      return false;
+    }
+    List<T> kept = new ArrayList<>(reader.piece(0, from));
+    kept.addAll(reader.piece(to, size));
+    if (incomplete()) {
+      return true;
+    }
+    if (kept.size() < size - (to - from)) {
+      return false;
+    }
+    store.clear();
+    kept.forEach(this::restore);
+    return true;
+  }
+
+  private boolean isMostlyWithin(long from, long to) {
+    double threshold = (double) REBUILD_PAGES * store.sizes.pageBytes();
+    double removed = (double) bytes() * (to - from) / size();
+    return removed > threshold && bytes() - removed < threshold;
+  }
+}

@@ -1,0 +1,289 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.tree.PageSplit.Growth;
+import dev.flotilla.redis.tree.PageSplit.Piece;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Finds and changes the elements of one B+tree. A change whose leaf is not read is skipped. */
+final class Tree {
+  final PageStore store;
+
+  private final int slot;
+  private final Order order;
+  private final int loneRootBytes;
+
+  /**
+   * @param slot which of the root's trees this is
+   */
+  Tree(PageStore store, int slot, Order order, int loneRootBytes) {
+    this.store = store;
+    this.slot = slot;
+    this.order = order;
+    this.loneRootBytes = loneRootBytes;
+  }
+
+  Tree(PageStore store, int slot, Order order) {
+    this(store, slot, order, store.sizes.pageBytes());
+  }
+
+  Page top() {
+    return store.root.tops[slot];
+  }
+
+  long size() {
+    return top().elements();
+  }
+
+  long bytes() {
+    return top().leafBytes();
+  }
+
+  /**
+   * @param rank at least 0; from the size on it means the place after the last element
+   */
+  TreePath at(long rank, ReadAhead ahead) {
+    Page page = top();
+    TreePath path = new TreePath(page);
+    long rest = rank;
+    while (!page.isLeaf()) {
+      int index = 0;
+      for (; index < page.count() - 1 && rest >= page.childElements(index); index++) {
+        rest -= page.childElements(index);
+      }
+      path.add(page, index);
+      Page child = store.child(page, index);
+      if (child == null) {
+        ahead.around(store, page, index);
+        return path;
+      }
+      page = child;
+    }
+    path.add(page, (int) Math.min(rest, page.count()));
+    path.found = rest < page.count();
+    return path;
+  }
+
+  /** The place of a key in a tree by hash or by key. */
+  TreePath find(byte[] key) {
+    boolean hashed = order == Order.HASH;
+    TreePath path =
+        hashed && !top().isLeaf() ? leafOfHash(store.hash(key, 0, key.length)) : descend(key);
+    if (path.reachesLeaf()) {
+      Page leaf = path.leaf();
+      int index = hashed ? leaf.indexOf(key) : firstNotBelow(leaf, key);
+      path.found = hashed ? index >= 0 : index < leaf.count() && leaf.compareKey(index, key) == 0;
+      path.add(leaf, index < 0 ? leaf.count() : index);
+    }
+    return path;
+  }
+
+  /** The start of the leaf that would have this hash. */
+  TreePath leafOfHash(long hash) {
+    return descend(PageBytes.ofFixed(PageStore.HASH_BYTES, hash));
+  }
+
+  /** Replaces the element that the path has found, or else inserts one. */
+  void put(TreePath path, byte[] key, ByteString value) {
+    if (path.found) {
+      path.leaf().remove(path.index(), path.index() + 1);
+    }
+    insert(path, key, value);
+  }
+
+  void insert(TreePath path, byte[] key, ByteString value) {
+    if (path.reachesLeaf()) {
+      path.leaf().insert(path.index(), key, value);
+      repair(path, growth(path));
+    }
+  }
+
+  void append(byte[] key, ByteString value) {
+    insert(at(Long.MAX_VALUE, ReadAhead.NONE), key, value);
+  }
+
+  /** Tells whether the path had found an element. */
+  boolean remove(TreePath path) {
+    if (path.found) {
+      path.leaf().remove(path.index(), path.index() + 1);
+      repair(path, Growth.MIDDLE);
+    }
+    return path.found;
+  }
+
+  /** Reads the inner pages of the range, but only the leaves at its ends. */
+  void removeRange(long from, long to) {
+    if (from < to) {
+      removeRange(top(), from, to);
+      repairTop(Growth.MIDDLE);
+    }
+  }
+
+  private void removeRange(Page page, long from, long to) {
+    if (page.isLeaf()) {
+      page.remove((int) from, (int) to);
+      return;
+    }
+    long end = page.elements();
+    for (int index = page.count() - 1; index >= 0 && end > from; index--) {
+      long start = end - page.childElements(index);
+      if (start >= from && end <= to) {
+        removeSubtree(page, index);
+        page.remove(index, index + 1);
+      } else if (start < to) {
+        Page child = store.child(page, index);
+        if (child == null) {
+          ReadAhead.POP.around(store, page, index);
+        } else {
+          removeRange(child, Math.max(from, start) - start, Math.min(to, end) - start);
+          store.markChanged(child);
+          page.setChild(index, child);
+        }
+      }
+      end = start;
+    }
+  }
+
+  private void removeSubtree(Page parent, int index) {
+    Page inner = parent.height > 1 ? store.peek(parent, index) : null;
+    for (int i = 0; inner != null && i < inner.count(); i++) {
+      removeSubtree(inner, i);
+    }
+    store.remove(parent.childNumber(index));
+  }
+
+  private TreePath descend(byte[] key) {
+    Page page = top();
+    TreePath path = new TreePath(page);
+    while (!page.isLeaf()) {
+      int low = 0;
+      int high = page.count() - 1;
+      while (low < high) {
+        int middle = (low + high + 1) >>> 1;
+        if (reaches(key, page, middle)) {
+          low = middle;
+        } else {
+          high = middle - 1;
+        }
+      }
+      path.add(page, low);
+      Page child = store.child(page, low);
+      if (child == null) {
+        return path;
+      }
+      page = child;
+    }
+    path.add(page, 0);
+    return path;
+  }
+
+  /** Whether the key belongs into this child or a later one. */
+  private boolean reaches(byte[] key, Page parent, int index) {
+    if (parent.compareKey(index, key) > 0) {
+      return false;
+    }
+    if (parent.keyLength(index) < store.sizes.separatorBytes()
+        || !parent.keyIsPrefixOf(index, key)) {
+      return true;
+    }
+    Page leaf = firstLeaf(parent, index);
+    return leaf != null && leaf.compareKey(0, key) <= 0;
+  }
+
+  private @Nullable Page firstLeaf(Page parent, int index) {
+    Page page = store.child(parent, index);
+    return page == null || page.isLeaf() ? page : firstLeaf(page, 0);
+  }
+
+  private static int firstNotBelow(Page leaf, byte[] key) {
+    int low = 0;
+    int high = leaf.count();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (leaf.compareKey(middle, key) < 0) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  private static Growth growth(TreePath path) {
+    boolean front = true;
+    boolean back = true;
+    for (int height = 0; height < path.pages.length; height++) {
+      front &= path.indexes[height] == 0;
+      back &= path.indexes[height] == path.pages[height].count() - 1;
+    }
+    return back ? Growth.BACK : front ? Growth.FRONT : Growth.MIDDLE;
+  }
+
+  /** Carries a change of the path's leaf up to the root. */
+  private void repair(TreePath path, Growth growth) {
+    for (int height = 1; height < path.pages.length; height++) {
+      Page page = path.pages[height - 1];
+      Page parent = path.pages[height];
+      int index = path.indexes[height];
+      if (page.count() == 0) {
+        store.remove(page.number);
+        parent.remove(index, index + 1);
+      } else if (PageSplit.isDue(page, store.sizes)) {
+        split(parent, index, page, growth);
+      } else {
+        store.markChanged(page);
+        parent.setChild(index, page);
+      }
+    }
+    repairTop(growth);
+  }
+
+  private void split(Page parent, int index, Page page, Growth growth) {
+    List<Piece> pieces = PageSplit.of(store, order, page, growth);
+    // The largest piece stays in the stored part, so that its bytes are not sent again.
+    Page largest = pieces.getFirst().page;
+    for (Piece piece : pieces) {
+      largest = piece.page.length() > largest.length() ? piece.page : largest;
+    }
+    for (int i = 0; i < pieces.size(); i++) {
+      Page piece = pieces.get(i).page;
+      if (piece.equals(largest)) {
+        page.takeEntries(piece);
+        store.markChanged(page);
+        piece = page;
+      } else {
+        store.add(piece);
+      }
+      if (i == 0) {
+        parent.setChild(index, piece);
+      } else {
+        parent.insertChild(index + i, pieces.get(i).separator, piece);
+      }
+    }
+  }
+
+  private void repairTop(Growth growth) {
+    store.markRootChanged();
+    Page top = top();
+    while (top.isLeaf() ? top.length() > loneRootBytes : PageSplit.isDue(top, store.sizes)) {
+      Page above = new Page(top.height + 1);
+      store.add(top);
+      above.insertChild(0, PageBytes.NONE, top);
+      split(above, 0, top, growth);
+      top = above;
+    }
+    // A large element stays in its part, because each change sends the whole root.
+    while (top.count() == 1
+        && (top.height > 1 || (top.height == 1 && top.childBytes(0) <= loneRootBytes))) {
+      Page child = store.peek(top, 0);
+      if (child == null) {
+        break;
+      }
+      store.remove(child.number);
+      top = new Page(child.height);
+      top.takeEntries(child);
+    }
+    store.root.tops[slot] = top.count() == 0 ? new Page(0) : top;
+  }
+}

@@ -1,0 +1,63 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import dev.flotilla.redis.view.LimitExceeded;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Copies a key with its parts. The pages keep their numbers and stamps. */
+public final class TreeCopy {
+  /** What a transaction can write. A larger collection is refused before it is read. */
+  private static final long MAX_BYTES = 4 << 20;
+
+  private TreeCopy() {}
+
+  /**
+   * Replaces {@code to} with a copy of {@code from} that does not expire.
+   *
+   * @return false if nothing is copied, because the source is absent or not read yet
+   * @throws LimitExceeded if it is too large for one write
+   */
+  public static boolean copy(KeyView source, ByteString from, KeyView target, ByteString to) {
+    Item item = source.get(from);
+    if (item == null) {
+      return false;
+    }
+    List<Page> pages = new ArrayList<>();
+    if (item.type() != KeyType.STRING) {
+      PageStore store = PageStore.open(source, from, item.type(), PageSizes.STANDARD);
+      long bytes = 0;
+      for (Page top : store.root.tops) {
+        bytes += top.leafBytes();
+      }
+      if (bytes > MAX_BYTES) {
+        throw new LimitExceeded(
+            "ERR copying the collection exceeds the limit of 4 MiB that one command writes");
+      }
+      for (Page top : store.root.tops) {
+        collect(store, top, pages);
+      }
+      if (store.incomplete()) {
+        return false;
+      }
+    }
+    target.put(to, item.type(), item.value(), 0);
+    for (Page page : pages) {
+      target.putPart(to, page.number, ByteString.EMPTY, page.stored);
+    }
+    return true;
+  }
+
+  private static void collect(PageStore store, Page parent, List<Page> pages) {
+    for (int i = 0; !parent.isLeaf() && i < parent.count(); i++) {
+      Page child = store.peek(parent, i);
+      if (child != null) {
+        pages.add(child);
+        collect(store, child, pages);
+      }
+    }
+  }
+}

@@ -1,0 +1,91 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A list. */
+public final class TreeList extends StoredCollection<ByteString> {
+  /** Looks at elements, and does not change the list. */
+  @FunctionalInterface
+  public interface Visitor {
+    /** False ends the scan. */
+    boolean visit(long index, ByteString element);
+  }
+
+  TreeList(PageStore store) {
+    super(new Tree(store, 0, Order.POSITION), Page::value);
+  }
+
+  public static TreeList open(KeyView view, ByteString key) {
+    return new TreeList(PageStore.open(view, key, KeyType.LIST, PageSizes.STANDARD));
+  }
+
+  /** An empty collection that replaces the key, with its expiry, when it is saved. */
+  public static TreeList replacing(KeyView view, ByteString key) {
+    return new TreeList(PageStore.replacing(view, key, KeyType.LIST));
+  }
+
+  public @Nullable ByteString get(long index) {
+    return tree.at(index, ReadAhead.RANGE).read(Page::value);
+  }
+
+  public void set(long index, ByteString element) {
+    tree.put(tree.at(index, ReadAhead.NONE), PageBytes.NONE, element);
+  }
+
+  /**
+   * @param index the size appends
+   */
+  public void insert(long index, ByteString element) {
+    tree.insert(tree.at(index, ReadAhead.NONE), PageBytes.NONE, element);
+  }
+
+  public void addFirst(ByteString element) {
+    insert(0, element);
+  }
+
+  public void addLast(ByteString element) {
+    tree.append(PageBytes.NONE, element);
+  }
+
+  public @Nullable ByteString remove(long index) {
+    TreePath path = tree.at(index, ReadAhead.POP);
+    ByteString element = path.read(Page::value);
+    tree.remove(path);
+    return element;
+  }
+
+  public @Nullable ByteString pollFirst() {
+    return remove(0);
+  }
+
+  public @Nullable ByteString pollLast() {
+    return isEmpty() ? null : remove(size() - 1);
+  }
+
+  /** Removes a range and returns it. */
+  public List<ByteString> poll(long from, long to) {
+    List<ByteString> elements = reader.range(from, to, ReadAhead.POP);
+    cut(from, to);
+    return elements;
+  }
+
+  /** Reads only the leaves at the ends of the range. */
+  public void removeRange(long from, long to) {
+    cut(from, to);
+  }
+
+  /** Visits a range, and reads further ahead the longer that takes. */
+  public void scan(long from, long to, boolean backwards, Visitor visitor) {
+    new TreeWalk(tree, from, to, (rank, leaf, index) -> visitor.visit(rank, leaf.value(index)))
+        .search(backwards);
+  }
+
+  @Override
+  void restore(ByteString element) {
+    addLast(element);
+  }
+}

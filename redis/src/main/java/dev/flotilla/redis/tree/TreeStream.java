@@ -1,0 +1,93 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+
+/** A stream: payloads by id, and a small header. Both mean nothing to the tree. */
+public final class TreeStream extends StoredCollection<TreeStream.Item> {
+  /** Both numbers are unsigned. */
+  public record Id(long millis, long sequence) implements Comparable<Id> {
+    public static final Id MIN = new Id(0, 0);
+    public static final Id MAX = new Id(-1, -1);
+
+    @Override
+    public int compareTo(Id other) {
+      int byTime = Long.compareUnsigned(millis, other.millis);
+      return byTime != 0 ? byTime : Long.compareUnsigned(sequence, other.sequence);
+    }
+
+    @Override
+    public String toString() {
+      return Long.toUnsignedString(millis) + "-" + Long.toUnsignedString(sequence);
+    }
+  }
+
+  public record Item(Id id, ByteString payload) {}
+
+  TreeStream(PageStore store) {
+    super(new Tree(store, 0, Order.KEY), TreeStream::item);
+  }
+
+  public static TreeStream open(KeyView view, ByteString key) {
+    return new TreeStream(PageStore.open(view, key, KeyType.STREAM, PageSizes.STANDARD));
+  }
+
+  /** An empty collection that replaces the key, with its expiry, when it is saved. */
+  public static TreeStream replacing(KeyView view, ByteString key) {
+    return new TreeStream(PageStore.replacing(view, key, KeyType.STREAM));
+  }
+
+  /** Empty in a new stream. */
+  public ByteString header() {
+    return store.root.header;
+  }
+
+  public void header(ByteString header) {
+    store.root.header = header;
+    store.markRootChanged();
+  }
+
+  /**
+   * @param id above all others
+   */
+  public void append(Id id, ByteString payload) {
+    byte[] key = key(id);
+    tree.put(tree.find(key), key, payload);
+  }
+
+  public boolean remove(Id id) {
+    return tree.remove(tree.find(key(id)));
+  }
+
+  public long countBelow(Id id, boolean orEqual) {
+    if (id.equals(orEqual ? Id.MAX : Id.MIN)) {
+      return orEqual ? size() : 0;
+    }
+    TreePath path = tree.find(key(id));
+    return path.rank() + (orEqual && path.found ? 1 : 0);
+  }
+
+  /** Reads only the leaves at the ends of the range. */
+  public void removeRange(long from, long to) {
+    cut(from, to);
+  }
+
+  @Override
+  void restore(Item item) {
+    append(item.id(), item.payload());
+  }
+
+  private static byte[] key(Id id) {
+    byte[] key = new byte[2 * Long.BYTES];
+    PageBytes.putFixed(key, 0, Long.BYTES, id.millis());
+    PageBytes.putFixed(key, Long.BYTES, Long.BYTES, id.sequence());
+    return key;
+  }
+
+  private static Item item(Page leaf, int index) {
+    long millis = leaf.keyNumber(index, 0, Long.BYTES);
+    long sequence = leaf.keyNumber(index, Long.BYTES, Long.BYTES);
+    return new Item(new Id(millis, sequence), leaf.value(index));
+  }
+}

@@ -1,0 +1,114 @@
+package dev.flotilla.redis.tree;
+
+/**
+ * One pass over a range of ranks. From the first page that is missing it visits nothing more, and
+ * only notes the pages that follow.
+ */
+final class TreeWalk {
+  /** A search first reads this many pages ahead, and then three times what it has passed. */
+  private static final int FIRST_WINDOW_PAGES = 16;
+
+  private static final int WINDOW_GROWTH = 3;
+
+  @FunctionalInterface
+  interface EntryVisitor {
+    /** False ends the walk. */
+    boolean visit(long rank, Page leaf, int index);
+  }
+
+  private final Tree tree;
+  private final long from;
+  private final long to;
+  private final EntryVisitor visitor;
+  private boolean backwards;
+  private boolean mayEndEarly;
+  private ReadAhead ahead = ReadAhead.NONE;
+
+  /** The walk ends with the leaf in which it has passed this many bytes. */
+  private long maxBytes = Long.MAX_VALUE;
+
+  private long passedBytes;
+  private boolean missed;
+
+  TreeWalk(Tree tree, long from, long to, EntryVisitor visitor) {
+    this.tree = tree;
+    this.from = from;
+    this.to = to;
+    this.visitor = visitor;
+  }
+
+  /** For a visitor that takes the whole range. */
+  void all(ReadAhead neighbours) {
+    ahead = neighbours;
+    run();
+  }
+
+  void upTo(long bytes) {
+    maxBytes = bytes;
+    run();
+  }
+
+  /** For a visitor that may soon find what it looks for. */
+  void search(boolean descending) {
+    backwards = descending;
+    mayEndEarly = true;
+    run();
+  }
+
+  private void run() {
+    if (from < to) {
+      walk(tree.top(), 0);
+    }
+  }
+
+  private boolean walk(Page page, long base) {
+    if (page.isLeaf()) {
+      passedBytes += page.length();
+      return missed || visit(page, base);
+    }
+    long edge = backwards ? base + page.elements() : base;
+    for (int i = 0; i < page.count(); i++) {
+      int index = backwards ? page.count() - 1 - i : i;
+      long elements = page.childElements(index);
+      long start = backwards ? edge - elements : edge;
+      edge = backwards ? start : start + elements;
+      if (start >= to || start + elements <= from) {
+        continue;
+      }
+      if (passedBytes >= maxBytes) {
+        return false;
+      }
+      Page child = tree.store.peek(page, index);
+      if (child == null) {
+        miss(page, index, start);
+      } else if (!walk(child, start)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void miss(Page parent, int index, long start) {
+    if (mayEndEarly && !missed) {
+      long window = (long) FIRST_WINDOW_PAGES * tree.store.sizes.pageBytes();
+      maxBytes = passedBytes + Math.max(window, WINDOW_GROWTH * passedBytes);
+    }
+    missed = true;
+    passedBytes += parent.childBytes(index);
+    if (start <= from || start + parent.childElements(index) >= to) {
+      ahead.around(tree.store, parent, index);
+    }
+  }
+
+  private boolean visit(Page leaf, long base) {
+    int first = (int) Math.max(0, from - base);
+    int end = (int) Math.min(leaf.count(), to - base);
+    for (int i = first; i < end; i++) {
+      int index = backwards ? end - 1 - (i - first) : i;
+      if (!visitor.visit(base + index, leaf, index)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

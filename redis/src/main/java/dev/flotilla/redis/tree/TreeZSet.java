@@ -1,0 +1,168 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A sorted set: one tree finds a member's score, and one orders the members. No score is NaN. */
+public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
+  /** How many further members' pages a pop has read when it lacks one. */
+  private static final int POP_AHEAD = 64;
+
+  private static final ByteString NEGATIVE_ZERO = ByteString.copyFrom(new byte[] {1});
+
+  public record Scored(ByteString member, double score) {}
+
+  private final Tree members;
+
+  TreeZSet(PageStore store) {
+    super(new Tree(store, 1, Order.KEY), TreeZSet::scored);
+    members = new Tree(store, 0, Order.HASH);
+  }
+
+  public static TreeZSet open(KeyView view, ByteString key) {
+    return new TreeZSet(PageStore.open(view, key, KeyType.ZSET, PageSizes.STANDARD));
+  }
+
+  /** An empty collection that replaces the key, with its expiry, when it is saved. */
+  public static TreeZSet replacing(KeyView view, ByteString key) {
+    return new TreeZSet(PageStore.replacing(view, key, KeyType.ZSET));
+  }
+
+  public @Nullable Double score(ByteString member) {
+    return members.find(member.toByteArray()).read(TreeZSet::storedScore);
+  }
+
+  /** Returns the score before, or null if the member is new. */
+  public @Nullable Double put(ByteString member, double score) {
+    byte[] name = member.toByteArray();
+    TreePath path = members.find(name);
+    Double before = path.read(TreeZSet::storedScore);
+    if (before != null) {
+      if (before == score) {
+        return before;
+      }
+      tree.remove(tree.find(key(before, member)));
+    }
+    long bits = Double.doubleToLongBits(score);
+    members.put(path, name, ByteString.copyFrom(PageBytes.ofFixed(Long.BYTES, bits)));
+    byte[] key = key(score, member);
+    tree.put(tree.find(key), key, bits == Long.MIN_VALUE ? NEGATIVE_ZERO : ByteString.EMPTY);
+    return before;
+  }
+
+  public boolean remove(ByteString member) {
+    TreePath path = members.find(member.toByteArray());
+    Double score = path.read(TreeZSet::storedScore);
+    if (score != null) {
+      tree.remove(tree.find(key(score, member)));
+    }
+    return members.remove(path);
+  }
+
+  /** -1 if the member is absent. */
+  public long rank(ByteString member) {
+    Double score = score(member);
+    return score == null ? -1 : tree.find(key(score, member)).rank();
+  }
+
+  public long countBelow(double score, boolean orEqual) {
+    if (score == (orEqual ? Double.POSITIVE_INFINITY : Double.NEGATIVE_INFINITY)) {
+      return orEqual ? size() : 0;
+    }
+    return tree.find(PageBytes.ofFixed(Long.BYTES, sortable(score) + (orEqual ? 1 : 0))).rank();
+  }
+
+  /** Counts among the members with the lowest score, which for a range by name should be all. */
+  public long countBelow(ByteString member, boolean orEqual) {
+    Scored first = tree.at(0, ReadAhead.NONE).read(TreeZSet::scored);
+    if (first == null) {
+      return 0;
+    }
+    TreePath path = tree.find(key(first.score(), member));
+    return path.rank() + (orEqual && path.found ? 1 : 0);
+  }
+
+  public void removeRange(long from, long to) {
+    long end = Math.min(to, size());
+    if (!rebuildWithout(from, end)) {
+      removeKnown(from, end, reader.range(from, end, ReadAhead.POP));
+    }
+  }
+
+  /** Removes a range and returns it. */
+  public List<Scored> poll(long from, long to) {
+    long end = Math.min(to, size());
+    List<Scored> range = reader.range(from, end, ReadAhead.POP);
+    if (!rebuildWithout(from, end)) {
+      removeKnown(from, end, range);
+    }
+    return range;
+  }
+
+  /**
+   * @param cursor 0, or that of the step before
+   * @param count a hint, at least 1
+   */
+  public Slice<Scored> scan(long cursor, long count) {
+    if (members.top().isLeaf() && cursor == 0) {
+      // Redis returns a small set in its order.
+      return new Slice<>(0, all());
+    }
+    return new TreeReader<>(members, (leaf, i) -> new Scored(leaf.key(i), storedScore(leaf, i)))
+        .scan(cursor, count);
+  }
+
+  @Override
+  void restore(Scored scored) {
+    put(scored.member(), scored.score());
+  }
+
+  private void removeKnown(long from, long to, List<Scored> range) {
+    boolean missed = false;
+    for (Scored scored : range) {
+      missed |= !members.remove(members.find(scored.member().toByteArray()));
+    }
+    if (missed) {
+      readAheadOfPop(from, to);
+    }
+    tree.removeRange(from, to);
+  }
+
+  /** The members that the next pops take lie all over the other tree. */
+  private void readAheadOfPop(long from, long to) {
+    List<Scored> next = List.of();
+    if (from == 0) {
+      next = reader.piece(to, to + POP_AHEAD);
+    } else if (to == size()) {
+      next = reader.piece(Math.max(0, from - POP_AHEAD), from);
+    }
+    for (Scored scored : next) {
+      members.find(scored.member().toByteArray());
+    }
+  }
+
+  private static byte[] key(double score, ByteString member) {
+    byte[] key = new byte[Long.BYTES + member.size()];
+    PageBytes.putFixed(key, 0, Long.BYTES, sortable(score));
+    member.copyTo(key, Long.BYTES);
+    return key;
+  }
+
+  private static long sortable(double score) {
+    long bits = score == 0 ? 0 : Double.doubleToLongBits(score);
+    return bits < 0 ? ~bits : bits ^ Long.MIN_VALUE;
+  }
+
+  private static double storedScore(Page leaf, int index) {
+    return Double.longBitsToDouble(leaf.valueNumber(index));
+  }
+
+  private static Scored scored(Page leaf, int index) {
+    long sortable = leaf.keyNumber(index, 0, Long.BYTES);
+    double score = Double.longBitsToDouble(sortable < 0 ? sortable ^ Long.MIN_VALUE : ~sortable);
+    return new Scored(leaf.keyFrom(index, Long.BYTES), leaf.valueLength(index) > 0 ? -0.0 : score);
+  }
+}

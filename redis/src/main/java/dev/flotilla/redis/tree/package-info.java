@@ -1,0 +1,55 @@
+/**
+ * Redis's collections, stored as B+trees with counts. The root is the key's value, and every other
+ * page is a part of the key.
+ *
+ * <p>A command opens a {@link dev.flotilla.redis.tree.StoredCollection}, works on its own copies of
+ * the pages, and saves it. Nothing here waits for a page. An operation that lacks one notes it in
+ * the view, which discards the run, and answers as if the elements were absent. So one round finds
+ * all missing pages of a level, and the rounds grow with the depth of the tree.
+ *
+ * <p>Pages that outgrow their size are split, empty ones are removed, and none are merged. A root
+ * with one child takes that child's place.
+ *
+ * <h2>Format 1</h2>
+ *
+ * Lengths and the fields marked with * are unsigned varints. Other numbers are big-endian.
+ *
+ * <pre>
+ * root    = 0x01  length header  length seed  numbers  tree...
+ * numbers = next*  ranges*  (first* count*)...     the part numbers that are not in use
+ * tree    = height(1)  length entry...             a leaf has the height 0
+ * part    = 0x01  stamp(8)  height(1)  entry...
+ * entry   = length key  length value
+ * </pre>
+ *
+ * The header belongs to a stream. The seed has 8 bytes, or none until a hash is first needed.
+ *
+ * <p>An entry of an inner page names a child. Its value is {@code number(6) elements(5) bytes(6)
+ * stamp(8)}, where the bytes are those of all leaves below. The child repeats the stamp, which is
+ * random and changes with each write. The entry's key separates the child from those before it, and
+ * means nothing in a page's first entry. A page has neither a count nor offsets, so a change
+ * touches only the stamp and its own entry.
+ *
+ * <table>
+ *   <caption>The entries of leaves</caption>
+ *   <tr><th>tree<th>key<th>value<th>order
+ *   <tr><td>list<td>none<td>element<td>position
+ *   <tr><td>hash<td>field<td>value<td>hash
+ *   <tr><td>set<td>member<td>none<td>hash
+ *   <tr><td>sorted set, first<td>member<td>score(8), in IEEE 754<td>hash
+ *   <tr><td>sorted set, second<td>score(8) member<td>0x01 for the score -0, else none<td>key
+ *   <tr><td>stream<td>milliseconds(8) sequence(8)<td>payload<td>key
+ * </table>
+ *
+ * <p>The hash is the upper 53 bits of the key's XXH3-64 with the seed, and a separator is such a
+ * hash in 7 bytes. Within a leaf the entries stay in the order of insertion.
+ *
+ * <p>Keys compare as unsigned bytes. For that a score has its sign bit flipped, or all bits if it
+ * is negative. A separator is the shortest prefix that tells two neighbours apart, but has at most
+ * 128 bytes. A key that begins with a separator of that length is compared with the child's first
+ * element instead.
+ */
+@NullMarked
+package dev.flotilla.redis.tree;
+
+import org.jspecify.annotations.NullMarked;
