@@ -5,6 +5,8 @@ import dev.flotilla.redis.keys.ExpiryCommands;
 import dev.flotilla.redis.string.StringCommands;
 
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.hash.HashCommands;
+import dev.flotilla.redis.set.SetCommands;
 
 /** Names every family of commands. */
 public final class RedisCommands {
@@ -19,6 +21,8 @@ public final class RedisCommands {
     ExpiryCommands.register(table);
 
     // Collections
+    HashCommands.register(table);
+    SetCommands.register(table);
 
     // Scripts
 

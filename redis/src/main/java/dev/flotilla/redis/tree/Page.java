@@ -256,7 +256,7 @@ final class Page {
   }
 
   private long field(int index, int from, int to) {
-    return PageBytes.fixed(data, starts[index + 1] - from, from - to);
+    return PageBytes.longAt(data, starts[index + 1] - from) >>> 8 * (Long.BYTES - (from - to));
   }
 
   /** Makes room for an entry, and returns its offset. */

@@ -1,13 +1,23 @@
 package dev.flotilla.redis.tree;
 
 import dev.flotilla.redis.view.CommandError;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 
 /** The numbers of the page format. */
 final class PageBytes {
   static final byte FORMAT = 1;
   static final byte[] NONE = new byte[0];
 
+  private static final VarHandle LONGS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
   private PageBytes() {}
+
+  static long longAt(byte[] bytes, int offset) {
+    return (long) LONGS.get(bytes, offset);
+  }
 
   static long fixed(byte[] bytes, int offset, int width) {
     long value = 0;

@@ -1,6 +1,11 @@
 package dev.flotilla.redis.tree;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.view.CommandError;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
@@ -25,13 +30,39 @@ public final class Picks {
     Map<Long, Long> moved = new HashMap<>();
     for (int i = 0; i < ranks.length; i++) {
       if (count < 0) {
-        ranks[i] = random.nextLong(size);
+        ranks[i] = below(random, size);
       } else {
-        long place = random.nextLong(i, size);
+        long place = i + below(random, size - i);
         ranks[i] = moved.getOrDefault(place, place);
         moved.put(place, moved.getOrDefault((long) i, (long) i));
       }
     }
     return ranks;
+  }
+
+  /**
+   * Reads the count of HRANDFIELD or ZRANDMEMBER, which only this option may follow.
+   *
+   * @param arguments at least three
+   */
+  public static long count(List<ByteString> arguments, String option) {
+    long count = Arguments.integer(arguments.get(2), -Long.MAX_VALUE, Long.MAX_VALUE);
+    if (arguments.size() > 3) {
+      if (arguments.size() > 4 || !Arguments.is(arguments.get(3), option)) {
+        throw Errors.syntax();
+      }
+      if (Math.abs(count) > Long.MAX_VALUE / 2) {
+        throw new CommandError("ERR value is out of range");
+      }
+    }
+    return count;
+  }
+
+  /**
+   * A remainder would jump elsewhere when the size changes between two runs of a command. A
+   * fraction of the size stays near the pages that have been read for it.
+   */
+  private static long below(RandomGenerator random, long bound) {
+    return Math.unsignedMultiplyHigh(random.nextLong(), bound);
   }
 }

@@ -5,6 +5,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.random.RandomGenerator;
 
 /**
  * A collection as one command sees it. An absent key is an empty collection. Changes reach the view
@@ -18,6 +19,8 @@ public abstract sealed class StoredCollection<T>
     permits TreeList, TreeHash, TreeMembers, TreeZSet, TreeStream {
   /** When more pages than this go and fewer stay, the collection is written anew. */
   private static final int REBUILD_PAGES = 256;
+
+  private static final long MAX_WRITTEN_BYTES = 4 << 20;
 
   final PageStore store;
 
@@ -45,6 +48,17 @@ public abstract sealed class StoredCollection<T>
               + " bytes (limits.value-bytes)");
     }
     return element;
+  }
+
+  /**
+   * Refuses a collection that is to be written whole before the work for it is done.
+   *
+   * @throws LimitExceeded if one transaction cannot write so many bytes
+   */
+  public static void requireWritable(long bytes) {
+    if (bytes > MAX_WRITTEN_BYTES) {
+      throw new LimitExceeded("ERR the collection exceeds the limit of 4 MiB that one command writes");
+    }
   }
 
   /** Whether the key was present when it was opened. */
@@ -87,6 +101,15 @@ public abstract sealed class StoredCollection<T>
   /** The elements with these ranks, which may repeat. */
   public final List<T> at(long[] ranks) {
     return reader.at(ranks);
+  }
+
+  /**
+   * Random elements.
+   *
+   * @param count up to this many different ones; if it is negative, exactly so many that may repeat
+   */
+  public final List<T> pick(RandomGenerator random, long count) {
+    return count >= size() ? all() : at(Picks.ranks(random, size(), count));
   }
 
   /** Writes the changes, if there are any. The key of an empty collection goes, except a stream's. */

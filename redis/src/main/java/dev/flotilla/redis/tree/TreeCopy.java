@@ -10,9 +10,6 @@ import java.util.List;
 
 /** Copies a key with its parts. The pages keep their numbers and stamps. */
 public final class TreeCopy {
-  /** What a transaction can write. A larger collection is refused before it is read. */
-  private static final long MAX_BYTES = 4 << 20;
-
   private TreeCopy() {}
 
   /**
@@ -33,10 +30,7 @@ public final class TreeCopy {
       for (Page top : store.root.tops) {
         bytes += top.leafBytes();
       }
-      if (bytes > MAX_BYTES) {
-        throw new LimitExceeded(
-            "ERR copying the collection exceeds the limit of 4 MiB that one command writes");
-      }
+      StoredCollection.requireWritable(bytes);
       for (Page top : store.root.tops) {
         collect(store, top, pages);
       }

@@ -1,0 +1,206 @@
+package dev.flotilla.redis.hash;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.CollectionScan;
+import dev.flotilla.redis.tree.Picks;
+import dev.flotilla.redis.view.CommandContext;
+import java.util.ArrayList;
+import java.util.List;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.syntax.LongDouble;
+import dev.flotilla.redis.tree.ReplyLimit;
+import dev.flotilla.redis.tree.TreeHash;
+import dev.flotilla.redis.tree.TreeHash.Field;
+import dev.flotilla.redis.view.CommandError;
+import java.util.function.Function;
+
+/** The family of hashes. */
+public final class HashCommands {
+  private HashCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.HASH)
+        .add("HSET key field value [field value ...]", -4, FIRST, "Sets fields, and counts the new ones.", HashCommands::hset, WRITE, DENYOOM, FAST)
+        .add("HMSET key field value [field value ...]", -4, FIRST, "Sets fields.", HashCommands::hmset, WRITE, DENYOOM, FAST)
+        .add("HSETNX key field value", 4, FIRST, "Sets a field if it is absent.", HashCommands::hsetnx, WRITE, DENYOOM, FAST)
+        .add("HDEL key field [field ...]", -3, FIRST, "Removes fields.", HashCommands::hdel, WRITE, FAST)
+        .add("HINCRBY key field increment", 4, FIRST, "Adds to a field's integer.", HashCommands::hincrby, WRITE, DENYOOM, FAST)
+        .add("HINCRBYFLOAT key field increment", 4, FIRST, "Adds to a field's number.", HashCommands::hincrbyfloat, WRITE, DENYOOM, FAST)
+        .add("HGET key field", 3, FIRST, "Returns a field's value.", HashCommands::hget, READONLY, FAST)
+        .add("HMGET key field [field ...]", -3, FIRST, "Returns the values of fields.", HashCommands::hmget, READONLY, FAST)
+        .add("HEXISTS key field", 3, FIRST, "Tells whether a field is present.", HashCommands::hexists, READONLY, FAST)
+        .add("HSTRLEN key field", 3, FIRST, "Returns the length of a field's value.", HashCommands::hstrlen, READONLY, FAST)
+        .add("HLEN key", 2, FIRST, "Counts the fields.", HashCommands::hlen, READONLY, FAST)
+        .add("HGETALL key", 2, FIRST, "Returns all fields and their values.", HashCommands::hgetall, READONLY)
+        .add("HKEYS key", 2, FIRST, "Returns all fields.", HashCommands::hkeys, READONLY)
+        .add("HVALS key", 2, FIRST, "Returns all values.", HashCommands::hvals, READONLY)
+        .add("HRANDFIELD key [count [WITHVALUES]]", -2, FIRST, "Returns random fields.", HashCommands::hrandfield, READONLY)
+        .add("HSCAN key cursor [MATCH pattern] [COUNT count]", -3, FIRST, "Returns the next fields and their values.", HashCommands::hscan, READONLY);
+  }
+
+  private static TreeHash open(CommandContext context, List<ByteString> arguments) {
+    return TreeHash.open(context, arguments.get(1));
+  }
+
+  private static Reply hset(CommandContext context, List<ByteString> arguments) {
+    return Reply.integer(setAll(context, arguments, "hset"));
+  }
+
+  private static Reply hmset(CommandContext context, List<ByteString> arguments) {
+    setAll(context, arguments, "hmset");
+    return Reply.OK;
+  }
+
+  private static long setAll(CommandContext context, List<ByteString> arguments, String command) {
+    if (arguments.size() % 2 != 0) {
+      throw Errors.arity(command);
+    }
+    TreeHash hash = open(context, arguments);
+    long added = 0;
+    for (int i = 2; i < arguments.size(); i += 2) {
+      added += put(context, hash, arguments.get(i), arguments.get(i + 1)) ? 1 : 0;
+    }
+    hash.save();
+    return added;
+  }
+
+  private static boolean put(CommandContext context, TreeHash hash, ByteString field, ByteString value) {
+    return hash.put(requireStorable(context, field), requireStorable(context, value));
+  }
+
+  private static Reply hsetnx(CommandContext context, List<ByteString> arguments) {
+    TreeHash hash = open(context, arguments);
+    if (hash.get(arguments.get(2)) != null) {
+      return Reply.ZERO;
+    }
+    put(context, hash, arguments.get(2), arguments.get(3));
+    hash.save();
+    return Reply.ONE;
+  }
+
+  private static Reply hdel(CommandContext context, List<ByteString> arguments) {
+    TreeHash hash = open(context, arguments);
+    long removed = 0;
+    for (int i = 2; i < arguments.size(); i++) {
+      removed += hash.remove(arguments.get(i)) ? 1 : 0;
+    }
+    hash.save();
+    return Reply.integer(removed);
+  }
+
+  private static Reply hincrby(CommandContext context, List<ByteString> arguments) {
+    long increment = Arguments.integer(arguments.get(3));
+    TreeHash hash = open(context, arguments);
+    ByteString text = hash.get(arguments.get(2));
+    long old = text == null ? 0 : Arguments.integer(text, "ERR hash value is not an integer");
+    long sum = old + increment;
+    if (increment < 0 ? sum > old : sum < old) {
+      throw new CommandError(Errors.OVERFLOW);
+    }
+    put(context, hash, arguments.get(2), Integers.format(sum));
+    hash.save();
+    return Reply.integer(sum);
+  }
+
+  private static Reply hincrbyfloat(CommandContext context, List<ByteString> arguments) {
+    LongDouble increment = Arguments.longDouble(arguments.get(3), Errors.NOT_A_FLOAT);
+    if (increment.isInfinite()) {
+      throw new CommandError("ERR value is NaN or Infinity");
+    }
+    TreeHash hash = open(context, arguments);
+    ByteString text = hash.get(arguments.get(2));
+    LongDouble old = text == null ? LongDouble.ZERO : Arguments.longDouble(text, "ERR hash value is not a float");
+    LongDouble sum = old.plus(increment);
+    if (sum.isInfinite()) {
+      throw new CommandError(Errors.NOT_FINITE);
+    }
+    ByteString result = sum.format();
+    put(context, hash, arguments.get(2), result);
+    hash.save();
+    return Reply.bulk(result);
+  }
+
+  private static Reply hget(CommandContext context, List<ByteString> arguments) {
+    return Reply.bulk(open(context, arguments).get(arguments.get(2)));
+  }
+
+  private static Reply hmget(CommandContext context, List<ByteString> arguments) {
+    TreeHash hash = open(context, arguments);
+    List<Reply> values = new ArrayList<>(arguments.size() - 2);
+    long bytes = 0;
+    for (int i = 2; i < arguments.size(); i++) {
+      ByteString value = hash.get(arguments.get(i));
+      bytes += value == null ? 0 : value.size();
+      ReplyLimit.require(arguments.size() - 2, bytes);
+      values.add(Reply.bulk(value));
+    }
+    return Reply.array(values);
+  }
+
+  private static Reply hexists(CommandContext context, List<ByteString> arguments) {
+    return Reply.flag(open(context, arguments).get(arguments.get(2)) != null);
+  }
+
+  private static Reply hstrlen(CommandContext context, List<ByteString> arguments) {
+    ByteString value = open(context, arguments).get(arguments.get(2));
+    return Reply.integer(value == null ? 0 : value.size());
+  }
+
+  private static Reply hlen(CommandContext context, List<ByteString> arguments) {
+    return Reply.integer(open(context, arguments).size());
+  }
+
+  private static Reply hgetall(CommandContext context, List<ByteString> arguments) {
+    return Reply.map(flatten(open(context, arguments).all()));
+  }
+
+  private static Reply hkeys(CommandContext context, List<ByteString> arguments) {
+    return column(open(context, arguments).all(), Field::name);
+  }
+
+  private static Reply hvals(CommandContext context, List<ByteString> arguments) {
+    return column(open(context, arguments).all(), Field::value);
+  }
+
+  private static Reply hrandfield(CommandContext context, List<ByteString> arguments) {
+    long count = arguments.size() == 2 ? 1 : Picks.count(arguments, "WITHVALUES");
+    List<Field> picked = open(context, arguments).pick(context.random(), count);
+    return switch (arguments.size()) {
+      case 2 -> picked.isEmpty() ? Reply.NULL : Reply.bulk(picked.getFirst().name());
+      case 3 -> column(picked, Field::name);
+      default -> Reply.pairs(flatten(picked));
+    };
+  }
+
+  private static Reply hscan(CommandContext context, List<ByteString> arguments) {
+    CollectionScan scan = new CollectionScan(arguments);
+    TreeHash hash = open(context, arguments);
+    return scan.reply(hash, hash::scan, Field::name, Field::value);
+  }
+
+  private static List<Reply> flatten(List<Field> fields) {
+    List<Reply> flat = new ArrayList<>(2 * fields.size());
+    for (Field field : fields) {
+      flat.add(Reply.bulk(field.name()));
+      flat.add(Reply.bulk(field.value()));
+    }
+    return flat;
+  }
+
+  private static Reply column(List<Field> fields, Function<Field, ByteString> part) {
+    return Reply.array(fields.stream().map(field -> Reply.bulk(part.apply(field))).toList());
+  }
+}

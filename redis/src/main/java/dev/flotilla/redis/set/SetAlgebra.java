@@ -1,0 +1,156 @@
+package dev.flotilla.redis.set;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.ALL;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.ReplyLimit;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.TreeMembers;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.CommandHandler;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Unions, intersections and differences of sets. */
+final class SetAlgebra {
+  /** An intersection with a limit reads at least so many members, and then four times as many. */
+  private static final long FIRST_WINDOW = 256;
+
+  private static final long WINDOW_GROWTH = 4;
+
+  @FunctionalInterface
+  private interface Operation {
+    List<ByteString> apply(CommandContext context, List<ByteString> keys);
+  }
+
+  private SetAlgebra() {}
+
+  static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.SET)
+        .add("SUNION key [key ...]", -2, ALL, "Returns the members of any of the sets.", returning(SetAlgebra::union), READONLY)
+        .add("SINTER key [key ...]", -2, ALL, "Returns the members that all sets have.", returning(SetAlgebra::intersection), READONLY)
+        .add("SDIFF key [key ...]", -2, ALL, "Returns the members that only the first set has.", returning(SetAlgebra::difference), READONLY)
+        .add("SUNIONSTORE destination key [key ...]", -3, ALL, "Stores the members of any of the sets.", storing(SetAlgebra::union), WRITE, DENYOOM)
+        .add("SINTERSTORE destination key [key ...]", -3, ALL, "Stores the members that all sets have.", storing(SetAlgebra::intersection), WRITE, DENYOOM)
+        .add("SDIFFSTORE destination key [key ...]", -3, ALL, "Stores the members that only the first set has.", storing(SetAlgebra::difference), WRITE, DENYOOM)
+        .add("SINTERCARD numkeys key [key ...] [LIMIT limit]", -3, KeyPositions.counted(1), "Counts the members that all sets have.", SetAlgebra::sintercard, READONLY);
+  }
+
+  private static CommandHandler returning(Operation operation) {
+    return (context, arguments) ->
+        Members.reply(operation.apply(context, arguments.subList(1, arguments.size())));
+  }
+
+  private static CommandHandler storing(Operation operation) {
+    return (context, arguments) -> {
+      List<ByteString> members = operation.apply(context, arguments.subList(2, arguments.size()));
+      StoredCollection.requireWritable(members.stream().mapToLong(ByteString::size).sum());
+      TreeMembers destination = TreeMembers.replacing(context, arguments.get(1));
+      members.forEach(destination::add);
+      destination.save();
+      return Reply.integer(members.size());
+    };
+  }
+
+  private static Reply sintercard(CommandContext context, List<ByteString> arguments) {
+    long keys = Arguments.integer(arguments.get(1), 1, Long.MAX_VALUE, "ERR numkeys should be greater than 0");
+    if (keys > arguments.size() - 2) {
+      throw new CommandError("ERR Number of keys can't be greater than number of args");
+    }
+    int options = 2 + (int) keys;
+    long limit = 0;
+    for (int i = options; i < arguments.size(); i += 2) {
+      if (i + 1 == arguments.size() || !Arguments.is(arguments.get(i), "LIMIT")) {
+        throw Errors.syntax();
+      }
+      limit = Arguments.integer(arguments.get(i + 1), 0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
+    }
+    return Reply.integer(
+        intersection(context, arguments.subList(2, options), limit == 0 ? Long.MAX_VALUE : limit).size());
+  }
+
+  /** Checks the type of every key, and opens a key that is named twice only once. */
+  private static List<TreeMembers> open(CommandContext context, List<ByteString> keys) {
+    return keys.stream().distinct().map(key -> TreeMembers.open(context, key)).toList();
+  }
+
+  private static List<ByteString> union(CommandContext context, List<ByteString> keys) {
+    List<TreeMembers> sets = open(context, keys);
+    ReplyLimit.require(
+        sets.stream().mapToLong(TreeMembers::size).sum(),
+        sets.stream().mapToLong(TreeMembers::bytes).sum());
+    Set<ByteString> members = new LinkedHashSet<>();
+    for (TreeMembers set : sets) {
+      members.addAll(set.all());
+    }
+    return List.copyOf(members);
+  }
+
+  private static List<ByteString> difference(CommandContext context, List<ByteString> keys) {
+    List<TreeMembers> sets = open(context, keys);
+    if (keys.lastIndexOf(keys.getFirst()) > 0) {
+      return List.of();
+    }
+    Set<ByteString> members = new LinkedHashSet<>(sets.getFirst().all());
+    for (TreeMembers other : sets.subList(1, sets.size())) {
+      if (other.size() < members.size()) {
+        other.all().forEach(members::remove);
+      } else {
+        members.removeIf(other::contains);
+      }
+    }
+    return List.copyOf(members);
+  }
+
+  private static List<ByteString> intersection(CommandContext context, List<ByteString> keys) {
+    return intersection(context, keys, Long.MAX_VALUE);
+  }
+
+  private static List<ByteString> intersection(CommandContext context, List<ByteString> keys, long limit) {
+    List<TreeMembers> others = new ArrayList<>(open(context, keys));
+    others.sort(Comparator.comparingLong(TreeMembers::size));
+    TreeMembers smallest = others.removeFirst();
+    long size = smallest.size();
+    List<ByteString> common = new ArrayList<>();
+    long from = 0;
+    long to = Math.max(limit, FIRST_WINDOW);
+    while (from < size && common.size() < limit) {
+      ReplyLimit.require(Math.min(to, size), 0);
+      for (ByteString member : smallest.range(from, to)) {
+        if (common.size() < limit && isInAll(others, member)) {
+          common.add(member);
+        }
+      }
+      if (context.isDiscarded()) {
+        break;
+      }
+      from = to;
+      to = WINDOW_GROWTH * Math.min(to, size);
+    }
+    return common;
+  }
+
+  /** A set that lacks a page may have the member, so the pages of the next are read with it. */
+  private static boolean isInAll(List<TreeMembers> sets, ByteString member) {
+    for (TreeMembers set : sets) {
+      if (!set.contains(member) && !set.incomplete()) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

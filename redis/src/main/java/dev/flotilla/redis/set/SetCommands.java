@@ -1,0 +1,144 @@
+package dev.flotilla.redis.set;
+
+import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.CollectionScan;
+import dev.flotilla.redis.tree.Picks;
+import dev.flotilla.redis.view.CommandContext;
+import java.util.ArrayList;
+import java.util.List;
+import dev.flotilla.redis.tree.TreeMembers;
+import java.util.function.Function;
+
+/** The family of sets, and those of its commands that deal with single members. */
+public final class SetCommands {
+  private SetCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.SET)
+        .add("SADD key member [member ...]", -3, FIRST, "Adds members.", SetCommands::sadd, WRITE, DENYOOM, FAST)
+        .add("SREM key member [member ...]", -3, FIRST, "Removes members.", SetCommands::srem, WRITE, FAST)
+        .add("SPOP key [count]", -2, FIRST, "Removes and returns random members.", SetCommands::spop, WRITE, FAST)
+        .add("SMOVE source destination member", 4, FIRST_TWO, "Moves a member to another set.", SetCommands::smove, WRITE, FAST)
+        .add("SCARD key", 2, FIRST, "Counts the members.", SetCommands::scard, READONLY, FAST)
+        .add("SISMEMBER key member", 3, FIRST, "Tells whether a member is present.", SetCommands::sismember, READONLY, FAST)
+        .add("SMISMEMBER key member [member ...]", -3, FIRST, "Tells which members are present.", SetCommands::smismember, READONLY, FAST)
+        .add("SMEMBERS key", 2, FIRST, "Returns all members.", SetCommands::smembers, READONLY)
+        .add("SRANDMEMBER key [count]", -2, FIRST, "Returns random members.", SetCommands::srandmember, READONLY)
+        .add("SSCAN key cursor [MATCH pattern] [COUNT count]", -3, FIRST, "Returns the next members.", SetCommands::sscan, READONLY);
+    SetAlgebra.register(table);
+  }
+
+  private static TreeMembers open(CommandContext context, List<ByteString> arguments) {
+    return TreeMembers.open(context, arguments.get(1));
+  }
+
+  private static Reply sadd(CommandContext context, List<ByteString> arguments) {
+    TreeMembers set = open(context, arguments);
+    long added = 0;
+    for (int i = 2; i < arguments.size(); i++) {
+      added += set.add(requireStorable(context, arguments.get(i))) ? 1 : 0;
+    }
+    set.save();
+    return Reply.integer(added);
+  }
+
+  private static Reply srem(CommandContext context, List<ByteString> arguments) {
+    TreeMembers set = open(context, arguments);
+    long removed = 0;
+    for (int i = 2; i < arguments.size(); i++) {
+      removed += set.remove(arguments.get(i)) ? 1 : 0;
+    }
+    set.save();
+    return Reply.integer(removed);
+  }
+
+  private static Reply spop(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() > 3) {
+      throw Errors.syntax();
+    }
+    long count = arguments.size() == 2 ? 1 : Arguments.count(arguments.get(2));
+    TreeMembers set = open(context, arguments);
+    List<ByteString> picked = set.pick(context.random(), count);
+    if (count >= set.size()) {
+      set.clear();
+    } else {
+      picked.forEach(set::remove);
+    }
+    set.save();
+    return arguments.size() == 2 ? first(picked) : Members.reply(picked);
+  }
+
+  private static Reply smove(CommandContext context, List<ByteString> arguments) {
+    ByteString member = arguments.get(3);
+    TreeMembers source = open(context, arguments);
+    if (!source.exists()) {
+      return Reply.ZERO;
+    }
+    if (arguments.get(1).equals(arguments.get(2))) {
+      return Reply.flag(source.contains(member));
+    }
+    TreeMembers destination = TreeMembers.open(context, arguments.get(2));
+    // While the source lacks a page, go on to find those that the destination lacks.
+    if (!source.remove(member) && !source.incomplete()) {
+      return Reply.ZERO;
+    }
+    destination.add(member);
+    source.save();
+    destination.save();
+    return Reply.ONE;
+  }
+
+  private static Reply scard(CommandContext context, List<ByteString> arguments) {
+    return Reply.integer(open(context, arguments).size());
+  }
+
+  private static Reply sismember(CommandContext context, List<ByteString> arguments) {
+    return Reply.flag(open(context, arguments).contains(arguments.get(2)));
+  }
+
+  private static Reply smismember(CommandContext context, List<ByteString> arguments) {
+    TreeMembers set = open(context, arguments);
+    List<Reply> present = new ArrayList<>(arguments.size() - 2);
+    for (int i = 2; i < arguments.size(); i++) {
+      present.add(Reply.flag(set.contains(arguments.get(i))));
+    }
+    return Reply.array(present);
+  }
+
+  private static Reply smembers(CommandContext context, List<ByteString> arguments) {
+    return Members.reply(open(context, arguments).all());
+  }
+
+  private static Reply srandmember(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() > 3) {
+      throw Errors.syntax();
+    }
+    long count = arguments.size() == 2 ? 1 : Arguments.integer(arguments.get(2), -Long.MAX_VALUE, Long.MAX_VALUE);
+    List<ByteString> picked = open(context, arguments).pick(context.random(), count);
+    return arguments.size() == 2 ? first(picked) : Reply.bulks(picked);
+  }
+
+  private static Reply sscan(CommandContext context, List<ByteString> arguments) {
+    CollectionScan scan = new CollectionScan(arguments);
+    TreeMembers set = open(context, arguments);
+    return scan.reply(set, (cursor, count) -> Members.ordered(set.scan(cursor, count)), Function.identity(), null);
+  }
+
+  private static Reply first(List<ByteString> picked) {
+    return picked.isEmpty() ? Reply.NULL : Reply.bulk(picked.getFirst());
+  }
+}

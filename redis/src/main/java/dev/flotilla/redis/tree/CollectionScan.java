@@ -1,0 +1,83 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.view.CommandError;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** What HSCAN, SSCAN and ZSCAN share: {@code key cursor [MATCH pattern] [COUNT count]}. */
+public final class CollectionScan {
+  private static final long DEFAULT_COUNT = 10;
+
+  /** The scan method of a collection. */
+  @FunctionalInterface
+  public interface Step<T> {
+    Slice<T> scan(long cursor, long count);
+  }
+
+  private final List<ByteString> arguments;
+  private final long cursor;
+
+  /** Reads the cursor, whose error comes before that of a wrong type. */
+  public CollectionScan(List<ByteString> arguments) {
+    this.arguments = arguments;
+    this.cursor = cursor(arguments.get(2));
+  }
+
+  /** Reads a cursor as C's {@code strtoul} does, so it may be empty or have a sign. */
+  public static long cursor(ByteString argument) {
+    String text = argument.toString(StandardCharsets.ISO_8859_1);
+    try {
+      return text.startsWith("-") && !text.startsWith("-+")
+          ? -Long.parseUnsignedLong(text.substring(1))
+          : text.isEmpty() ? 0 : Long.parseUnsignedLong(text);
+    } catch (NumberFormatException notANumber) {
+      throw new CommandError("ERR invalid cursor");
+    }
+  }
+
+  /**
+   * @param name what the pattern is matched against
+   * @param value what follows each name in the reply, if anything
+   */
+  public <T> Reply reply(
+      StoredCollection<T> collection,
+      Step<T> step,
+      Function<T, ByteString> name,
+      @Nullable Function<T, ByteString> value) {
+    if (!collection.exists()) {
+      return Reply.array(Reply.bulk("0"), Reply.EMPTY_ARRAY);
+    }
+    long count = DEFAULT_COUNT;
+    Glob pattern = null;
+    for (int i = 3; i < arguments.size(); i += 2) {
+      switch (i + 1 < arguments.size() ? Arguments.keyword(arguments.get(i)) : "") {
+        case "MATCH" -> pattern = Glob.of(arguments.get(i + 1));
+        case "COUNT" -> count = Arguments.integer(arguments.get(i + 1));
+        default -> throw Errors.syntax();
+      }
+      if (count < 1) {
+        throw Errors.syntax();
+      }
+    }
+    Slice<T> slice = step.scan(cursor, count);
+    List<Reply> found = new ArrayList<>();
+    for (T item : slice.items()) {
+      if (pattern == null || pattern.matchesAll() || pattern.matches(name.apply(item))) {
+        found.add(Reply.bulk(name.apply(item)));
+        if (value != null) {
+          found.add(Reply.bulk(value.apply(item)));
+        }
+      }
+    }
+    return Reply.array(Reply.bulk(Integers.format(slice.cursor())), Reply.array(found));
+  }
+}
