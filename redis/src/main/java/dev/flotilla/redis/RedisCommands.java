@@ -1,5 +1,7 @@
 package dev.flotilla.redis;
 
+import dev.flotilla.redis.keys.KeyCommands;
+
 import dev.flotilla.redis.string.BitCommands;
 import dev.flotilla.redis.keys.ExpiryCommands;
 import dev.flotilla.redis.string.StringCommands;
@@ -18,6 +20,7 @@ public final class RedisCommands {
     // Strings and keys
     StringCommands.register(table);
     BitCommands.register(table);
+    KeyCommands.register(table);
     ExpiryCommands.register(table);
 
     // Collections

@@ -1,0 +1,130 @@
+package dev.flotilla.redis.keys;
+
+import dev.flotilla.redis.tree.TreeCopy;
+
+import dev.flotilla.redis.command.Arguments;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import java.util.List;
+import dev.flotilla.redis.view.NotReadYet;
+import dev.flotilla.redis.resp.Reply;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+
+/** The commands that find, delete, rename and copy keys. */
+public final class KeyCommands {
+  private static final Reply NONE = Reply.status("none");
+  private static final String SAME_KEY = "ERR source and destination objects are the same";
+
+  private KeyCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table.group(CommandGroup.GENERIC)
+        .add("DEL key [key ...]", -2, KeyPositions.ALL, "Deletes keys.", KeyCommands::delete, WRITE)
+        .add("UNLINK key [key ...]", -2, KeyPositions.ALL, "Deletes keys, as DEL does.", KeyCommands::delete, WRITE, FAST)
+        .add("EXISTS key [key ...]", -2, KeyPositions.ALL, "Counts the keys that are present.", KeyCommands::exists, READONLY, FAST)
+        .add("TOUCH key [key ...]", -2, KeyPositions.ALL, "Counts the keys that are present, as EXISTS does.", KeyCommands::exists, READONLY, FAST)
+        .add("TYPE key", 2, KeyPositions.FIRST, "Returns the type of a key.", KeyCommands::type, READONLY, FAST)
+        .add("RENAME key newkey", 3, KeyPositions.FIRST_TWO, "Renames a key, and replaces what had that name.", KeyCommands::rename, WRITE)
+        .add("RENAMENX key newkey", 3, KeyPositions.FIRST_TWO, "Renames a key if the new name is free.", KeyCommands::renamenx, WRITE, FAST)
+        .add("COPY source destination [DB destination-db] [REPLACE]", -3, KeyPositions.FIRST_TWO, "Copies a key with its expiry.", KeyCommands::copy, WRITE, DENYOOM)
+        .add("MOVE key db", 3, KeyPositions.FIRST, "Moves a key to another database.", KeyCommands::move, WRITE, FAST);
+  }
+
+  private static Reply delete(CommandContext context, List<ByteString> arguments) {
+    int count = 0;
+    for (int i = 1; i < arguments.size(); i++) {
+      count += context.delete(arguments.get(i)) ? 1 : 0;
+    }
+    return Reply.integer(count);
+  }
+
+  private static Reply exists(CommandContext context, List<ByteString> arguments) {
+    int count = 0;
+    for (int i = 1; i < arguments.size(); i++) {
+      count += context.get(arguments.get(i)) != null ? 1 : 0;
+    }
+    return Reply.integer(count);
+  }
+
+  private static Reply type(CommandContext context, List<ByteString> arguments) {
+    Item item = context.get(arguments.get(1));
+    return item == null ? NONE : Reply.status(item.type().redisName());
+  }
+
+  private static Reply rename(CommandContext context, List<ByteString> arguments) {
+    ByteString from = arguments.get(1);
+    ByteString to = arguments.get(2);
+    if (context.get(from) == null) {
+      throw Errors.noSuchKey();
+    }
+    if (!from.equals(to)) {
+      copyKey(context, from, context, to, true);
+      context.delete(from);
+    }
+    return Reply.OK;
+  }
+
+  private static Reply renamenx(CommandContext context, List<ByteString> arguments) {
+    ByteString from = arguments.get(1);
+    if (context.get(from) == null) {
+      throw Errors.noSuchKey();
+    }
+    return Reply.flag(copyKey(context, from, context, arguments.get(2), false) && context.delete(from));
+  }
+
+  private static Reply copy(CommandContext context, List<ByteString> arguments) {
+    int database = context.database();
+    boolean replace = false;
+    for (int i = 3; i < arguments.size(); i++) {
+      if (Arguments.is(arguments.get(i), "REPLACE")) {
+        replace = true;
+      } else if (Arguments.is(arguments.get(i), "DB") && i + 1 < arguments.size()) {
+        database = Arguments.database(arguments.get(++i));
+      } else {
+        throw Errors.syntax();
+      }
+    }
+    ByteString from = arguments.get(1);
+    ByteString to = arguments.get(2);
+    if (database == context.database() && from.equals(to)) {
+      throw new CommandError(SAME_KEY);
+    }
+    return Reply.flag(copyKey(context, from, context.inDatabase(database), to, replace));
+  }
+
+  private static Reply move(CommandContext context, List<ByteString> arguments) {
+    ByteString key = arguments.get(1);
+    int database = Arguments.database(arguments.get(2));
+    if (database == context.database()) {
+      throw new CommandError(SAME_KEY);
+    }
+    return Reply.flag(copyKey(context, key, context.inDatabase(database), key, false) && context.delete(key));
+  }
+
+  /** Copies a key with its expiry, unless it is absent or would replace one without leave. */
+  private static boolean copyKey(CommandContext source, ByteString from, KeyView target, ByteString to, boolean replace) {
+    Item item = source.get(from);
+    if (item == null || (!replace && target.get(to) != null)) {
+      return false;
+    }
+    if (item.type() == KeyType.STRING) {
+      target.put(to, KeyType.STRING, item.value(), item.expiresAtMillis());
+    } else if (!TreeCopy.copy(source, from, target, to)) {
+      throw NotReadYet.INSTANCE;
+    } else if (item.expiresAtMillis() != 0) {
+      target.expire(to, item.expiresAtMillis());
+    }
+    return true;
+  }
+}
