@@ -4,8 +4,8 @@
 readonly JDK=25
 readonly CACHE="${XDG_CACHE_HOME:-$HOME/.cache}/flotilla"
 readonly RELEASES="$CACHE/releases"
-# dockerd, nft and tc are in sbin.
-export PATH="$PATH:/usr/sbin:/sbin"
+# dockerd, nft and tc are in sbin, and install_redis puts a link into the cache.
+export PATH="$PATH:/usr/sbin:/sbin:$CACHE/bin"
 
 # Whether a tool is ready for use.
 has_tool() {
@@ -16,6 +16,7 @@ has_tool() {
   faketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null ;;
   browser) on_path chromium chromedriver ;;
   etcd) on_path etcd etcdctl openssl curl && /usr/bin/python3 -c 'import etcd3' 2>/dev/null ;;
+  redis) on_path redis-server redis-cli ;;
   cc) on_path cc && compgen -G '/usr/include/*/curl/curl.h' >/dev/null ;;
   zip) on_path zip unzip curl dpkg-deb ;;
   kube-apiserver) [[ -x "$KUBE_APISERVER" ]] ;;
@@ -35,6 +36,7 @@ install_tool() {
   faketime) install_packages libfaketime ;;
   browser) install_packages chromium chromium-driver ;;
   etcd) install_packages etcd-client etcd-server openssl curl python3-etcd3 ;;
+  redis) install_redis ;;
   cc) install_packages gcc libc6-dev libcurl4-openssl-dev ;;
   zip) install_packages zip unzip curl ;;
   kube-apiserver) install_from_conda kubernetes-1.34 'kubernetes-server=1.34' ;;
@@ -99,6 +101,12 @@ install_packages() {
   [[ -n "$packages_listed" ]] || run_job 300 "${sudo[@]}" apt-get update -q || return 1
   packages_listed=1
   run_job 900 "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@"
+}
+
+# The package redis-server would start a service on the port that `flotilla up` wants. Its program is only a link to
+# one of redis-tools.
+install_redis() {
+  install_packages redis-tools && mkdir -p "$CACHE/bin" && ln -sf /usr/bin/redis-check-rdb "$CACHE/bin/redis-server"
 }
 
 # Arguments: a folder in the cache, then what to install.
