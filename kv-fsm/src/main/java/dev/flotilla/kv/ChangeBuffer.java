@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * wraps around:
  *
  * <pre>
- * index(8) revision(8) key length(4) value length(4, -1 = none) key value padding size(4)
+ * index(8) revision(8) tag(1) key length(3) value length(4, -1 = none) key value padding size(4)
  * </pre>
  */
 final class ChangeBuffer {
@@ -21,6 +21,7 @@ final class ChangeBuffer {
   private static final int KEY_LENGTH = 16;
   private static final int VALUE_LENGTH = 20;
   private static final int KEY = 24;
+  private static final int TAG_SHIFT = 24;
 
   /** Its capacity is a power of two, and doubles when needed. */
   private ByteBuffer buffer = ByteBuffer.allocate(256);
@@ -45,7 +46,10 @@ final class ChangeBuffer {
     return end;
   }
 
-  void add(long index, ByteString key, long revision, @Nullable ByteString value) {
+  /**
+   * @param tag 0 to 255, for the caller's use
+   */
+  void add(long index, ByteString key, long revision, @Nullable ByteString value, int tag) {
     int size = sizeOf(key, value);
     while (bytes() + size > buffer.capacity()) {
       // Copy the content into both halves, so that existing positions stay valid.
@@ -54,7 +58,7 @@ final class ChangeBuffer {
     buffer
         .putLong(offset(end), index)
         .putLong(offset(end + REVISION), revision)
-        .putInt(offset(end + KEY_LENGTH), key.size())
+        .putInt(offset(end + KEY_LENGTH), tag << TAG_SHIFT | key.size())
         .putInt(offset(end + VALUE_LENGTH), value == null ? -1 : value.size())
         .putInt(offset(end + size - Integer.BYTES), size);
     write(end + KEY, key);
@@ -86,8 +90,7 @@ final class ChangeBuffer {
   }
 
   long next(long position) {
-    return position
-        + sizeOf(intAt(position + KEY_LENGTH), Math.max(0, intAt(position + VALUE_LENGTH)));
+    return position + sizeOf(keyLength(position), Math.max(0, intAt(position + VALUE_LENGTH)));
   }
 
   private long previous(long position) {
@@ -103,12 +106,24 @@ final class ChangeBuffer {
   }
 
   ByteString key(long position) {
-    return read(position + KEY, intAt(position + KEY_LENGTH));
+    return read(position + KEY, keyLength(position));
+  }
+
+  int tag(long position) {
+    return intAt(position + KEY_LENGTH) >>> TAG_SHIFT;
+  }
+
+  private int keyLength(long position) {
+    return intAt(position + KEY_LENGTH) & ((1 << TAG_SHIFT) - 1);
+  }
+
+  boolean hasValue(long position) {
+    return intAt(position + VALUE_LENGTH) >= 0;
   }
 
   @Nullable ByteString value(long position) {
     int length = intAt(position + VALUE_LENGTH);
-    return length < 0 ? null : read(position + KEY + intAt(position + KEY_LENGTH), length);
+    return length < 0 ? null : read(position + KEY + keyLength(position), length);
   }
 
   private void write(long position, ByteString bytes) {

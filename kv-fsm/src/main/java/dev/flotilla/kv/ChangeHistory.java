@@ -3,8 +3,10 @@ package dev.flotilla.kv;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class ChangeHistory {
   private static final int MAX_PAGE_EVENTS = 1_000;
   private static final int MAX_PAGE_BYTES = 1 << 20;
+
+  /** A change's tag is the number of its key's type, and this bit. */
+  private static final int EXPIRED = 0x80;
 
   private final ChangeBuffer changes = new ChangeBuffer();
   private final int maxBytes;
@@ -66,19 +71,27 @@ final class ChangeHistory {
 
   /** Slots have arrived. Stored as a change of the empty key, which no client can write. */
   void mark(MovedIn arrival) {
-    add(ByteString.EMPTY, 0, arrival.toByteString());
+    add(ByteString.EMPTY, 0, arrival.toByteString(), 0);
   }
 
-  /** A key was deleted, or has expired. */
-  void remove(byte[] recordKey, long revision) {
-    put(recordKey, revision, null);
+  void remove(byte[] recordKey, long revision, ValueType type) {
+    add(KeyCodec.userKey(recordKey), revision, null, type.getNumber());
   }
 
-  void put(byte[] recordKey, long revision, @Nullable ByteString value) {
-    add(KeyCodec.userKey(recordKey), revision, value);
+  void expire(byte[] recordKey, DataRecord record) {
+    add(KeyCodec.userKey(recordKey), record.revision(), null, record.type().getNumber() | EXPIRED);
   }
 
-  private void add(ByteString key, long revision, @Nullable ByteString value) {
+  void put(byte[] recordKey, long revision, ByteString value) {
+    add(KeyCodec.userKey(recordKey), revision, value, 0);
+  }
+
+  /** Watchers never see the value of a typed key. */
+  void putTyped(byte[] recordKey, long revision, ValueType type) {
+    add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber());
+  }
+
+  private void add(ByteString key, long revision, @Nullable ByteString value, int tag) {
     int size = ChangeBuffer.sizeOf(key, value);
     if (size > maxBytes) {
       changes.truncateFrom(0);
@@ -88,7 +101,7 @@ final class ChangeHistory {
     while (changes.bytes() + size > maxBytes) {
       oldest = changes.removeFirst() + 1;
     }
-    changes.add(index, key, revision, value);
+    changes.add(index, key, revision, value, tag);
   }
 
   /** The newest and oldest readable positions. */
@@ -104,10 +117,15 @@ final class ChangeHistory {
     if (query.getRevision() < oldest) {
       return state().setStatus(Status.STATUS_COMPACTED);
     }
-    return state().setEvents(page(query));
+    EventPage page = page(query);
+    // Clients that do not know types report a loss to their user, and retry any error in silence.
+    return page == null
+        ? state().setStatus(Status.STATUS_COMPACTED).setCompactRevision(query.getRevision() + 1)
+        : state().setEvents(page);
   }
 
-  private EventPage page(ReadEvents query) {
+  /** Null if its first entry writes a typed key, and the caller does not know types. */
+  private @Nullable EventPage page(ReadEvents query) {
     KeyInterval interval =
         query.getKey().isEmpty() ? null : KeyInterval.of(query.getKey(), query.getRangeEnd());
     List<Event> events = new ArrayList<>();
@@ -124,8 +142,13 @@ final class ChangeHistory {
         return endBefore(entry, offset, events, query.getRevision());
       }
       ByteString key = changes.key(at);
-      if (key.isEmpty() || interval == null || interval.contains(key)) {
-        Event event = key.isEmpty() ? markerAt(at) : eventAt(at, key);
+      if (key.isEmpty() || (isWanted(at, query) && (interval == null || interval.contains(key)))) {
+        if (typeAt(at) != 0 && changes.hasValue(at) && !query.getKnowsTypes()) {
+          return entry == query.getRevision()
+              ? null
+              : endBefore(entry, offset, events, query.getRevision());
+        }
+        Event event = key.isEmpty() ? markerAt(at) : eventAt(at, key, query);
         events.add(event);
         pageBytes += event.getSerializedSize();
       }
@@ -146,16 +169,31 @@ final class ChangeHistory {
         .build();
   }
 
-  private Event eventAt(long position, ByteString key) {
+  private int typeAt(long position) {
+    return changes.tag(position) & ~EXPIRED;
+  }
+
+  private boolean isWanted(long position, ReadEvents query) {
+    return (query.getOmitTypes() & (1 << typeAt(position))) == 0
+        && !(query.getOnlyRemovals() && changes.hasValue(position));
+  }
+
+  private Event eventAt(long position, ByteString key, ReadEvents query) {
     KeyValue.Builder kv =
         KeyValue.newBuilder()
             .setKey(key)
             .setModRevision(changes.index(position))
             .setVersion(changes.revision(position));
-    ByteString value = changes.value(position);
-    return value == null
-        ? Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build()
-        : Event.newBuilder().setKv(kv.setValue(value)).build();
+    Event.Builder event = Event.newBuilder();
+    if (!changes.hasValue(position)) {
+      event.setType(Event.EventType.DELETE);
+    } else if (!query.getOmitValues()) {
+      kv.setValue(requireNonNull(changes.value(position)));
+    }
+    if (query.getKnowsTypes()) {
+      event.setValueType(typeAt(position)).setExpired((changes.tag(position) & EXPIRED) != 0);
+    }
+    return event.setKv(kv).build();
   }
 
   private static EventPage endBefore(long entry, int offset, List<Event> events, long first) {

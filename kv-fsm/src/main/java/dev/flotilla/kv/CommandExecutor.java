@@ -218,6 +218,9 @@ final class CommandExecutor {
     if (problem != null) {
       return new Refused(problem);
     }
+    if (command.getPut().getKeepParts() || command.getPut().getEditsCount() > 0) {
+      return new Refused("only a transaction can keep or edit parts");
+    }
     int slot = Slots.of(key.toByteArray());
     state.countRequest(slot);
     if (!state.serves(slot)) {

@@ -12,6 +12,8 @@ import dev.flotilla.proto.kv.v1.LockedKey;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import dev.flotilla.slot.Slots;
@@ -47,6 +49,7 @@ final class KeyListing {
   private boolean truncated;
   private long pageBytes;
   private long readBytes;
+  private ValueType typeMet = ValueType.VALUE_TYPE_STRING;
 
   KeyListing(KvEngine engine, KvState state, Query query, long nowMillis) {
     this.engine = engine;
@@ -83,6 +86,13 @@ final class KeyListing {
       }
       if (!add(names.get(i))) {
         return result.setNextKey(names.get(i)).build();
+      }
+      if (typeMet != ValueType.VALUE_TYPE_STRING && !query.getKnowsTypes()) {
+        result.clearKeys().setType(typeMet);
+        return invalid(
+            "a key in the range holds a Redis "
+                + ValueTypes.name(typeMet)
+                + ", which this client cannot list; update the client jar");
       }
     }
     if (lock != null) {
@@ -157,16 +167,19 @@ final class KeyListing {
     }
     boolean withValue =
         list.getMaxValueBytes() != 0
+            && !record.isTyped()
             && Integer.compareUnsigned(record.valueBytes(), list.getMaxValueBytes()) <= 0;
     pageBytes += name.size() + (withValue ? record.valueBytes() : 0);
     if (result.getKeysCount() > 0 && pageBytes > list.getMaxBytes()) {
       return false;
     }
+    typeMet = record.type();
     KeyInfo.Builder key =
         KeyInfo.newBuilder()
             .setKey(name)
             .setRevision(record.revision())
-            .setSizeBytes(record.valueBytes())
+            .setType(record.type())
+            .setSizeBytes(record.isTyped() ? 0 : record.valueBytes())
             .setExpiresAtMillis(record.expiresAtMillis());
     if (withValue) {
       key.setValue(record.value());

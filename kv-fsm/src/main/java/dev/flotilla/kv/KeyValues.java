@@ -10,10 +10,12 @@ import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.txn.Claims;
 import dev.flotilla.kv.txn.TxnGroup;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.operation.CommandOperation;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Evaluates operations on the keys of a group, and stores their writes. */
@@ -47,14 +49,16 @@ final class KeyValues implements TxnGroup {
     DataRecord stored = before.stored();
     DataRecord record = write.record();
     if (stored != null && before.live() == null) {
-      state.history().remove(key, stored.revision()); // it has expired and was not swept yet
+      state.history().expire(key, stored); // it has expired and was not swept yet
     }
-    records.replace(key, stored, record);
+    records.replaceKey(key, stored, record);
     if (!write.isEvent()) {
       return;
     }
     if (record == null) {
-      state.history().remove(key, write.slotRevision());
+      state.history().remove(key, write.slotRevision(), Objects.requireNonNull(stored).type());
+    } else if (record.isTyped()) {
+      state.history().putTyped(key, record.revision(), record.type());
     } else {
       state.history().put(key, record.revision(), record.value());
     }
@@ -91,6 +95,11 @@ final class KeyValues implements TxnGroup {
   @Override
   public void countRequest(int slot) {
     state.countRequest(slot);
+  }
+
+  @Override
+  public Claims claims() {
+    return state.claims();
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.kv.txn.Claims;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.MovedIn;
 import dev.flotilla.slot.Slots;
@@ -24,6 +25,7 @@ final class KvState extends MovableState {
   private final ChangeHistory history;
   private final SessionFilter sessions = new SessionFilter(this);
   private final LockTable locks = new LockTable();
+  private final Claims claims = new Claims();
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private long requests;
@@ -82,10 +84,14 @@ final class KvState extends MovableState {
     return locks;
   }
 
+  Claims claims() {
+    return claims;
+  }
+
   /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
   RecordStore openRecords(ExpiryIndex expiry) {
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
-    return new RecordStore(this, expiry, table, locks, history::remove);
+    return new RecordStore(this, expiry, table, locks, history::expire);
   }
 
   ChangeHistory history() {

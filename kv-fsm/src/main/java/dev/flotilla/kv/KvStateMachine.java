@@ -11,9 +11,11 @@ import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SlotReport;
+import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.raft.fsm.CommittedEntry;
@@ -33,6 +35,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   /** Shared, so that the caller of {@link #wake} recognises a repeated tick by reference. */
   private static final byte[] TICK = encode(Tick.newBuilder());
+
+  private static final byte[] CLAIMED =
+      CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
 
   private static final int MAX_HISTORY_BYTES = 8 << 20;
 
@@ -80,6 +85,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   protected void begin(CommittedEntry entry) {
     state().history().begin(entry.index());
     state().deferred().resume(expiry());
+    records.parts().beginSweep();
   }
 
   @Override
@@ -108,6 +114,19 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     }
     Query query = Messages.parse(Query.parser(), request);
     return query != null && query.hasSnapshot();
+  }
+
+  @Override
+  public boolean screensCommands() {
+    return !state().claims().isEmpty();
+  }
+
+  @Override
+  public Optional<byte[]> screen(byte[] command, long groupMillis) {
+    Command step = Messages.parse(Command.parser(), command);
+    return step != null && state().claims().block(step, groupMillis)
+        ? Optional.of(CLAIMED)
+        : Optional.empty();
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
 import org.jspecify.annotations.Nullable;
 
 /** Finds what is wrong with an operation on one key. Each method returns null if nothing is. */
@@ -26,6 +27,13 @@ final class OperationChecks {
       long ttlMillis = write.ttlMillis(command);
       if (ttlMillis < 0 || ttlMillis > RecordFormat.MAX_TTL_MILLIS) {
         return "the time to live is out of range";
+      }
+      long atMillis = write.expiresAtMillis(command);
+      if (atMillis < 0 || atMillis > TxnLimits.MAX_EXPIRES_AT_MILLIS) {
+        return "the time of expiry is out of range";
+      }
+      if (atMillis != 0 && ttlMillis != 0) {
+        return "a key has either a time to live or a time of expiry";
       }
     }
     return key.isEmpty() ? "the key is empty" : null;

@@ -13,6 +13,7 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.StoreState;
+import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.slot.Slots;
 import java.util.function.Supplier;
 
@@ -113,13 +114,15 @@ final class QueryExecutor {
     if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
-    // Unsigned: the limit may exceed 2 GiB.
-    if (Integer.compareUnsigned(record.valueBytes(), get.getMaxValueBytes()) <= 0) {
-      result.setValue(record.value());
+    if (record.isTyped() && !query.getKnowsTypes()) {
+      result.setStatus(Status.STATUS_INVALID).setMessage(ValueTypes.wrongType(record.type()));
+    } else if (Integer.compareUnsigned(record.valueBytes(), get.getMaxValueBytes()) <= 0) {
+      result.setValue(record.value()); // compared unsigned, because the limit may exceed 2 GiB
     } else {
       result.setValueBytes(record.valueBytes());
     }
     return result
+        .setType(record.type())
         .setRevision(record.revision())
         .setChangeRevision(record.changeRevision())
         .setExpiresAtMillis(record.expiresAtMillis())

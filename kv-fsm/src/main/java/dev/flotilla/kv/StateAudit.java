@@ -2,10 +2,13 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.DecisionRecord;
+import dev.flotilla.kv.record.GarbageRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.PartRecord;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.RecordValue;
@@ -14,7 +17,10 @@ import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.StateDigest;
 import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -22,7 +28,8 @@ import java.util.TreeSet;
  * simulator: both must agree at every position.
  *
  * @param indexed hash of the existing entries of all indexes, and of the table of locks
- * @param expected hash of the entries that the records require
+ * @param expected hash of the entries that the records require. It also differs from {@code
+ *     indexed} if parts do not belong to exactly one key or garbage record
  */
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
   private static final byte[] EMPTY = new byte[0];
@@ -49,6 +56,12 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         .forEach(
             (key, decision) -> sums.indexed += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
+    sums.owners.forEach((parts, owners) -> {
+      // A move copies and deletes a slot's records one after the other.
+      if (owners != 1 && !state.transfers().holds(KeyCodec.slotOf(parts))) {
+        sums.expected += StateDigest.change(parts, null, EMPTY);
+      }
+    });
     return new StateAudit(
         state.stateHash(sums.digest), sums.keys, sums.keyBytes, sums.indexed, sums.expected);
   }
@@ -63,6 +76,9 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
      * side.
      */
     private final Set<ByteBuffer> deferred = new TreeSet<>();
+
+    /** How many records claim the parts of each id, by the key of its garbage record. */
+    private final Map<byte[], Integer> owners = new TreeMap<>(Arrays::compareUnsigned);
 
     private long digest;
     private long keys;
@@ -92,6 +108,12 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         locks.entries().forEach(entry -> expected += hashOf(entry.key(), locks.number()));
       } else if (stored instanceof DecisionRecord) {
         expected += StateDigest.change(key, null, value);
+      } else if (stored instanceof DataRecord data && data.parts() != null) {
+        owners.merge(KeyCodec.garbage(slot, data.parts()), 1, Integer::sum);
+      } else if (stored instanceof GarbageRecord) {
+        owners.merge(key, 1, Integer::sum);
+      } else if (stored instanceof PartRecord) {
+        owners.putIfAbsent(KeyCodec.garbage(slot, KeyCodec.partsIdOf(key)), 0);
       }
       return true;
     }

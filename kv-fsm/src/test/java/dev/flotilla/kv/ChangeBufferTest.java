@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ChangeBufferTest {
-  private record Change(long index, ByteString key, long revision, @Nullable ByteString value) {}
+  private record Change(
+      long index, ByteString key, long revision, @Nullable ByteString value, int tag) {}
 
   private final Random random = new Random(1);
   private final ChangeBuffer buffer = new ChangeBuffer();
@@ -20,8 +21,9 @@ class ChangeBufferTest {
     List<Change> model = new ArrayList<>();
     for (int step = 0; step < 5_000; step++) {
       Change change =
-          new Change(step / 3, bytes(40), step, random.nextBoolean() ? bytes(200) : null);
-      buffer.add(change.index, change.key, change.revision, change.value);
+          new Change(
+              step / 3, bytes(40), step, random.nextBoolean() ? bytes(200) : null, step % 256);
+      buffer.add(change.index, change.key, change.revision, change.value, change.tag);
       model.add(change);
       while (buffer.bytes() > step) {
         assertThat(buffer.removeFirst()).isEqualTo(model.removeFirst().index);
@@ -39,7 +41,12 @@ class ChangeBufferTest {
     List<Change> changes = new ArrayList<>();
     for (long at = buffer.find(index); at < buffer.end(); at = buffer.next(at)) {
       changes.add(
-          new Change(buffer.index(at), buffer.key(at), buffer.revision(at), buffer.value(at)));
+          new Change(
+              buffer.index(at),
+              buffer.key(at),
+              buffer.revision(at),
+              buffer.value(at),
+              buffer.tag(at)));
     }
     return changes;
   }

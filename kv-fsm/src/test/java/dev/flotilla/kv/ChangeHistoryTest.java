@@ -9,6 +9,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
@@ -103,7 +104,7 @@ class ChangeHistoryTest {
     small.begin(1);
     small.put(key, 1, ByteString.copyFrom(new byte[1_024]));
     small.begin(2);
-    small.remove(key, 2);
+    small.remove(key, 2, ValueType.VALUE_TYPE_STRING);
 
     assertThat(small.read(ReadEvents.newBuilder().setRevision(1).build()).getStatus())
         .isEqualTo(Status.STATUS_COMPACTED);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SlotLock;
@@ -50,6 +51,18 @@ class KvFuzzTest {
           TxnSteps.drop(ATTEMPT, "n"),
           TxnSteps.forget(ATTEMPT),
           TxnSteps.abort(TxnSteps.attempt(4, "t")),
+          TxnSteps.txn(TypedSteps.create("a", "r", TypedSteps.content(1, "part"))),
+          TxnSteps.prepare(
+              ATTEMPT,
+              Keep.KEEP_OUTCOME,
+              TxnSteps.part(
+                  TypedSteps.change(
+                      "a",
+                      "r",
+                      TypedSteps.splice(1, TypedSteps.at(1, 2, "x")),
+                      TypedSteps.remove(2)),
+                  TypedSteps.readParts("a", 1, 2))),
+          TypedSteps.with(TypedSteps.create("n", "r"), put -> put.setExpiresAtMillis(7)),
           Commands.tick(),
           Commands.assign(2, new SlotRange(0, 16_384)));
   private static final List<Query> QUERIES =
@@ -57,6 +70,7 @@ class KvFuzzTest {
           Commands.get("a"),
           TxnSteps.snapshot(TxnSteps.read("a"), TxnSteps.check("b", Commands.IF_ABSENT)),
           Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(5)).build(),
+          TypedSteps.loose(TypedSteps.readParts("a", 1, 2)),
           Commands.list("a", 10),
           Commands.list(KeyInterval.ofPrefix(Commands.utf8("a")), 3, 9, 7));
 
@@ -100,8 +114,10 @@ class KvFuzzTest {
     CommandResult result = one.applyBytes(command).getFirst();
     assertThat(other.applyBytes(command).getFirst()).isEqualTo(result);
     assertThat(other.machine.stateHash()).isEqualTo(one.machine.stateHash());
-    // A session stores the failure of a transaction's operation, whatever it is.
-    if (result.getStatus() == Status.STATUS_INVALID && !result.hasFailedOp()) {
+    // A session stores the failure of a transaction's operation, whatever it is, and a wrong type.
+    if (result.getStatus() == Status.STATUS_INVALID
+        && !result.hasFailedOp()
+        && result.getTypeValue() == 0) {
       assertThat(one.machine.stateHash()).isEqualTo(before);
     }
   }

@@ -55,9 +55,13 @@ final class RandomTxnLog {
   }
 
   private Command write() {
-    return switch (random.nextInt(4)) {
+    return switch (random.nextInt(7)) {
       case 0 -> Commands.delete(key());
       case 1 -> Commands.touch(key(), random.nextInt(300), Commands.ALWAYS, false);
+      case 2 ->
+          TypedSteps.create(
+              key(), "r", TypedSteps.contents(random.nextInt(20) == 0 ? 300 : 2, "p"));
+      case 3, 4 -> TypedSteps.change(key(), "r", TypedSteps.splice(1, TypedSteps.at(0, 0, "s")));
       default -> Commands.putFor(key(), "v" + log.size(), random.nextInt(300));
     };
   }

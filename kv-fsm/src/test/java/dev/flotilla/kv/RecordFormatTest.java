@@ -7,13 +7,19 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.operation.CommandFingerprint;
 import dev.flotilla.kv.operation.KeyResult;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.GarbageRecord;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.PartRecord;
+import dev.flotilla.kv.record.PendingWrite;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.Session;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.slot.SlotRange;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -41,7 +47,17 @@ class RecordFormatTest {
   @Test
   void records() {
     assertThat(hex(RecordFormat.slotRecord(300))).isEqualTo("02ac02");
-    assertThat(hex(DataRecord.of(300, 1, 300, 0, ByteString.copyFromUtf8("v")).bytes()))
+    assertThat(
+            hex(
+                DataRecord.of(
+                        300,
+                        1,
+                        300,
+                        0,
+                        ValueType.VALUE_TYPE_STRING,
+                        null,
+                        ByteString.copyFromUtf8("v"))
+                    .bytes()))
         .isEqualTo("02ac0201000076");
     Session session = new Session(5, 200);
     session.remember(3, stored(1, new KeyResult(KeyResult.Code.OK, 300, true)), 2, 10, 6);
@@ -57,6 +73,40 @@ class RecordFormatTest {
                 OwnedSlots.of(2, new KvSettings(1, 2, 3, 4, 5), List.of(new SlotRange(0, 300)))
                     .encode()))
         .isEqualTo("02020102030405" + "00ac020102");
+  }
+
+  @Test
+  void typedKeysAndTheirParts() {
+    DataRecord.PartsId id = new DataRecord.PartsId(258, 3);
+    DataRecord root =
+        DataRecord.of(5, 1, 6, 9, ValueType.VALUE_TYPE_ZSET, null, Commands.utf8("v"));
+    List<PartEdit> edits =
+        List.of(
+            TypedSteps.remove(1),
+            TypedSteps.content(2, "a"),
+            TypedSteps.splice(-1, TypedSteps.at(4, 5, "b")));
+    PendingWrite write = new PendingWrite.Value(root.withParts(id), edits);
+    LockRecord lock =
+        LockRecord.of(7, 8, List.of(new LockRecord.Entry(Commands.utf8("k"), 0, write)));
+
+    assertThat(hex(root.bytes())).isEqualTo("0305010109" + "08" + "76");
+    assertThat(hex(root.withParts(id).bytes())).isEqualTo("0305010109" + "09" + "820203" + "76");
+    assertThat(hex(KeyCodec.part(1, id, -2)))
+        .isEqualTo("000150" + "00000000000001020003" + "fffffffffffffffe");
+    assertThat(hex(PartRecord.of(Commands.utf8("a")).bytes())).isEqualTo("0261");
+    assertThat(hex(KeyCodec.garbage(1, id))).isEqualTo("000151" + "00000000000001020003");
+    assertThat(hex(new GarbageRecord(9, 1).bytes())).isEqualTo("0209" + "0000000000000001");
+    assertThat(hex(lock.bytes()))
+        .isEqualTo(
+            "020708016b00"
+                + "040a03050101090982020376"
+                + "03"
+                + "000000000000000100"
+                + "0000000000000002010161"
+                + "ffffffffffffffff020104050162");
+    assertThat(LockRecord.parse(lock.bytes()).entries().getFirst().write())
+        .isInstanceOfSatisfying(
+            PendingWrite.Value.class, value -> assertThat(value.edits()).isEqualTo(edits));
   }
 
   @Test
@@ -119,7 +169,8 @@ class RecordFormatTest {
   /** H30: damage is not guessed at. */
   @Test
   void aRecordCutShortOrOfAnotherVersionIsRefused() {
-    byte[] record = DataRecord.of(300, 1, 300, 0, ByteString.EMPTY).bytes();
+    byte[] record =
+        DataRecord.of(300, 1, 300, 0, ValueType.VALUE_TYPE_STRING, null, ByteString.EMPTY).bytes();
     for (int length = 0; length < record.length; length++) {
       byte[] cut = Arrays.copyOf(record, length);
       assertThatThrownBy(() -> DataRecord.parse(cut)).isInstanceOf(IllegalStateException.class);

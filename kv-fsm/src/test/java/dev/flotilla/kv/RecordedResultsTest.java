@@ -98,6 +98,7 @@ final class RecordedResultsTest {
                     Status.STATUS_UNSPECIFIED,
                     Status.UNRECOGNIZED,
                     Status.STATUS_FENCED,
+                    Status.STATUS_CLAIMED,
                     Status.STATUS_TOO_MANY_LOCKS)));
     assertThat(found).isEqualTo(HASHES_OF_0_3_0);
   }

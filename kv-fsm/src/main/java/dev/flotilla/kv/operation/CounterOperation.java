@@ -44,6 +44,9 @@ enum CounterOperation implements KeyOperation {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
       DataRecord current = key.live();
+      if (current != null && current.isTyped()) {
+        return Evaluation.wrongType(current);
+      }
       OptionalLong counter =
           current == null ? OptionalLong.of(0) : DecimalCounter.parse(current.value());
       if (counter.isEmpty()) {
@@ -59,7 +62,7 @@ enum CounterOperation implements KeyOperation {
       }
       long expiresAtMillis =
           current == null ? key.expiresAt(add.getTtlMillis()) : current.expiresAtMillis();
-      DataRecord record = key.withValue(DecimalCounter.toBytes(sum), expiresAtMillis, 0);
+      DataRecord record = key.withValue(DecimalCounter.toBytes(sum), expiresAtMillis);
       return new Evaluation(
           KeyWrite.ofValue(record),
           new KeyResult(Code.NUMBER, record.revision(), current != null, sum));

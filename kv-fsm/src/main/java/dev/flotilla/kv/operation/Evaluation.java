@@ -17,6 +17,11 @@ public record Evaluation(@Nullable KeyWrite write, KeyResult result) {
     return new Evaluation(null, key.result(code, number));
   }
 
+  /** No effect, because the key has a type that the command does not expect. */
+  static Evaluation wrongType(DataRecord current) {
+    return new Evaluation(null, KeyResult.wrongType(current));
+  }
+
   /**
    * For operations that need a present key, and may return its value. An absent key stays absent,
    * and uses no revision.
@@ -37,6 +42,9 @@ public record Evaluation(@Nullable KeyWrite write, KeyResult result) {
     }
     if (!returnValue) {
       return change.apply(current);
+    }
+    if (current.isTyped()) {
+      return wrongType(current);
     }
     return current.valueBytes() > KeyResult.MAX_VALUE_BYTES
         ? unchanged(key, Code.VALUE_TOO_LARGE, current.valueBytes())

@@ -19,16 +19,24 @@ enum ExpiryOperation implements KeyOperation {
     }
 
     @Override
+    public long expiresAtMillis(Command command) {
+      return command.getTouch().getExpiresAtMillis();
+    }
+
+    @Override
     public void fingerprint(Command command, CommandFingerprint fingerprint) {
       Touch touch = command.getTouch();
       fingerprint.add(touch.getKey()).add(touch.getCondition());
       fingerprint.add(touch.getTtlMillis()).add(touch.getReturnValue());
+      if (touch.getExpiresAtMillis() != 0) {
+        fingerprint.add(touch.getExpiresAtMillis());
+      }
     }
 
     @Override
     public Evaluation evaluate(Command command, KeyState key) {
       Touch touch = command.getTouch();
-      long expiresAtMillis = key.expiresAt(touch.getTtlMillis());
+      long expiresAtMillis = key.expiresAt(touch.getTtlMillis(), touch.getExpiresAtMillis());
       return Evaluation.ifPresent(
           key,
           touch.getCondition(),

@@ -18,6 +18,11 @@ public interface KeyOperation {
     return 0;
   }
 
+  /** The time of expiry that it asks for instead, which the executor checks too; 0 = none. */
+  default long expiresAtMillis(Command command) {
+    return 0;
+  }
+
   /** The size of the largest value that it may store, which the executor checks. */
   default int maxValueBytes(Command command) {
     return description().valueBytes(command);

@@ -3,6 +3,7 @@ package dev.flotilla.kv.operation;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.CommandOperation;
 
@@ -11,6 +12,8 @@ public final class KeyReads {
   private KeyReads() {}
 
   /**
+   * The result, still without the parts that a read asks for.
+   *
    * @param command of an operation that {@linkplain CommandOperation#onlyReads only reads}
    */
   public static CommandResult evaluate(Command command, KeyState key) {
@@ -21,12 +24,28 @@ public final class KeyReads {
     if (!operation.returnsValue(command)) {
       return key.result(KeyResult.Code.OK, 0).toProto();
     }
+    Read read = command.getRead();
     DataRecord record = key.live();
+    CommandResult.Builder result = CommandResult.newBuilder();
+    if (read.getAnyType()) {
+      result.setClockMillis(key.clockMillis());
+    }
     if (record == null) {
-      return CommandResult.newBuilder().setStatus(Status.STATUS_NOT_FOUND).build();
+      return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
     long expiresAtMillis = record.expiresAtMillis();
-    return KeyResult.returning(record).toProto().toBuilder()
+    if (read.getAnyType()) {
+      result.setType(record.type()).setExpiresAtMillis(expiresAtMillis);
+    } else if (record.isTyped()) {
+      return KeyResult.wrongType(record).toProto();
+    }
+    if (!read.getOmitValue()) {
+      result.setValue(record.value());
+    }
+    return result
+        .setStatus(Status.STATUS_OK)
+        .setExisted(true)
+        .setRevision(record.revision())
         .setChangeRevision(record.changeRevision())
         .setExpiresInMillis(expiresAtMillis == 0 ? 0 : expiresAtMillis - key.clockMillis())
         .build();

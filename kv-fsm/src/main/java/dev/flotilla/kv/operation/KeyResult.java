@@ -6,6 +6,8 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.ValueTypes;
 
 /**
  * The result of a command that was executed on its key. Sessions store all fields, so that a
@@ -29,7 +31,9 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     OUT_OF_BOUNDS(Status.STATUS_OUT_OF_BOUNDS, true),
     NOT_A_NUMBER(Status.STATUS_NOT_A_NUMBER, false),
     VALUE(Status.STATUS_OK, false),
-    VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, true);
+    VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, true),
+    /** Its number is that of the key's type. */
+    WRONG_TYPE(Status.STATUS_INVALID, true);
 
     private static final Code[] ALL = values();
 
@@ -52,6 +56,10 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
 
   static KeyResult returning(DataRecord record) {
     return new KeyResult(Code.VALUE, record.revision(), true, 0, record.value());
+  }
+
+  static KeyResult wrongType(DataRecord record) {
+    return new KeyResult(Code.WRONG_TYPE, record.revision(), true, record.type().getNumber());
   }
 
   /**
@@ -97,6 +105,9 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
             .setNumber(number);
     if (code == Code.VALUE) {
       result.setValue(value);
+    } else if (code == Code.WRONG_TYPE) {
+      ValueType type = ValueTypes.of((int) number);
+      result.clearNumber().setType(type).setMessage(ValueTypes.wrongType(type));
     }
     return result.build();
   }

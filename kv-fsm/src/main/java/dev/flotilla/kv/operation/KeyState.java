@@ -3,6 +3,7 @@ package dev.flotilla.kv.operation;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.ValueType;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,10 +36,20 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
     return ttlMillis == 0 ? 0 : clockMillis + ttlMillis;
   }
 
+  /** The same for a command that may name the time itself; 0 = it does not. */
+  long expiresAt(long ttlMillis, long atMillis) {
+    return atMillis != 0 ? atMillis : expiresAt(ttlMillis);
+  }
+
   /** A result that tells the key's present revision. */
   KeyResult result(KeyResult.Code code, long number) {
     DataRecord current = live();
     return new KeyResult(code, current == null ? 0 : current.revision(), current != null, number);
+  }
+
+  /** The record after a write of a string. */
+  DataRecord withValue(ByteString value, long expiresAtMillis) {
+    return withValue(value, ValueType.VALUE_TYPE_STRING, false, expiresAtMillis, 0);
   }
 
   /**
@@ -46,11 +57,13 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
    *
    * @param restored the revision that an import asks for; 0 = none
    */
-  DataRecord withValue(ByteString value, long expiresAtMillis, long restored) {
+  DataRecord withValue(
+      ByteString value, ValueType type, boolean keepsParts, long expiresAtMillis, long restored) {
     DataRecord current = live();
     long change = Math.max(nextRevision, restored);
     long revision = restored > (stored == null ? 0 : stored.revision()) ? restored : change;
     long createRevision = current == null ? revision : current.createRevision();
-    return DataRecord.of(revision, createRevision, change, expiresAtMillis, value);
+    DataRecord.PartsId parts = keepsParts && current != null ? current.parts() : null;
+    return DataRecord.of(revision, createRevision, change, expiresAtMillis, type, parts, value);
   }
 }

@@ -12,7 +12,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
  * <pre>
  * answer   0xFE result { result }*
  * result   status flags revision [number(8)] [failedOp] [changeRevision expiresIn] [length value]
- *          [length message]
+ *          [length message] [type]
  * </pre>
  */
 public final class TxnAnswer {
@@ -26,6 +26,7 @@ public final class TxnAnswer {
   private static final int VALUE = 16;
   private static final int RESULTS_OMITTED = 32;
   private static final int MESSAGE = 64;
+  private static final int TYPE = 128;
 
   private static final int MAX_MESSAGE_CHARS = 200;
 
@@ -44,6 +45,8 @@ public final class TxnAnswer {
         && result.getChangeRevision() >= 0
         && result.getExpiresInMillis() >= 0
         && result.getMessage().length() <= MAX_MESSAGE_CHARS
+        && result.getTypeValue() >= 0
+        && result.getPartsCount() == 0
         && result.getResultsCount() == 0
         && result.getLocksCount() == 0;
   }
@@ -74,7 +77,8 @@ public final class TxnAnswer {
             | (hasChange ? CHANGE : 0)
             | (result.hasValue() ? VALUE : 0)
             | (result.getResultsOmitted() ? RESULTS_OMITTED : 0)
-            | (result.getMessage().isEmpty() ? 0 : MESSAGE);
+            | (result.getMessage().isEmpty() ? 0 : MESSAGE)
+            | (result.getTypeValue() != 0 ? TYPE : 0);
     writer
         .writeNumber(result.getStatusValue())
         .writeNumber(flags)
@@ -93,6 +97,9 @@ public final class TxnAnswer {
     }
     if (!result.getMessage().isEmpty()) {
       writer.writeNumber(result.getMessageBytes().size()).writeBytes(result.getMessageBytes());
+    }
+    if (result.getTypeValue() != 0) {
+      writer.writeNumber(result.getTypeValue());
     }
   }
 
@@ -117,6 +124,9 @@ public final class TxnAnswer {
     }
     if ((flags & MESSAGE) != 0) {
       result.setMessageBytes(ByteString.copyFrom(reader.readBytes()));
+    }
+    if ((flags & TYPE) != 0) {
+      result.setTypeValue(reader.readInt());
     }
     return result;
   }

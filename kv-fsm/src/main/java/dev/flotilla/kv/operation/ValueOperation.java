@@ -4,7 +4,10 @@ import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Splice;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.CommandOperation;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +24,12 @@ enum ValueOperation implements KeyOperation {
       long restored = command.getPut().getRestoredRevision();
       return restored < 0 || restored > MAX_RESTORED_REVISION
           ? "the revision is out of range"
-          : null;
+          : problemOfType(command.getPut());
+    }
+
+    @Override
+    public long expiresAtMillis(Command command) {
+      return command.getPut().getExpiresAtMillis();
     }
 
     @Override
@@ -43,6 +51,10 @@ enum ValueOperation implements KeyOperation {
       if (put.getKeepTtl()) {
         fingerprint.add(true);
       }
+      if (put.getTypeValue() != 0 || put.getExpiresAtMillis() != 0 || namesParts(put)) {
+        fingerprint.add(put.getTypeValue()).add(put.getExpiresAtMillis()).add(put.getKeepParts());
+        put.getEditsList().forEach(edit -> addEdit(edit, fingerprint));
+      }
     }
 
     @Override
@@ -52,11 +64,20 @@ enum ValueOperation implements KeyOperation {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
       DataRecord current = key.live();
+      if (put.getKeepParts() && current != null && current.type() != put.getType()) {
+        return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
+      }
       long expiresAtMillis =
           put.getKeepTtl() && current != null
               ? current.expiresAtMillis()
-              : key.expiresAt(put.getTtlMillis());
-      DataRecord record = key.withValue(put.getValue(), expiresAtMillis, put.getRestoredRevision());
+              : key.expiresAt(put.getTtlMillis(), put.getExpiresAtMillis());
+      DataRecord record =
+          key.withValue(
+              put.getValue(),
+              put.getType(),
+              put.getKeepParts(),
+              expiresAtMillis,
+              put.getRestoredRevision());
       return new Evaluation(
           KeyWrite.ofValue(record), new KeyResult(Code.OK, record.revision(), current != null));
     }
@@ -94,4 +115,35 @@ enum ValueOperation implements KeyOperation {
 
   /** Keeps a slot's later revisions far from overflow. */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
+
+  private static boolean namesParts(Put put) {
+    return put.getKeepParts() || put.getEditsCount() > 0;
+  }
+
+  private static @Nullable String problemOfType(Put put) {
+    if (put.getType() == ValueType.UNRECOGNIZED) {
+      return "this version does not know the type";
+    }
+    if (put.getType() == ValueType.VALUE_TYPE_STRING) {
+      return namesParts(put) ? "a string has no parts" : null;
+    }
+    for (PartEdit edit : put.getEditsList()) {
+      int kinds =
+          (edit.getDelete() ? 1 : 0)
+              + (edit.hasContent() ? 1 : 0)
+              + Math.min(1, edit.getSplicesCount());
+      if (kinds != 1) {
+        return "an edit either deletes a part, replaces it or splices it";
+      }
+    }
+    return null;
+  }
+
+  private static void addEdit(PartEdit edit, CommandFingerprint fingerprint) {
+    fingerprint.add(edit.getNumber()).add(edit.getDelete());
+    fingerprint.add(edit.hasContent()).add(edit.getContent()).add(edit.getSplicesCount());
+    for (Splice splice : edit.getSplicesList()) {
+      fingerprint.add(splice.getOffset()).add(splice.getRemove()).add(splice.getInsert());
+    }
+  }
 }

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.kv.v1.ValueType;
 import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A stored key-value record.
@@ -13,6 +15,7 @@ import java.util.function.LongUnaryOperator;
  * @param createRevision slotRev at the write that created the key
  * @param changeRevision slotRev at the last change, including TTL updates
  * @param expiresAtMillis on the replicated clock; 0 = never
+ * @param parts null unless the key is typed and has been given parts
  * @param valueOffset offset of the value in {@code bytes}
  */
 public record DataRecord(
@@ -20,23 +23,54 @@ public record DataRecord(
     long createRevision,
     long changeRevision,
     long expiresAtMillis,
+    ValueType type,
+    @Nullable PartsId parts,
     byte[] bytes,
     int valueOffset)
     implements RecordValue {
 
+  /**
+   * Names the parts of one key within its slot. It is never used again, so a key may get new parts
+   * while its old ones wait for the sweep.
+   *
+   * @param revision slotRev at the transaction that wrote the first of them
+   * @param ordinal tells the keys of that transaction apart, which share the revision
+   */
+  public record PartsId(long revision, int ordinal) {}
+
   public static DataRecord parse(byte[] bytes) {
-    RecordReader reader = new RecordReader(bytes, RecordFormat.VERSION);
+    boolean isTyped = bytes.length > 0 && bytes[0] == RecordFormat.TYPED_VERSION;
+    RecordReader reader =
+        new RecordReader(bytes, isTyped ? RecordFormat.TYPED_VERSION : RecordFormat.VERSION);
     long revision = reader.readNumber();
     long createRevision = reader.readNumber();
     long changeRevision = revision + reader.readNumber();
     long expiresAtMillis = reader.readNumber();
+    int shape = isTyped ? reader.readByte() : 0;
+    ValueType type = ValueType.forNumber(shape >>> 1);
+    if (type == null) {
+      throw new IllegalStateException("a stored key has the unknown type " + (shape >>> 1));
+    }
+    PartsId parts = (shape & 1) == 0 ? null : new PartsId(reader.readNumber(), reader.readInt());
     return new DataRecord(
-        revision, createRevision, changeRevision, expiresAtMillis, bytes, reader.position());
+        revision,
+        createRevision,
+        changeRevision,
+        expiresAtMillis,
+        type,
+        parts,
+        bytes,
+        reader.position());
   }
 
   /** The same value with another expiry. */
   public DataRecord withExpiry(long changeRevision, long expiresAtMillis) {
-    return of(revision, createRevision, changeRevision, expiresAtMillis, value());
+    return of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, value());
+  }
+
+  /** The same value of a typed key, with these parts. */
+  public DataRecord withParts(PartsId parts) {
+    return of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, value());
   }
 
   /** The same record with its deadline moved by a restore. */
@@ -50,34 +84,52 @@ public record DataRecord(
       long createRevision,
       long changeRevision,
       long expiresAtMillis,
+      ValueType type,
+      @Nullable PartsId parts,
       ByteString value) {
+    boolean isTyped = type != ValueType.VALUE_TYPE_STRING;
     int size =
-        1
+        (isTyped ? 2 : 1)
             + RecordWriter.sizeOf(revision)
             + RecordWriter.sizeOf(createRevision)
             + RecordWriter.sizeOf(changeRevision - revision)
             + RecordWriter.sizeOf(expiresAtMillis)
             + value.size();
-    byte[] bytes =
+    if (parts != null) {
+      size += RecordWriter.sizeOf(parts.revision) + RecordWriter.sizeOf(parts.ordinal);
+    }
+    RecordWriter writer =
         new RecordWriter(size)
-            .writeByte(RecordFormat.VERSION)
+            .writeByte(isTyped ? RecordFormat.TYPED_VERSION : RecordFormat.VERSION)
             .writeNumber(revision)
             .writeNumber(createRevision)
             .writeNumber(changeRevision - revision)
-            .writeNumber(expiresAtMillis)
-            .writeBytes(value)
-            .toArray();
+            .writeNumber(expiresAtMillis);
+    if (isTyped) {
+      writer.writeByte(type.getNumber() << 1 | (parts == null ? 0 : 1));
+    }
+    if (parts != null) {
+      writer.writeNumber(parts.revision).writeNumber(parts.ordinal);
+    }
+    byte[] bytes = writer.writeBytes(value).toArray();
     return new DataRecord(
         revision,
         createRevision,
         changeRevision,
         expiresAtMillis,
+        type,
+        parts,
         bytes,
         bytes.length - value.size());
   }
 
   public boolean isLive(long clockMillis) {
     return expiresAtMillis == 0 || clockMillis < expiresAtMillis;
+  }
+
+  /** Whether it is no string, so that only a caller who knows types may see its value. */
+  public boolean isTyped() {
+    return type != ValueType.VALUE_TYPE_STRING;
   }
 
   @Override

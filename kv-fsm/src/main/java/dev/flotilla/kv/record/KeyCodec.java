@@ -2,6 +2,7 @@ package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.slot.Slots;
@@ -23,6 +24,8 @@ public final class KeyCodec {
 
   /** Slot and type. */
   public static final int HEAD_BYTES = 3;
+
+  private static final int PARTS_ID_BYTES = Long.BYTES + Short.BYTES;
 
   public static final byte[] SLOT_TABLE = RecordKeys.group(0x01);
   public static final byte[] TRANSFERS = RecordKeys.group(0x02);
@@ -86,6 +89,34 @@ public final class KeyCodec {
         .setRandom(fields.getLong())
         .setAnchorSlot(fields.getShort())
         .build();
+  }
+
+  public static byte[] part(int slot, PartsId id, long number) {
+    byte[] key = ofParts(slot, RecordKind.PART, id, Long.BYTES);
+    RecordKeys.putLong(key, HEAD_BYTES + PARTS_ID_BYTES, number);
+    return key;
+  }
+
+  public static byte[] garbage(int slot, PartsId id) {
+    return ofParts(slot, RecordKind.GARBAGE, id, 0);
+  }
+
+  private static byte[] ofParts(int slot, RecordKind kind, PartsId id, int moreBytes) {
+    byte[] key = head(slot, kind, HEAD_BYTES + PARTS_ID_BYTES + moreBytes);
+    ByteBuffer.wrap(key, HEAD_BYTES, PARTS_ID_BYTES)
+        .putLong(id.revision())
+        .putShort((short) id.ordinal());
+    return key;
+  }
+
+  /** The id in the key of a part or of a garbage record. */
+  public static PartsId partsIdOf(byte[] key) {
+    ByteBuffer fields = ByteBuffer.wrap(key).position(HEAD_BYTES);
+    return new PartsId(fields.getLong(), fields.getShort());
+  }
+
+  static long partNumberOf(byte[] key) {
+    return RecordKeys.getLong(key, HEAD_BYTES + PARTS_ID_BYTES);
   }
 
   /** The ordered-index key for a user key; also the start of a scan from that key. */

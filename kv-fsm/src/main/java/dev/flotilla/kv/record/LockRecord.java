@@ -3,6 +3,7 @@ package dev.flotilla.kv.record;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.kv.v1.PartEdit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
@@ -18,6 +19,7 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
   private static final int VALUE = 1;
   private static final int EXPIRY = 2;
   private static final int REMOVAL = 3;
+  private static final int EDITED_VALUE = 4;
 
   /**
    * @param expiresAtMillis of the key's stored record, which cannot change under the lock; 0 =
@@ -36,8 +38,13 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
       writer.writeNumber(entry.key.size()).writeBytes(entry.key).writeNumber(entry.expiresAtMillis);
       switch (entry.write) {
         case PendingWrite.None _ -> writer.writeByte(NONE);
-        case PendingWrite.Value(DataRecord record) ->
-            writer.writeByte(VALUE).writeNumber(record.bytes().length).writeBytes(record.bytes());
+        case PendingWrite.Value(DataRecord record, List<PartEdit> edits) -> {
+          writer.writeByte(edits.isEmpty() ? VALUE : EDITED_VALUE);
+          writer.writeNumber(record.bytes().length).writeBytes(record.bytes());
+          if (!edits.isEmpty()) {
+            PartEdits.write(edits, writer);
+          }
+        }
         case PendingWrite.Expiry(long atMillis) -> writer.writeByte(EXPIRY).writeNumber(atMillis);
         case PendingWrite.Removal _ -> writer.writeByte(REMOVAL);
       }
@@ -61,7 +68,9 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
     int kind = reader.readByte();
     return switch (kind) {
       case NONE -> PendingWrite.NONE;
-      case VALUE -> new PendingWrite.Value(DataRecord.parse(reader.readBytes()));
+      case VALUE -> new PendingWrite.Value(DataRecord.parse(reader.readBytes()), List.of());
+      case EDITED_VALUE ->
+          new PendingWrite.Value(DataRecord.parse(reader.readBytes()), PartEdits.read(reader));
       case EXPIRY -> new PendingWrite.Expiry(reader.readNumber());
       case REMOVAL -> PendingWrite.REMOVAL;
       default -> throw new IllegalStateException("a lock has a write of the unknown kind " + kind);
@@ -74,8 +83,8 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
     for (Entry entry : entries) {
       PendingWrite write =
           switch (entry.write) {
-            case PendingWrite.Value(DataRecord record) ->
-                new PendingWrite.Value(record.withDeadline(shift));
+            case PendingWrite.Value(DataRecord record, List<PartEdit> edits) ->
+                new PendingWrite.Value(record.withDeadline(shift), edits);
             case PendingWrite.Expiry(long atMillis) ->
                 new PendingWrite.Expiry(shift.applyAsLong(atMillis));
             case PendingWrite.None _, PendingWrite.Removal _ -> entry.write;

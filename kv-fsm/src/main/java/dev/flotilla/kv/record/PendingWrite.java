@@ -1,5 +1,7 @@
 package dev.flotilla.kv.record;
 
+import dev.flotilla.proto.kv.v1.PartEdit;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +25,11 @@ public sealed interface PendingWrite {
     }
   }
 
-  record Value(DataRecord record) implements PendingWrite {
+  /**
+   * @param edits of the record's parts. They are applied when the write is stored, so that a lock
+   *     is no larger than its command
+   */
+  record Value(DataRecord record, List<PartEdit> edits) implements PendingWrite {
     @Override
     public DataRecord applyTo(@Nullable DataRecord stored, long revision) {
       return record;

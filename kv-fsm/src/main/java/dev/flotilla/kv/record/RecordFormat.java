@@ -14,10 +14,14 @@ import dev.flotilla.kv.state.StateDigest;
  * slot(2) 0x10 clientHigh(8) clientLow(8)        session         lastActive indexedAt floor count
  *                                                                { seqDelta  length  answer }*
  * slot(2) 0x20 key                               data            revision createRevision changes expiresAt value…
+ *                                                typed (version 3): revision createRevision changes expiresAt
+ *                                                                type&lt;&lt;1|hasParts (1) [revision ordinal] value…
  * slot(2) 0x30 attempt                           locks           number preparedAt
  *                                                                { length key  expiresAt  write }*
  * slot(2) 0x40 attempt                           decision        decidedAt { slot number }*
  * slot(2) 0x41                                   fence           ballot floor
+ * slot(2) 0x50 partsId number(8)                 part            content…
+ * slot(2) 0x51 partsId                           garbage         dueAt nextPart(8)
  * 0xFFFB  key of locks or of a decision          unfinished      empty
  * 0xFFFC  key of a record                        deferred expiry millis(8)
  * 0xFFFD  key                                    key order      empty
@@ -30,10 +34,13 @@ import dev.flotilla.kv.state.StateDigest;
  * fingerprint code&lt;&lt;1|existed (1) revision [number (8)] [value]}; that of a batch has a
  * {@code BatchResult} after the fingerprint, and that of a transaction a {@code TxnAnswer}. An
  * attempt is {@code ballot(8) random(8) anchorSlot(2)}. A lock's write is 0 for none, {@code 1
- * length data} for a value, {@code 2 expiresAt} for a new expiry, and 3 for a removal. Locks,
- * decisions and fences exist from level 5 on. Numbers in keys are big endian, so that keys sort by
- * number. Numbers in values are varints (7 bits per byte, low first) unless a width is given. Times
- * are milliseconds of the replicated clock, 0 = never.
+ * length data} for a value, {@code 2 expiresAt} for a new expiry, 3 for a removal, and {@code 4
+ * length data count { number(8) edit }*} for a value with edits of its parts. An edit is 0 for a
+ * delete, {@code 1 length content}, or {@code 2 count { offset remove length bytes }*}. A partsId
+ * is {@code revision(8) ordinal(2)}. Locks, decisions, fences, typed keys, parts and garbage
+ * records exist from level 5 on. Numbers in keys are big endian, so that keys sort by number.
+ * Numbers in values are varints (7 bits per byte, low first) unless a width is given. Times are
+ * milliseconds of the replicated clock, 0 = never.
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a
  * slot can be moved or dropped as one range. The slot table is not part of a slot, and the indexes,
@@ -50,6 +57,9 @@ import dev.flotilla.kv.state.StateDigest;
  */
 public final class RecordFormat {
   public static final int VERSION = 2;
+
+  /** Of the record of a typed key. A string keeps the bytes that every release writes for it. */
+  static final int TYPED_VERSION = 3;
 
   /** Longest time to live. Keeps sums of times far from overflow. */
   public static final long MAX_TTL_MILLIS = 100L * 366 * 24 * 3_600 * 1_000;

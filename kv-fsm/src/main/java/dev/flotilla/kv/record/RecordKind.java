@@ -75,8 +75,8 @@ public enum RecordKind {
       if (stored == null || stored.expiresAtMillis() != due.atMillis()) {
         throw new IllegalStateException("the expiry index names a key that does not expire then");
       }
-      store.replace(due.recordKey(), stored, null);
-      store.reportExpired(due.recordKey(), stored.revision());
+      store.replaceKey(due.recordKey(), stored, null);
+      store.reportExpired(due.recordKey(), stored);
     }
   },
 
@@ -125,6 +125,30 @@ public enum RecordKind {
     @Override
     public RecordValue parse(byte[] bytes) {
       return FenceRecord.parse(bytes);
+    }
+  },
+
+  PART(0x50) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return PartRecord.parse(bytes);
+    }
+
+    @Override
+    public long countedBytes(byte[] key, RecordValue value) {
+      return value.valueBytes();
+    }
+  },
+
+  GARBAGE(0x51) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return GarbageRecord.parse(bytes);
+    }
+
+    @Override
+    void expire(ExpiryIndex.Due due, RecordStore store) {
+      store.parts().sweep(due.recordKey());
     }
   };
 

@@ -4,7 +4,7 @@ import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SessionTable;
 import java.util.Objects;
-import java.util.function.ObjLongConsumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Replaces and expires records of any kind, and keeps the counts and indexes in step with them. */
@@ -15,22 +15,24 @@ public final class RecordStore {
   private final ExpiryIndex expiry;
   private final SessionTable sessions;
   private final LockTable locks;
-  private final ObjLongConsumer<byte[]> onExpired;
+  private final PartStore parts;
+  private final BiConsumer<byte[], DataRecord> onExpired;
 
   /**
-   * @param onExpired gets the record's key and the revision of each user's key that expires
+   * @param onExpired gets the record of each user's key that expires
    */
   public RecordStore(
       ReplicatedState state,
       ExpiryIndex expiry,
       SessionTable sessions,
       LockTable locks,
-      ObjLongConsumer<byte[]> onExpired) {
+      BiConsumer<byte[], DataRecord> onExpired) {
     this.state = state;
     this.expiry = expiry;
     this.sessions = sessions;
     this.locks = locks;
     this.onExpired = onExpired;
+    parts = new PartStore(state, this);
   }
 
   /** The record of a user's key, even if it has expired. */
@@ -55,6 +57,15 @@ public final class RecordStore {
     byte[] key = KeyCodec.fence(slot);
     byte[] before = state.get(key);
     replace(key, before == null ? null : FenceRecord.parse(before), fence);
+  }
+
+  /** Replaces the record of a user's key, and drops the parts that it no longer has. */
+  public void replaceKey(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
+    replace(key, before, after);
+    DataRecord.PartsId old = before == null ? null : before.parts();
+    if (old != null && (after == null || !old.equals(after.parts()))) {
+      parts.drop(KeyCodec.slotOf(key), old);
+    }
   }
 
   /**
@@ -98,6 +109,10 @@ public final class RecordStore {
     return locks;
   }
 
+  public PartStore parts() {
+    return parts;
+  }
+
   public ExpiryIndex expiry() {
     return expiry;
   }
@@ -106,7 +121,7 @@ public final class RecordStore {
     return sessions;
   }
 
-  void reportExpired(byte[] key, long revision) {
-    onExpired.accept(key, revision);
+  void reportExpired(byte[] key, DataRecord record) {
+    onExpired.accept(key, record);
   }
 }

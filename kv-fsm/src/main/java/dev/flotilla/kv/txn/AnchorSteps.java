@@ -84,7 +84,11 @@ public final class AnchorSteps {
     if (!answer.hasFailedOp() && commit.getPreparedCount() > 0) {
       answer = merged(commit, answer.getResultsList());
     }
-    if (answer.hasFailedOp() || commit.getKeep() == Keep.KEEP_NOTHING) {
+    if (answer.hasFailedOp()) {
+      return answer;
+    }
+    group.claims().end(commit.getClaim());
+    if (commit.getKeep() == Keep.KEEP_NOTHING) {
       return answer;
     }
     Set<Integer> changed = draft.store();

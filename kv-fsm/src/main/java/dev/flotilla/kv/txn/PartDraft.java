@@ -8,6 +8,7 @@ import dev.flotilla.kv.operation.KeyReads;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.LockRecord;
@@ -17,6 +18,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -25,6 +27,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -38,6 +41,11 @@ final class PartDraft {
   /** Further records are read again when they are needed, so that large values do not add up. */
   private static final int MAX_HELD_BYTES = TxnLimits.MAX_BYTES;
 
+  private static final String REWRITES_TOO_MUCH =
+      "a transaction touches or edits up to "
+          + TxnLimits.MAX_REWRITTEN_BYTES
+          + " bytes of stored values in one group; split it";
+
   private final TxnGroup group;
   private final RecordStore records;
   private final Part part;
@@ -49,12 +57,15 @@ final class PartDraft {
   private final List<Key> named = new ArrayList<>();
 
   private long heldBytes;
+  private long rewrittenBytes;
 
   private final class Key {
     final ByteString name;
     final int slot;
     final byte[] recordKey;
+    final int ordinal = keys.size();
     PendingWrite write = PendingWrite.NONE;
+    private @Nullable EditedParts parts;
     private boolean isHeld;
     private @Nullable DataRecord held;
 
@@ -84,15 +95,44 @@ final class PartDraft {
       return new KeyState(write.applyTo(stored(), revision), revision, nowMillis);
     }
 
-    void add(KeyWrite next) {
+    /**
+     * @param id of the parts that the key has now
+     */
+    EditedParts parts(PartsId id) {
+      if (parts == null) {
+        parts = new EditedParts(records.parts(), slot, id);
+      }
+      return parts;
+    }
+
+    /** Returns why the write is invalid, or null once it is added. */
+    @Nullable String add(KeyWrite next, List<PartEdit> edits) {
       DataRecord record = next.record();
+      if (record == null || record.parts() == null) {
+        parts = null;
+      }
       if (record == null) {
         write = PendingWrite.REMOVAL;
-      } else if (next.isEvent() || write instanceof PendingWrite.Value) {
-        write = new PendingWrite.Value(record);
-      } else {
-        write = new PendingWrite.Expiry(record.expiresAtMillis());
+        return null;
       }
+      if (record.parts() == null && !edits.isEmpty()) {
+        record = record.withParts(new PartsId(record.changeRevision(), ordinal));
+      }
+      if (!next.isEvent()) {
+        rewrittenBytes += record.valueBytes();
+      }
+      for (int i = 0; i < edits.size() && rewrittenBytes <= TxnLimits.MAX_REWRITTEN_BYTES; i++) {
+        EditedParts edited = parts(Objects.requireNonNull(record.parts()));
+        String problem = edited.add(edits.get(i), bytes -> rewrittenBytes += bytes);
+        if (problem != null) {
+          return problem;
+        }
+      }
+      write =
+          next.isEvent() || write instanceof PendingWrite.Value
+              ? new PendingWrite.Value(record, parts == null ? List.of() : parts.edits())
+              : new PendingWrite.Expiry(record.expiresAtMillis());
+      return rewrittenBytes > TxnLimits.MAX_REWRITTEN_BYTES ? REWRITES_TOO_MUCH : null;
     }
   }
 
@@ -154,37 +194,54 @@ final class PartDraft {
 
   /** Runs the operations in their order. Returns their results, or the failure of the first. */
   CommandResult evaluate() {
+    return evaluate(false);
+  }
+
+  /**
+   * @param isLoose whether a full answer leaves values out, and does not fail
+   */
+  CommandResult evaluate(boolean isLoose) {
     CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
     int maxValueBytes =
         keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_KEPT_VALUE_BYTES : TxnLimits.MAX_BYTES;
     if (part.getMaxValueBytes() > 0) {
       maxValueBytes = Math.min(maxValueBytes, part.getMaxValueBytes());
     }
-    long valueBytes = 0;
+    ReturnedBytes returned = new ReturnedBytes(maxValueBytes, isLoose);
     for (int i = 0; i < named.size(); i++) {
-      CommandResult result = evaluate(part.getOps(i), named.get(i));
+      Command command = part.getOps(i);
+      if (returned.isFull() && command.hasRead()) {
+        all.addResults(ReturnedBytes.LEFT_OUT);
+        continue;
+      }
+      Key key = named.get(i);
+      KeyState state = key.state();
+      CommandResult result = evaluate(command, key, state);
       if (result.getStatus() != Status.STATUS_OK && result.getStatus() != Status.STATUS_NOT_FOUND) {
         return failure(i, result);
       }
-      valueBytes += result.getValue().size();
-      if (valueBytes > maxValueBytes) {
-        return tooLarge(StepChecks.position(part, i), valueBytes);
+      PartsId id = state.stored() == null ? null : state.stored().parts();
+      all.addResults(
+          returned.add(
+              result,
+              command.getRead().getPartsList(),
+              number -> id == null ? null : key.parts(id).get(number)));
+      if (returned.isExceeded()) {
+        return tooLarge(StepChecks.position(part, i), returned.bytes());
       }
-      all.addResults(result);
     }
     return all.build();
   }
 
-  private static CommandResult evaluate(Command command, Key key) {
+  private static CommandResult evaluate(Command command, Key key, KeyState state) {
     KeyOperation operation = KeyOperations.of(command);
     if (operation == null) {
-      return KeyReads.evaluate(command, key.state());
+      return KeyReads.evaluate(command, state);
     }
-    Evaluation evaluation = operation.evaluate(command, key.state());
-    if (evaluation.write() != null) {
-      key.add(evaluation.write());
-    }
-    return evaluation.result().toProto();
+    Evaluation evaluation = operation.evaluate(command, state);
+    KeyWrite write = evaluation.write();
+    String problem = write == null ? null : key.add(write, command.getPut().getEditsList());
+    return problem == null ? evaluation.result().toProto() : StepChecks.invalid(problem);
   }
 
   private CommandResult failure(int index, CommandResult result) {
@@ -237,7 +294,7 @@ final class PartDraft {
     for (Key key : keys.values()) {
       if (!(key.write instanceof PendingWrite.None)) {
         KeyState before = new KeyState(key.stored(), group.revision(key.slot) + 1, nowMillis);
-        store(group, key.recordKey, before, key.write);
+        store(group, records, key.recordKey, before, key.write);
         slots.add(key.slot);
       }
     }
@@ -245,12 +302,17 @@ final class PartDraft {
   }
 
   /** Stores what a transaction does to one key, with one revision and at most one event. */
-  static void store(TxnGroup group, byte[] recordKey, KeyState before, PendingWrite write) {
+  static void store(
+      TxnGroup group, RecordStore records, byte[] recordKey, KeyState before, PendingWrite write) {
     DataRecord after = write.applyTo(before.stored(), before.nextRevision());
     // Nobody has seen a key that the transaction created and deleted again.
     boolean isEvent = after == null ? before.live() != null : write instanceof PendingWrite.Value;
     if (after != null || before.stored() != null) {
       group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));
+    }
+    if (write instanceof PendingWrite.Value(DataRecord record, List<PartEdit> edits)
+        && record.parts() != null) {
+      records.parts().edit(KeyCodec.slotOf(recordKey), record.parts(), edits);
     }
   }
 }

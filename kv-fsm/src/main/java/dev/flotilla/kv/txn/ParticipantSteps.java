@@ -46,9 +46,11 @@ public final class ParticipantSteps {
       return CommandResult.newBuilder().setStatus(Status.STATUS_TOO_MANY_LOCKS).build();
     }
     CommandResult evaluated = draft.evaluate();
-    return evaluated.hasFailedOp()
-        ? evaluated
-        : lock(prepare.getAttempt(), draft.locks(), evaluated);
+    if (evaluated.hasFailedOp()) {
+      return evaluated;
+    }
+    group.claims().end(prepare.getClaim());
+    return lock(prepare.getAttempt(), draft.locks(), evaluated);
   }
 
   private CommandResult lock(
@@ -100,7 +102,7 @@ public final class ParticipantSteps {
       if (commits && entry.writes()) {
         KeyState before =
             new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
-        PartDraft.store(group, recordKey, before, entry.write());
+        PartDraft.store(group, records, recordKey, before, entry.write());
       } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
         records.expiry().add(entry.expiresAtMillis(), recordKey); // the sweep may have dropped it
       }

@@ -8,6 +8,7 @@ import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.CommandOperation;
@@ -113,11 +114,16 @@ final class StepChecks {
       return "each operation needs one position";
     }
     int last = -1;
+    long parts = 0;
     for (int i = 0; i < part.getOpsCount(); i++) {
       if (position(part, i) <= last || position(part, i) >= maxOps) {
         return "the positions do not ascend, or are out of range";
       }
       last = position(part, i);
+      parts += part.getOps(i).getPut().getEditsCount() + part.getOps(i).getRead().getPartsCount();
+    }
+    if (parts > TxnLimits.MAX_PARTS) {
+      return "a transaction edits and reads up to " + TxnLimits.MAX_PARTS + " parts in one group";
     }
     return CommandOperation.bytesOfAll(part.getOpsList()) > TxnLimits.MAX_BYTES
         ? "a transaction has up to " + TxnLimits.MAX_BYTES + " bytes of keys and values"
@@ -132,6 +138,13 @@ final class StepChecks {
     }
     if (keep == Keep.KEEP_NOTHING && !operation.onlyReads()) {
       return "a snapshot cannot write";
+    }
+    Read read = command.getRead();
+    if (read.getAnyType() && keep == Keep.KEEP_RESULTS) {
+      return "a session cannot keep the result of a read of any type";
+    }
+    if (!read.getAnyType() && (read.getPartsCount() > 0 || read.getOmitValue())) {
+      return "only a read of any type can ask for parts or omit the value";
     }
     return command.getPut().getRestoredRevision() != 0
         ? "a transaction cannot choose a revision"

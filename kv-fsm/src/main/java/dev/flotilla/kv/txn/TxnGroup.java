@@ -22,6 +22,8 @@ public interface TxnGroup {
 
   void countRequest(int slot);
 
+  Claims claims();
+
   /** Why an operation on a key is invalid in this group; null if it is valid. */
   @Nullable String problem(Command operation);
 

@@ -34,6 +34,12 @@ public final class TxnQueries {
   }
 
   public QueryResult snapshot(Snapshot snapshot, long nowMillis, QueryResult.Builder result) {
+    if (snapshot.getEndsClaims()) {
+      group.claims().end(snapshot.getClaim());
+      if (snapshot.getPart().getOpsCount() == 0) {
+        return result.build();
+      }
+    }
     String problem = StepChecks.of(snapshot.getPart(), Keep.KEEP_NOTHING);
     if (problem != null) {
       return invalid(problem, result);
@@ -46,15 +52,19 @@ public final class TxnQueries {
           ? result.setEvaluated(refusal).build()
           : result.setStatus(refusal.getStatus()).build();
     }
+    // Also if the read must wait, because it would otherwise meet one younger lock after another.
+    if (snapshot.hasClaim() && !snapshot.getEndsClaims()) {
+      group.claims().add(snapshot.getClaim(), snapshot.getPart(), nowMillis);
+    }
     CommandResult blocked =
         draft.blocked(lock -> lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis));
     if (blocked != null) {
       return result.setStatus(blocked.getStatus()).setLocked(blocked.getLocked()).build();
     }
     if (!snapshot.getStampsOnly()) {
-      result.setEvaluated(draft.evaluate());
+      result.setEvaluated(draft.evaluate(snapshot.getLoose()));
     }
-    return result.addAllStamps(draft.stamps()).build();
+    return snapshot.getLoose() ? result.build() : result.addAllStamps(draft.stamps()).build();
   }
 
   public QueryResult unfinished(ListUnfinished list, long nowMillis, QueryResult.Builder result) {

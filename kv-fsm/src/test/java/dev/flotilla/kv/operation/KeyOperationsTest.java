@@ -8,6 +8,9 @@ import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Message;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Splice;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +48,27 @@ final class KeyOperationsTest {
     assertThat(commands).map(CommandFingerprint::of).isNotEmpty().doesNotHaveDuplicates();
   }
 
+  @Test
+  void everyFieldOfAnEditChangesTheFingerprint() {
+    List<PartEdit.Builder> edits =
+        List.of(
+            PartEdit.newBuilder(),
+            PartEdit.newBuilder().setNumber(1),
+            PartEdit.newBuilder().setDelete(true),
+            PartEdit.newBuilder().setContent(ByteString.EMPTY),
+            PartEdit.newBuilder().setContent(ByteString.copyFromUtf8("x")),
+            PartEdit.newBuilder().addSplices(Splice.newBuilder()),
+            PartEdit.newBuilder().addSplices(Splice.newBuilder().setOffset(1)),
+            PartEdit.newBuilder().addSplices(Splice.newBuilder().setRemove(1)),
+            PartEdit.newBuilder()
+                .addSplices(Splice.newBuilder().setInsert(ByteString.copyFromUtf8("x"))));
+
+    assertThat(edits)
+        .map(edit -> Command.newBuilder().setPut(Put.newBuilder().addEdits(edit)).build())
+        .map(CommandFingerprint::of)
+        .doesNotHaveDuplicates();
+  }
+
   private static List<Command> emptyCommands() {
     Command none = Command.getDefaultInstance();
     return OPERATIONS.getFields().stream()
@@ -57,7 +81,11 @@ final class KeyOperationsTest {
       case LONG -> 1L;
       case BOOLEAN -> true;
       case BYTE_STRING -> ByteString.copyFromUtf8("x");
-      case MESSAGE -> Condition.newBuilder().setPresent(true).build();
+      case ENUM -> field.getEnumType().findValueByNumber(1);
+      case MESSAGE ->
+          field.isRepeated()
+              ? List.of(PartEdit.getDefaultInstance())
+              : Condition.newBuilder().setPresent(true).build();
       default -> throw new AssertionError("add a value for " + field.getFullName());
     };
   }

@@ -17,8 +17,11 @@ public final class TxnLimits {
   /** The values that a transaction returns if its session keeps them. */
   public static final int MAX_KEPT_VALUE_BYTES = 16 << 10;
 
-  /** One part of a typed key: room for a field and a value of the largest size. */
-  public static final int MAX_PART_BYTES = (2 << 20) + (64 << 10);
+  /** One part of a typed key. It fits into an answer together with a small value. */
+  public static final int MAX_PART_BYTES = MAX_BYTES - (64 << 10);
+
+  /** The edits and the parts that reads ask for, of one transaction in one group. */
+  public static final int MAX_PARTS = 65_536;
 
   /**
    * What each edit of a part, each splice and each part that a read asks for counts towards {@link

@@ -25,7 +25,10 @@ public final class ValueTypes {
     return type == null ? ValueType.UNRECOGNIZED : type;
   }
 
-  /** Why an operation that needs a string refuses a key of this type. */
+  /**
+   * Why an operation that needs a string refuses a key of this type. Sessions store this text, so a
+   * change needs a new level.
+   */
   public static String wrongType(ValueType type) {
     return "the key holds a Redis " + name(type) + ", which only the Redis port can read";
   }

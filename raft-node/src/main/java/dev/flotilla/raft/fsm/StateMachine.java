@@ -133,6 +133,20 @@ public interface StateMachine extends AutoCloseable {
     return false;
   }
 
+  /** Whether {@link #screen} may answer any command now. Called from any thread, for each one. */
+  default boolean screensCommands() {
+    return false;
+  }
+
+  /**
+   * The result with which the leader answers a client's command instead of proposing it; empty to
+   * propose it. Only the leader asks, so it may depend on what is not replicated. The result must
+   * tell the client that this copy of the command had no effect. Called from any thread.
+   */
+  default Optional<byte[]> screen(byte[] command, long groupMillis) {
+    return Optional.empty();
+  }
+
   /** The next command that this state machine wants the leader to propose, if any. */
   Optional<Wake> wake();
 

@@ -20,6 +20,7 @@ import dev.flotilla.raft.request.PendingReads;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * (H31):
  *
  * <ul>
- *   <li>not proposed: NOT_APPLIED;
+ *   <li>not proposed: NOT_APPLIED, or the result of {@link StateMachine#screen};
  *   <li>proposed: APPLIED from the applier, or UNKNOWN when the timeout passes, leadership is lost,
  *       or the replica stops;
  *   <li>queries: APPLIED with the result, or NOT_APPLIED, because they have no effect.
@@ -121,6 +122,9 @@ final class ClientRequests {
       refuse(call, ErrorCode.ERROR_CODE_DISK_FULL, "the leader's disk is nearly full");
       return;
     }
+    if (kind == ClientCall.Kind.COMMAND && stateMachine.screensCommands() && screen(call)) {
+      return;
+    }
     switch (kind) {
       case COMMAND -> (held == null ? commands : held).add(call);
       case QUERY -> queries.add(call);
@@ -135,6 +139,23 @@ final class ClientRequests {
                   Long.MAX_VALUE,
                   leaderClock.millis()));
     }
+  }
+
+  /** Returns whether the state machine has answered the command, which stays out of the log. */
+  private boolean screen(ClientCall call) {
+    Optional<byte[]> result = stateMachine.screen(call.body().toByteArray(), leaderClock.millis());
+    if (result.isEmpty()) {
+      return false;
+    }
+    Reply.Builder reply =
+        Reply.newBuilder()
+            .setOutcome(Outcome.OUTCOME_APPLIED)
+            .setResult(ByteString.copyFrom(result.get()))
+            .setTerm(term);
+    if (context.replies.answer(call, reply)) {
+      metrics.proposalsNotApplied.incrementAndGet();
+    }
+    return true;
   }
 
   /** Keeps commands back. The limit of requests in flight bounds them. */

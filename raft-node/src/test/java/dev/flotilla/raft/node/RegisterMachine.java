@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +45,9 @@ public final class RegisterMachine implements StateMachine {
 
   /** What changes the state finds no room. */
   boolean noRoom;
+
+  /** The leader keeps {@code set screened 1} out of the log. */
+  boolean screens;
 
   boolean closed;
 
@@ -103,6 +107,18 @@ public final class RegisterMachine implements StateMachine {
   public boolean freesSpace(byte[] command) {
     String text = new String(command, StandardCharsets.UTF_8);
     return text.startsWith("delete ") || text.equals("tick");
+  }
+
+  @Override
+  public boolean screensCommands() {
+    return screens;
+  }
+
+  @Override
+  public Optional<byte[]> screen(byte[] command, long groupMillis) {
+    return Arrays.equals(command, bytes("set screened 1"))
+        ? Optional.of(bytes("not now"))
+        : Optional.empty();
   }
 
   private String perform(String command) {

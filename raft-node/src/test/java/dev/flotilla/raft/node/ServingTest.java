@@ -31,6 +31,21 @@ final class ServingTest {
   }
 
   @Test
+  void aCommandThatTheStateMachineScreensIsAnsweredAndStaysOutOfTheLog() throws IOException {
+    try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
+      long index = cluster.write("set screened 0").getIndex();
+      int leader = cluster.awaitLeader(RuntimeCluster.GROUP);
+      cluster.nodes.get(leader).machines.get(RuntimeCluster.GROUP).screens = true;
+
+      Reply screened = cluster.write("set screened 1");
+
+      assertThat(screened.getResult().toStringUtf8()).isEqualTo("not now");
+      assertThat(cluster.write("set other 1").getIndex()).isEqualTo(index + 1);
+      assertThat(cluster.read("get screened")).isEqualTo("0");
+    }
+  }
+
+  @Test
   void aFollowerRefusesAndNamesTheLeaderWithAddressAndTerm() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("set a 1");

@@ -151,6 +151,16 @@ record CheckedStateMachine(
   }
 
   @Override
+  public boolean screensCommands() {
+    return machine.screensCommands();
+  }
+
+  @Override
+  public Optional<byte[]> screen(byte[] command, long groupMillis) {
+    return machine.screen(command, groupMillis);
+  }
+
+  @Override
   public long clockMillis() {
     return machine.clockMillis();
   }

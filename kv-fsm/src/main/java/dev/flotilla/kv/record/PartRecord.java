@@ -1,0 +1,28 @@
+package dev.flotilla.kv.record;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+
+/** One part of a typed key. */
+public record PartRecord(byte[] bytes) implements RecordValue {
+  public static PartRecord of(ByteString content) {
+    RecordWriter writer = new RecordWriter(1 + content.size()).writeByte(RecordFormat.VERSION);
+    return new PartRecord(writer.writeBytes(content).toArray());
+  }
+
+  static PartRecord parse(byte[] bytes) {
+    var unused = new RecordReader(bytes, RecordFormat.VERSION); // checks the version
+    return new PartRecord(bytes);
+  }
+
+  @Override
+  public int valueBytes() {
+    return bytes.length - 1;
+  }
+
+  ByteString content() {
+    return UnsafeByteOperations.unsafeWrap(bytes, 1, valueBytes());
+  }
+}

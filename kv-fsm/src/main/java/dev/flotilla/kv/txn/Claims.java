@@ -1,0 +1,128 @@
+package dev.flotilla.kv.txn;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Claim;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * The keys that batches have read in order to write them. The leader keeps the writes of younger
+ * batches away from them, so that a slow batch does not lose every race.
+ *
+ * <p>Claims are no part of the replicated state, and no entry's result depends on them. One that is
+ * lost, or that finds no room, costs a retry. Thread-safe.
+ */
+public final class Claims {
+  /** After the last read of its batch. */
+  private static final long LIFE_MILLIS = 100;
+
+  private static final int MAX_BYTES = 8 << 20;
+
+  /** Approximate memory of a claimed key, without its bytes. */
+  private static final int ENTRY_BYTES = 128;
+
+  private static final class Holder {
+    final Claim claim;
+
+    /** Includes keys that an older batch has taken over. */
+    final List<ByteString> keys = new ArrayList<>();
+
+    long untilMillis;
+
+    Holder(Claim claim) {
+      this.claim = claim;
+    }
+  }
+
+  /** The oldest batch that claims each key. */
+  private final Map<ByteString, Holder> byKey = new HashMap<>();
+
+  /** In the order in which they end. */
+  private final LinkedHashMap<Claim, Holder> holders = new LinkedHashMap<>();
+
+  private long bytes;
+  private volatile boolean isEmpty = true;
+
+  /** It takes no lock, because the leader asks before every command. */
+  public boolean isEmpty() {
+    return isEmpty;
+  }
+
+  /** Claims the keys of a part, and renews the batch's other claims. */
+  synchronized void add(Claim claim, Part part, long nowMillis) {
+    expire(nowMillis);
+    Holder holder = Objects.requireNonNullElseGet(holders.remove(claim), () -> new Holder(claim));
+    holder.untilMillis = nowMillis + LIFE_MILLIS;
+    for (Command op : part.getOpsList()) {
+      ByteString key = CommandOperation.of(op).key(op);
+      Holder other = byKey.get(key);
+      if ((other == null || isOlder(claim, other.claim)) && bytes + sizeOf(key) <= MAX_BYTES) {
+        byKey.put(key, holder);
+        holder.keys.add(key);
+        bytes += sizeOf(key);
+      }
+    }
+    if (!holder.keys.isEmpty()) {
+      holders.put(claim, holder);
+      isEmpty = false;
+    }
+  }
+
+  /** Ends all claims of a batch. */
+  void end(Claim claim) {
+    if (!isEmpty) {
+      remove(claim);
+    }
+  }
+
+  /** Whether the command is a batch's step that writes a key which an older batch claims. */
+  public synchronized boolean block(Command step, long nowMillis) {
+    expire(nowMillis);
+    if (!step.getPrepare().hasClaim() && !step.getCommit().hasClaim()) {
+      return false;
+    }
+    Claim own = step.hasPrepare() ? step.getPrepare().getClaim() : step.getCommit().getClaim();
+    for (Command op : CommandOperation.of(step).inner(step)) {
+      CommandOperation operation = CommandOperation.of(op);
+      Holder holder = operation.isOnKey() ? byKey.get(operation.key(op)) : null;
+      if (holder != null && isOlder(holder.claim, own)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void expire(long nowMillis) {
+    while (!holders.isEmpty() && holders.firstEntry().getValue().untilMillis <= nowMillis) {
+      remove(holders.firstEntry().getKey());
+    }
+  }
+
+  private synchronized void remove(Claim claim) {
+    Holder holder = holders.remove(claim);
+    if (holder != null) {
+      for (ByteString key : holder.keys) {
+        byKey.remove(key, holder);
+        bytes -= sizeOf(key);
+      }
+    }
+    isEmpty = holders.isEmpty();
+  }
+
+  private static int sizeOf(ByteString key) {
+    return ENTRY_BYTES + key.size();
+  }
+
+  private static boolean isOlder(Claim one, Claim other) {
+    return one.getStart() != other.getStart()
+        ? one.getStart() < other.getStart()
+        : one.getOwner() < other.getOwner();
+  }
+}
