@@ -1,14 +1,15 @@
 package dev.flotilla.redis;
 
-import dev.flotilla.redis.keys.KeyCommands;
-
-import dev.flotilla.redis.string.BitCommands;
-import dev.flotilla.redis.keys.ExpiryCommands;
-import dev.flotilla.redis.string.StringCommands;
-
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.hash.HashCommands;
+import dev.flotilla.redis.keys.ExpiryCommands;
+import dev.flotilla.redis.keys.KeyCommands;
+import dev.flotilla.redis.list.ListCommands;
 import dev.flotilla.redis.set.SetCommands;
+import dev.flotilla.redis.stream.StreamCommands;
+import dev.flotilla.redis.string.BitCommands;
+import dev.flotilla.redis.string.StringCommands;
+import dev.flotilla.redis.zset.ZSetCommands;
 
 /** Names every family of commands. */
 public final class RedisCommands {
@@ -26,6 +27,9 @@ public final class RedisCommands {
     // Collections
     HashCommands.register(table);
     SetCommands.register(table);
+    ListCommands.register(table);
+    ZSetCommands.register(table);
+    StreamCommands.register(table);
 
     // Scripts
 

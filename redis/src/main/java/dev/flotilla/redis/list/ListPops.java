@@ -1,0 +1,215 @@
+package dev.flotilla.redis.list;
+
+import static dev.flotilla.redis.command.CommandFlag.BLOCKING;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
+import static dev.flotilla.redis.command.KeyPositions.counted;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.command.Pops;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.TreeList;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.KeyType;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The commands that take elements from an end of a list, and their blocking forms. */
+final class ListPops {
+  private static final String LEFT = "LEFT";
+  private static final String RIGHT = "RIGHT";
+
+  private ListPops() {}
+
+  static void register(CommandTable.Builder table) {
+    table
+        .add(
+            "LPOP key [count]",
+            -2,
+            FIRST,
+            "Removes and returns the first elements.",
+            (context, arguments) -> pop(context, arguments, false),
+            WRITE,
+            FAST)
+        .add(
+            "RPOP key [count]",
+            -2,
+            FIRST,
+            "Removes and returns the last elements.",
+            (context, arguments) -> pop(context, arguments, true),
+            WRITE,
+            FAST)
+        .add(
+            "BLPOP key [key ...] timeout",
+            -3,
+            ALL_BUT_LAST,
+            "Waits for one of the lists, and takes its first element.",
+            (context, arguments) -> blockingPop(context, arguments, false),
+            WRITE,
+            NOSCRIPT,
+            BLOCKING)
+        .add(
+            "BRPOP key [key ...] timeout",
+            -3,
+            ALL_BUT_LAST,
+            "Waits for one of the lists, and takes its last element.",
+            (context, arguments) -> blockingPop(context, arguments, true),
+            WRITE,
+            NOSCRIPT,
+            BLOCKING)
+        .add(
+            "LMPOP numkeys key [key ...] (LEFT | RIGHT) [COUNT count]",
+            -4,
+            counted(1),
+            "Takes elements from the first list that has any.",
+            ListPops::lmpop,
+            WRITE)
+        .add(
+            "BLMPOP timeout numkeys key [key ...] (LEFT | RIGHT) [COUNT count]",
+            -5,
+            counted(2),
+            "Waits for one of the lists, and takes elements from it.",
+            ListPops::blmpop,
+            WRITE,
+            BLOCKING)
+        .add(
+            "LMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT)",
+            5,
+            FIRST_TWO,
+            "Moves an element from one list to another.",
+            (context, arguments) -> move(context, arguments, Ends.parse(arguments)),
+            WRITE,
+            DENYOOM)
+        .add(
+            "BLMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT) timeout",
+            6,
+            FIRST_TWO,
+            "Waits for an element, and moves it to another list.",
+            (context, arguments) -> blockingMove(context, arguments, Ends.parse(arguments)),
+            WRITE,
+            DENYOOM,
+            NOSCRIPT,
+            BLOCKING)
+        .add(
+            "RPOPLPUSH source destination",
+            3,
+            FIRST_TWO,
+            "Moves the last element to the start of another list.",
+            (context, arguments) -> move(context, arguments, Ends.RIGHT_TO_LEFT),
+            WRITE,
+            DENYOOM)
+        .add(
+            "BRPOPLPUSH source destination timeout",
+            4,
+            FIRST_TWO,
+            "Waits for a list, and moves its last element to the start of another.",
+            (context, arguments) -> blockingMove(context, arguments, Ends.RIGHT_TO_LEFT),
+            WRITE,
+            DENYOOM,
+            NOSCRIPT,
+            BLOCKING);
+  }
+
+  private record Ends(boolean fromEnd, boolean toEnd) {
+    static final Ends RIGHT_TO_LEFT = new Ends(true, false);
+
+    static Ends parse(List<ByteString> arguments) {
+      return new Ends(
+          Pops.isEnd(arguments.get(3), LEFT, RIGHT), Pops.isEnd(arguments.get(4), LEFT, RIGHT));
+    }
+  }
+
+  private static Reply pop(CommandContext context, List<ByteString> arguments, boolean fromEnd) {
+    if (arguments.size() > 3) {
+      throw Errors.arity(fromEnd ? "rpop" : "lpop");
+    }
+    if (arguments.size() == 2) {
+      return takeOne(TreeList.open(context, arguments.get(1)), fromEnd);
+    }
+    long count = Arguments.count(arguments.get(2));
+    TreeList list = TreeList.open(context, arguments.get(1));
+    return list.exists() ? take(list, count, fromEnd) : Reply.NULL_ARRAY;
+  }
+
+  private static Reply blockingPop(
+      CommandContext context, List<ByteString> arguments, boolean fromEnd) {
+    long timeout = Pops.timeoutOfSeconds(arguments.getLast());
+    List<ByteString> keys = arguments.subList(1, arguments.size() - 1);
+    ByteString key = Pops.firstPresent(context, keys, KeyType.LIST);
+    return key == null
+        ? context.block(keys, timeout, Reply.NULL_ARRAY, arguments)
+        : Reply.array(Reply.bulk(key), takeOne(TreeList.open(context, key), fromEnd));
+  }
+
+  private static Reply lmpop(CommandContext context, List<ByteString> arguments) {
+    Reply taken = takeSeveral(context, Pops.Several.parse(arguments, 1, LEFT, RIGHT));
+    return taken == null ? Reply.NULL_ARRAY : taken;
+  }
+
+  private static Reply blmpop(CommandContext context, List<ByteString> arguments) {
+    Pops.Several pop = Pops.Several.parse(arguments, 2, LEFT, RIGHT);
+    long timeout = Pops.timeoutOfSeconds(arguments.get(1));
+    Reply taken = takeSeveral(context, pop);
+    return taken == null ? context.block(pop.keys(), timeout, Reply.NULL_ARRAY, arguments) : taken;
+  }
+
+  private static @Nullable Reply takeSeveral(CommandContext context, Pops.Several pop) {
+    ByteString key = Pops.firstPresent(context, pop.keys(), KeyType.LIST);
+    return key == null
+        ? null
+        : Reply.array(
+            Reply.bulk(key), take(TreeList.open(context, key), pop.count(), pop.fromEnd()));
+  }
+
+  private static Reply blockingMove(CommandContext context, List<ByteString> arguments, Ends ends) {
+    long timeout = Pops.timeoutOfSeconds(arguments.getLast());
+    if (Pops.isPresent(context, arguments.get(1), KeyType.LIST)) {
+      return move(context, arguments, ends);
+    }
+    Reply nothing = context.mayBlock() ? Reply.NULL_ARRAY : Reply.NULL;
+    return context.block(arguments.subList(1, 2), timeout, nothing, arguments);
+  }
+
+  private static Reply move(CommandContext context, List<ByteString> arguments, Ends ends) {
+    TreeList source = TreeList.open(context, arguments.get(1));
+    if (!source.exists()) {
+      return Reply.NULL;
+    }
+    boolean rotates = arguments.get(1).equals(arguments.get(2));
+    TreeList destination = rotates ? source : TreeList.open(context, arguments.get(2));
+    ByteString element = poll(source, ends.fromEnd);
+    // Without the element the run is discarded, but it still finds the destination's pages.
+    ListCommands.add(destination, element == null ? ByteString.EMPTY : element, ends.toEnd);
+    source.save();
+    if (!rotates && element != null) {
+      destination.save();
+    }
+    return Reply.bulk(element);
+  }
+
+  private static Reply takeOne(TreeList list, boolean fromEnd) {
+    ByteString element = poll(list, fromEnd);
+    list.save();
+    return Reply.bulk(element);
+  }
+
+  private static Reply take(TreeList list, long count, boolean fromEnd) {
+    IndexRange range = new IndexRange(0, list.size()).take(count, fromEnd);
+    List<ByteString> elements = list.poll(range.from(), range.to());
+    list.save();
+    return Reply.bulks(fromEnd ? elements.reversed() : elements);
+  }
+
+  private static @Nullable ByteString poll(TreeList list, boolean fromEnd) {
+    return fromEnd ? list.pollLast() : list.pollFirst();
+  }
+}

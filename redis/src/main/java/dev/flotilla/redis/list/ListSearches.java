@@ -1,0 +1,164 @@
+package dev.flotilla.redis.list;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.command.Pops;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.ReplyLimit;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.TreeList;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The commands that look for an element, and so read a list up to their last match. */
+final class ListSearches {
+  private static final long ALL = Long.MAX_VALUE;
+
+  private ListSearches() {}
+
+  static void register(CommandTable.Builder table) {
+    table
+        .add(
+            "LINSERT key (BEFORE | AFTER) pivot element",
+            5,
+            FIRST,
+            "Adds an element next to another.",
+            ListSearches::linsert,
+            WRITE,
+            DENYOOM)
+        .add(
+            "LREM key count element",
+            4,
+            FIRST,
+            "Removes the elements that equal the given one.",
+            ListSearches::lrem,
+            WRITE)
+        .add(
+            "LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]",
+            -3,
+            FIRST,
+            "Returns the positions of an element.",
+            ListSearches::lpos,
+            READONLY);
+  }
+
+  private static Reply linsert(CommandContext context, List<ByteString> arguments) {
+    boolean after = Pops.isEnd(arguments.get(2), "BEFORE", "AFTER");
+    TreeList list = TreeList.open(context, arguments.get(1));
+    if (!list.exists()) {
+      return Reply.ZERO;
+    }
+    List<Long> pivot = new Search(arguments.get(3), 0, 1).in(list, ALL, false);
+    if (pivot.isEmpty()) {
+      return Reply.integer(-1);
+    }
+    list.insert(
+        pivot.getFirst() + (after ? 1 : 0),
+        StoredCollection.requireStorable(context, arguments.get(4)));
+    list.save();
+    return Reply.integer(list.size());
+  }
+
+  private static Reply lrem(CommandContext context, List<ByteString> arguments) {
+    long count = Arguments.integer(arguments.get(2));
+    TreeList list = TreeList.open(context, arguments.get(1));
+    long wanted = count == 0 || count == Long.MIN_VALUE ? ALL : Math.abs(count);
+    List<Long> found = new Search(arguments.get(3), 0, wanted).in(list, ALL, count < 0);
+    if (!list.incomplete()) {
+      removeAll(list, count < 0 ? found : found.reversed());
+      list.save();
+    }
+    return Reply.integer(found.size());
+  }
+
+  /** Removes each run of neighbours at once. */
+  private static void removeAll(TreeList list, List<Long> descending) {
+    int next = 0;
+    while (next < descending.size()) {
+      long from = descending.get(next++);
+      long to = from + 1;
+      while (next < descending.size() && descending.get(next) == from - 1) {
+        from--;
+        next++;
+      }
+      list.removeRange(from, to);
+    }
+  }
+
+  private static Reply lpos(CommandContext context, List<ByteString> arguments) {
+    long rank = 1;
+    long count = -1;
+    long compared = 0;
+    for (int i = 3; i < arguments.size(); i += 2) {
+      if (i + 1 == arguments.size()) {
+        throw Errors.syntax();
+      }
+      ByteString value = arguments.get(i + 1);
+      switch (Arguments.keyword(arguments.get(i))) {
+        case "RANK" -> rank = rank(value);
+        case "COUNT" -> count = Arguments.integer(value, 0, ALL, "ERR COUNT can't be negative");
+        case "MAXLEN" ->
+            compared = Arguments.integer(value, 0, ALL, "ERR MAXLEN can't be negative");
+        default -> throw Errors.syntax();
+      }
+    }
+    TreeList list = TreeList.open(context, arguments.get(1));
+    long skipped = rank < 0 ? -(rank + 1) : rank - 1;
+    List<Long> found =
+        new Search(arguments.get(2), skipped, count == 0 ? ALL : Math.max(1, count))
+            .in(list, compared == 0 ? ALL : compared, rank < 0);
+    if (count >= 0) {
+      return Reply.array(found.stream().map(Reply::integer).toList());
+    }
+    return found.isEmpty() ? Reply.NULL : Reply.integer(found.getFirst());
+  }
+
+  private static long rank(ByteString argument) {
+    long rank = Arguments.integer(argument);
+    if (rank == 0) {
+      throw new CommandError(
+          "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or"
+              + " use negative to start from the end of the list");
+    }
+    return rank;
+  }
+
+  private static final class Search implements TreeList.Visitor {
+    private final ByteString element;
+    private final long wanted;
+    private final List<Long> found = new ArrayList<>();
+    private long toSkip;
+
+    Search(ByteString element, long toSkip, long wanted) {
+      this.element = element;
+      this.toSkip = toSkip;
+      this.wanted = wanted;
+    }
+
+    /** The positions of the matches among so many elements, in the order of the search. */
+    List<Long> in(TreeList list, long compared, boolean backwards) {
+      IndexRange range = new IndexRange(0, list.size()).take(compared, backwards);
+      list.scan(range.from(), range.to(), backwards, this);
+      return found;
+    }
+
+    @Override
+    public boolean visit(long index, ByteString other) {
+      if (other.equals(element) && toSkip-- <= 0) {
+        found.add(index);
+        ReplyLimit.require(found.size(), 0);
+      }
+      return found.size() < wanted;
+    }
+  }
+}

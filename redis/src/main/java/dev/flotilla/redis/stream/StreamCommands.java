@@ -1,0 +1,233 @@
+package dev.flotilla.redis.stream;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.PackedStrings;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The family of streams, and those of its commands that write. An entry's payload is its fields and
+ * values as {@link PackedStrings}.
+ */
+public final class StreamCommands {
+  private static final String TRIMMING = "(MAXLEN | MINID) [= | ~] threshold [LIMIT count]";
+  private static final ByteString ANY_SEQUENCE = ByteString.copyFromUtf8("-*");
+
+  private StreamCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.STREAM)
+        .add(
+            "XADD key [NOMKSTREAM] [" + TRIMMING + "] (* | id) field value [field value ...]",
+            -5,
+            FIRST,
+            "Appends an entry, and may remove the oldest ones.",
+            StreamCommands::xadd,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "XTRIM key " + TRIMMING,
+            -4,
+            FIRST,
+            "Removes the oldest entries.",
+            StreamCommands::xtrim,
+            WRITE)
+        .add(
+            "XDEL key id [id ...]",
+            -3,
+            FIRST,
+            "Removes entries.",
+            StreamCommands::xdel,
+            WRITE,
+            FAST)
+        .add(
+            "XSETID key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
+            -3,
+            FIRST,
+            "Sets the id above which new entries lie.",
+            StreamCommands::xsetid,
+            WRITE,
+            DENYOOM,
+            FAST);
+    StreamReads.register(table);
+    StreamInfo.register(table);
+  }
+
+  /**
+   * The id that XADD asks for.
+   *
+   * @param given null for {@code *}
+   * @param exact false if the sequence number is to be chosen
+   */
+  private record Wanted(@Nullable Id given, boolean exact) {
+    static Wanted parse(ByteString argument) {
+      if (StreamIds.is(argument, '*')) {
+        return new Wanted(null, false);
+      }
+      if (argument.endsWith(ANY_SEQUENCE)) {
+        ByteString first = argument.substring(0, argument.size() - 1);
+        return new Wanted(StreamIds.parse(first.concat(ByteString.copyFromUtf8("0")), 0), false);
+      }
+      return new Wanted(StreamIds.parse(argument, 0), true);
+    }
+
+    Id above(Id last, long now) {
+      if (last.equals(Id.MAX)) {
+        throw new CommandError(
+            "ERR The stream has exhausted the last possible ID, unable to add more items");
+      }
+      Id id = given == null ? new Id(now, 0) : given;
+      if (id.compareTo(last) > 0) {
+        return id;
+      }
+      Id next = StreamIds.after(last);
+      if (given == null || (!exact && next.millis() == given.millis())) {
+        return next;
+      }
+      throw new CommandError(
+          "ERR The ID specified in XADD is equal or smaller than the target stream top item");
+    }
+  }
+
+  private static Reply xadd(CommandContext context, List<ByteString> arguments) {
+    Trimming trimming = new Trimming();
+    boolean create = true;
+    Wanted wanted = null;
+    int next = 2;
+    while (wanted == null && next < arguments.size()) {
+      int after = trimming.takeOption(arguments, next);
+      if (after > next) {
+        next = after;
+      } else if (Arguments.is(arguments.get(next), "NOMKSTREAM")) {
+        create = false;
+        next++;
+      } else {
+        wanted = Wanted.parse(arguments.get(next++));
+      }
+    }
+    trimming.check(false);
+    List<ByteString> fields = arguments.subList(next, arguments.size());
+    if (wanted == null || fields.isEmpty() || fields.size() % 2 != 0) {
+      throw Errors.arity("xadd");
+    }
+    if (wanted.exact && Id.MIN.equals(wanted.given)) {
+      throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
+    }
+    TreeStream stream = TreeStream.open(context, arguments.get(1));
+    if (!create && !stream.exists()) {
+      return Reply.NULL;
+    }
+    StreamHeader header = StreamHeader.decode(stream.header());
+    Id id = wanted.above(header.lastId(), wanted.given == null ? context.now() : 0);
+    long added = header.entriesAdded() + 1;
+    stream.append(id, StoredCollection.requireStorable(context, PackedStrings.pack(fields)));
+    stream.header(new StreamHeader(id, added, header.maxDeletedId()).encode());
+    trimming.apply(stream, added);
+    stream.save();
+    return StreamIds.reply(id);
+  }
+
+  private static Reply xtrim(CommandContext context, List<ByteString> arguments) {
+    Trimming trimming = new Trimming();
+    int next = 2;
+    while (next < arguments.size()) {
+      int after = trimming.takeOption(arguments, next);
+      if (after == next) {
+        throw Errors.syntax();
+      }
+      next = after;
+    }
+    trimming.check(true);
+    TreeStream stream = TreeStream.open(context, arguments.get(1));
+    long removed = trimming.apply(stream, StreamHeader.decode(stream.header()).entriesAdded());
+    stream.save();
+    return Reply.integer(removed);
+  }
+
+  private static Reply xdel(CommandContext context, List<ByteString> arguments) {
+    TreeStream stream = TreeStream.open(context, arguments.get(1));
+    if (!stream.exists()) {
+      return Reply.ZERO;
+    }
+    StreamHeader header = StreamHeader.decode(stream.header());
+    Id highest = header.maxDeletedId();
+    long removed = 0;
+    for (ByteString argument : arguments.subList(2, arguments.size())) {
+      Id id = StreamIds.parse(argument, 0);
+      if (stream.remove(id)) {
+        removed++;
+        highest = id.compareTo(highest) > 0 ? id : highest;
+      }
+    }
+    if (removed > 0) {
+      stream.header(new StreamHeader(header.lastId(), header.entriesAdded(), highest).encode());
+      stream.save();
+    }
+    return Reply.integer(removed);
+  }
+
+  private static Reply xsetid(CommandContext context, List<ByteString> arguments) {
+    StreamHeader given = parseHeader(arguments);
+    TreeStream stream = TreeStream.open(context, arguments.get(1));
+    if (!stream.exists()) {
+      throw Errors.noSuchKey();
+    }
+    if (stream.countBelow(given.lastId(), true) < stream.size()) {
+      throw new CommandError(
+          "ERR The ID specified in XSETID is smaller than the target stream top item");
+    }
+    if (given.entriesAdded() >= 0 && given.entriesAdded() < stream.size()) {
+      throw new CommandError(
+          "ERR The entries_added specified in XSETID is smaller than the target stream length");
+    }
+    StreamHeader old = StreamHeader.decode(stream.header());
+    long added = given.entriesAdded() < 0 ? old.entriesAdded() : given.entriesAdded();
+    Id deleted = given.maxDeletedId().equals(Id.MIN) ? old.maxDeletedId() : given.maxDeletedId();
+    stream.header(new StreamHeader(given.lastId(), added, deleted).encode());
+    stream.save();
+    return Reply.OK;
+  }
+
+  /** What is not given is -1 or the lowest id. */
+  private static StreamHeader parseHeader(List<ByteString> arguments) {
+    Id last = StreamIds.parse(arguments.get(2), 0);
+    long added = -1;
+    Id deleted = Id.MIN;
+    for (int i = 3; i < arguments.size(); i += 2) {
+      switch (i + 1 < arguments.size() ? Arguments.keyword(arguments.get(i)) : "") {
+        case "ENTRIESADDED" -> {
+          added = Arguments.integer(arguments.get(i + 1));
+          if (added < 0) {
+            throw new CommandError("ERR entries_added must be positive");
+          }
+        }
+        case "MAXDELETEDID" -> {
+          deleted = StreamIds.parse(arguments.get(i + 1), 0);
+          if (last.compareTo(deleted) < 0) {
+            throw new CommandError(
+                "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
+          }
+        }
+        default -> throw Errors.syntax();
+      }
+    }
+    return new StreamHeader(last, added, deleted);
+  }
+}

@@ -1,0 +1,111 @@
+package dev.flotilla.redis.stream;
+
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.PackedStrings;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.CommandContext;
+import java.util.ArrayList;
+import java.util.List;
+
+/** XINFO. */
+final class StreamInfo {
+  private static final KeyPositions SECOND = new KeyPositions.Range(2, 2, 1);
+  private static final long DEFAULT_COUNT = 10;
+
+  private StreamInfo() {}
+
+  static void register(CommandTable.Builder table) {
+    table
+        .container("XINFO", "Describes a stream.")
+        .add(
+            "XINFO|STREAM key [FULL [COUNT count]]",
+            -3,
+            SECOND,
+            "Returns a stream's length, ids and some entries.",
+            StreamInfo::stream,
+            READONLY)
+        .add(
+            "XINFO|GROUPS key",
+            3,
+            SECOND,
+            "Lists a stream's consumer groups, of which there are none.",
+            StreamInfo::groups,
+            READONLY);
+  }
+
+  private static Reply groups(CommandContext context, List<ByteString> arguments) {
+    open(context, arguments);
+    return Reply.EMPTY_ARRAY;
+  }
+
+  private static Reply stream(CommandContext context, List<ByteString> arguments) {
+    TreeStream stream = open(context, arguments);
+    StreamHeader header = StreamHeader.decode(stream.header());
+    List<TreeStream.Item> first = stream.range(0, 1);
+    // There is no radix tree, but clients expect its fields. They count the blocks of trimming.
+    Reply blocks = Reply.integer(Math.ceilDiv(stream.size(), Trimming.BLOCK));
+    List<Reply> info = new ArrayList<>();
+    put(info, "length", Reply.integer(stream.size()));
+    put(info, "radix-tree-keys", blocks);
+    put(info, "radix-tree-nodes", blocks);
+    put(info, "last-generated-id", StreamIds.reply(header.lastId()));
+    put(info, "max-deleted-entry-id", StreamIds.reply(header.maxDeletedId()));
+    put(info, "entries-added", Reply.integer(header.entriesAdded()));
+    put(
+        info,
+        "recorded-first-entry-id",
+        StreamIds.reply(first.isEmpty() ? Id.MIN : first.getFirst().id()));
+    if (arguments.size() == 3) {
+      put(info, "groups", Reply.ZERO);
+      put(info, "first-entry", entryOrNull(first));
+      put(
+          info,
+          "last-entry",
+          entryOrNull(stream.range(Math.max(0, stream.size() - 1), stream.size())));
+    } else {
+      put(info, "entries", StreamReads.entries(stream.range(0, countOfFull(arguments))));
+      put(info, "groups", Reply.EMPTY_ARRAY);
+    }
+    return Reply.map(info);
+  }
+
+  private static long countOfFull(List<ByteString> arguments) {
+    boolean counted = arguments.size() == 6 && Arguments.is(arguments.get(4), "COUNT");
+    if (!Arguments.is(arguments.get(3), "FULL") || (arguments.size() > 4 && !counted)) {
+      throw Errors.subcommandSyntax(arguments);
+    }
+    long count = counted ? Arguments.integer(arguments.get(5)) : DEFAULT_COUNT;
+    if (count == 0) {
+      return Long.MAX_VALUE;
+    }
+    return count < 0 ? DEFAULT_COUNT : count;
+  }
+
+  private static TreeStream open(CommandContext context, List<ByteString> arguments) {
+    TreeStream stream = TreeStream.open(context, arguments.get(2));
+    if (!stream.exists()) {
+      throw Errors.noSuchKey();
+    }
+    return stream;
+  }
+
+  private static Reply entryOrNull(List<TreeStream.Item> items) {
+    return items.isEmpty()
+        ? Reply.NULL
+        : StreamReads.entry(
+            items.getFirst().id(), PackedStrings.unpack(items.getFirst().payload()));
+  }
+
+  private static void put(List<Reply> info, String name, Reply value) {
+    info.add(Reply.bulk(name));
+    info.add(value);
+  }
+}

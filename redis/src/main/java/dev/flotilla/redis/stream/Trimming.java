@@ -1,0 +1,108 @@
+package dev.flotilla.redis.stream;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The options with which XADD and XTRIM remove a stream's oldest entries. */
+final class Trimming {
+  /**
+   * With {@code ~}, entries go in blocks of this size, as in a Redis with its default settings. So
+   * most XADDs to a full stream leave its first pages alone.
+   */
+  static final long BLOCK = 100;
+
+  private static final long DEFAULT_LIMIT = 100 * BLOCK;
+  private static final long NOT_GIVEN = -1;
+
+  private long maxLength = NOT_GIVEN;
+  private @Nullable Id minId;
+  private boolean approximate;
+  private long limit = NOT_GIVEN;
+
+  /** Returns the index after the option, which is {@code index} if none is there. */
+  int takeOption(List<ByteString> arguments, int index) {
+    if (index + 1 == arguments.size()) {
+      return index;
+    }
+    ByteString option = arguments.get(index);
+    int next = index + 1;
+    if (Arguments.is(option, "LIMIT")) {
+      limit = notNegative(arguments.get(next), "LIMIT");
+      return next + 1;
+    }
+    boolean byLength = Arguments.is(option, "MAXLEN");
+    if (!byLength && !Arguments.is(option, "MINID")) {
+      return index;
+    }
+    if (isGiven()) {
+      throw syntax("MAXLEN and MINID options at the same time are not compatible");
+    }
+    if (next + 1 < arguments.size()) {
+      approximate = StreamIds.is(arguments.get(next), '~');
+      next += approximate || StreamIds.is(arguments.get(next), '=') ? 1 : 0;
+    }
+    if (byLength) {
+      maxLength = notNegative(arguments.get(next), "MAXLEN");
+    } else {
+      minId = StreamIds.parse(arguments.get(next), 0);
+    }
+    return next + 1;
+  }
+
+  /** Refuses options that do not go together. */
+  void check(boolean required) {
+    if (!isGiven() && limit > 0) {
+      throw syntax("LIMIT cannot be used without specifying a trimming strategy");
+    }
+    if (!isGiven() && required) {
+      throw syntax("XTRIM must be called with a trimming strategy");
+    }
+    if (limit != NOT_GIVEN && !approximate) {
+      throw syntax("LIMIT cannot be used without the special ~ option");
+    }
+  }
+
+  /**
+   * Returns the number of removed entries.
+   *
+   * @param entriesAdded in the stream's life, which tells where its blocks begin
+   */
+  long apply(TreeStream stream, long entriesAdded) {
+    if (!isGiven()) {
+      return 0;
+    }
+    long count = minId == null ? stream.size() - maxLength : stream.countBelow(minId, false);
+    if (approximate) {
+      count = limit == 0 ? count : Math.min(count, limit == NOT_GIVEN ? DEFAULT_LIMIT : limit);
+      if (count < stream.size()) {
+        count -= Math.floorMod(entriesAdded - stream.size() + count, BLOCK);
+      }
+    }
+    if (count <= 0 || stream.incomplete()) {
+      return 0;
+    }
+    stream.removeRange(0, count);
+    return count;
+  }
+
+  private boolean isGiven() {
+    return maxLength != NOT_GIVEN || minId != null;
+  }
+
+  private static long notNegative(ByteString argument, String option) {
+    long value = Arguments.integer(argument);
+    if (value < 0) {
+      throw new CommandError("ERR The " + option + " argument must be >= 0.");
+    }
+    return value;
+  }
+
+  private static CommandError syntax(String reason) {
+    return new CommandError("ERR syntax error, " + reason);
+  }
+}

@@ -1,0 +1,74 @@
+package dev.flotilla.redis.zset;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.syntax.Floats;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.view.CommandError;
+import java.util.function.ToLongFunction;
+
+/** Two ends of a range of members. They are parsed before the key is read, as in Redis. */
+interface Bounds {
+  /** The ranks of the members between them. */
+  IndexRange in(TreeZSet set);
+
+  /** What the ends are compared with. */
+  enum By {
+    RANK,
+    SCORE,
+    LEX
+  }
+
+  /**
+   * @param reverse whether the arguments are those of a range from the highest score downwards
+   */
+  static Bounds parse(By by, ByteString first, ByteString second, boolean reverse) {
+    ByteString min = reverse ? second : first;
+    ByteString max = reverse ? first : second;
+    return switch (by) {
+      case RANK -> ranks(Arguments.integer(first), Arguments.integer(second), reverse);
+      case SCORE -> between(score(min, false), score(max, true));
+      case LEX -> between(member(min, false), member(max, true));
+    };
+  }
+
+  private static Bounds ranks(long start, long stop, boolean reverse) {
+    return set -> {
+      IndexRange range = IndexRange.of(start, stop, set.size());
+      return reverse
+          ? IndexRange.between(set.size() - range.to(), set.size() - range.from())
+          : range;
+    };
+  }
+
+  private static Bounds between(ToLongFunction<TreeZSet> from, ToLongFunction<TreeZSet> to) {
+    return set -> {
+      IndexRange range = IndexRange.between(from.applyAsLong(set), to.applyAsLong(set));
+      // A guessed range would fetch pages that nobody needs, or seem too large for a reply.
+      return set.incomplete() ? IndexRange.EMPTY : range;
+    };
+  }
+
+  private static ToLongFunction<TreeZSet> score(ByteString text, boolean upper) {
+    boolean excluded = !text.isEmpty() && text.byteAt(0) == '(';
+    double score =
+        Floats.parseBound(excluded ? text.substring(1) : text)
+            .orElseThrow(() -> new CommandError("ERR min or max is not a float"));
+    if (!excluded && score == (upper ? Double.POSITIVE_INFINITY : Double.NEGATIVE_INFINITY)) {
+      return set -> upper ? set.size() : 0;
+    }
+    return set -> set.countBelow(score, upper != excluded);
+  }
+
+  private static ToLongFunction<TreeZSet> member(ByteString text, boolean upper) {
+    int mark = text.isEmpty() ? 0 : text.byteAt(0);
+    if (mark == '(' || mark == '[') {
+      return set -> set.countBelow(text.substring(1), upper == (mark == '['));
+    }
+    if (text.size() == 1 && (mark == '-' || mark == '+')) {
+      return set -> mark == '+' ? set.size() : 0;
+    }
+    throw new CommandError("ERR min or max not valid string range item");
+  }
+}

@@ -1,0 +1,149 @@
+package dev.flotilla.redis.zset;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.tree.ReplyLimit;
+import dev.flotilla.redis.tree.TreeZSet.Scored;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Computes the union, the intersection or the difference of some inputs, in no order. */
+final class Combination {
+  /** An intersection with a limit starts with so many members, and then takes ever more. */
+  private static final long FIRST_WINDOW = 256;
+
+  private record Input(Operand set, double weight) {
+    List<Scored> all() {
+      return set.range(0, set.size());
+    }
+
+    /** Infinity times zero counts as zero. */
+    double weighted(double score) {
+      return orZero(score * weight);
+    }
+  }
+
+  private enum Aggregate {
+    SUM,
+    MIN,
+    MAX;
+
+    double of(double soFar, double next) {
+      return switch (this) {
+        case SUM -> orZero(soFar + next);
+        case MIN -> next < soFar ? next : soFar;
+        case MAX -> next > soFar ? next : soFar;
+      };
+    }
+  }
+
+  private final List<Input> inputs = new ArrayList<>();
+  private Aggregate aggregate = Aggregate.SUM;
+
+  void add(Operand set) {
+    inputs.add(new Input(set, 1));
+  }
+
+  /** Takes one argument for each input. */
+  void weigh(List<ByteString> weights) {
+    for (int i = 0; i < inputs.size(); i++) {
+      double weight = Arguments.real(weights.get(i), "ERR weight value is not a float");
+      inputs.set(i, new Input(inputs.get(i).set, weight));
+    }
+  }
+
+  void aggregateBy(ByteString name) {
+    aggregate =
+        switch (Arguments.keyword(name)) {
+          case "SUM" -> Aggregate.SUM;
+          case "MIN" -> Aggregate.MIN;
+          case "MAX" -> Aggregate.MAX;
+          default -> throw Errors.syntax();
+        };
+  }
+
+  List<Scored> union() {
+    ReplyLimit.require(
+        inputs.stream().mapToLong(input -> input.set.size()).sum(),
+        inputs.stream().mapToLong(input -> input.set.bytes()).sum());
+    Map<ByteString, Double> scores = new LinkedHashMap<>();
+    for (Input input : smallestFirst()) {
+      for (Scored scored : input.all()) {
+        scores.merge(scored.member(), input.weighted(scored.score()), aggregate::of);
+      }
+    }
+    List<Scored> result = new ArrayList<>(scores.size());
+    scores.forEach((member, score) -> result.add(new Scored(member, score)));
+    return result;
+  }
+
+  /**
+   * Looks up the members of the smallest input in the others.
+   *
+   * @param limit it ends with so many members; 0 = no limit
+   */
+  List<Scored> intersection(long limit) {
+    List<Input> ordered = smallestFirst();
+    Operand smallest = ordered.getFirst().set;
+    List<Scored> result = new ArrayList<>();
+    long window = limit == 0 ? smallest.size() : Math.clamp(limit, FIRST_WINDOW, 1L << 32);
+    for (long from = 0; from < smallest.size(); from += window, window *= 4) {
+      limitLookups(Math.min(from + window, smallest.size()));
+      for (Scored scored : smallest.range(from, from + window)) {
+        Double score = scoreInAll(ordered, scored);
+        if (score != null) {
+          result.add(new Scored(scored.member(), score));
+          if (result.size() == limit) {
+            return result;
+          }
+        }
+      }
+      if (ordered.stream().anyMatch(input -> input.set.incomplete())) {
+        break;
+      }
+    }
+    return result;
+  }
+
+  private @Nullable Double scoreInAll(List<Input> ordered, Scored inFirst) {
+    double score = ordered.getFirst().weighted(inFirst.score());
+    for (int i = 1; i < ordered.size(); i++) {
+      Input input = ordered.get(i);
+      Double other = input.set.score(inFirst.member());
+      if (other != null) {
+        score = aggregate.of(score, other * input.weight);
+      } else if (!input.set.incomplete()) {
+        // Otherwise it may be on an unread page, and this run goes on to find the others' pages.
+        return null;
+      }
+    }
+    return score;
+  }
+
+  List<Scored> difference() {
+    limitLookups(inputs.getFirst().set.size());
+    List<Scored> result = new ArrayList<>(inputs.getFirst().all());
+    for (Input other : inputs.subList(1, inputs.size())) {
+      result.removeIf(scored -> other.set.score(scored.member()) != null);
+    }
+    return result;
+  }
+
+  private void limitLookups(long members) {
+    ReplyLimit.require(members * (inputs.size() - 1), 0);
+  }
+
+  /** Redis's order, which decides how sums are rounded. */
+  private List<Input> smallestFirst() {
+    return inputs.stream().sorted(Comparator.comparingLong(input -> input.set.size())).toList();
+  }
+
+  private static double orZero(double score) {
+    return Double.isNaN(score) ? 0 : score;
+  }
+}

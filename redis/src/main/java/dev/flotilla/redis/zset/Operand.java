@@ -1,0 +1,68 @@
+package dev.flotilla.redis.zset;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.TreeMembers;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.tree.TreeZSet.Scored;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** An input of a union, an intersection or a difference. */
+sealed interface Operand {
+  StoredCollection<?> set();
+
+  default long size() {
+    return set().size();
+  }
+
+  default long bytes() {
+    return set().bytes();
+  }
+
+  /** Whether a page that was needed is not read yet. */
+  default boolean incomplete() {
+    return set().incomplete();
+  }
+
+  @Nullable Double score(ByteString member);
+
+  /** The members at these positions, in the collection's own order. */
+  List<Scored> range(long from, long to);
+
+  static Operand open(KeyView view, ByteString key) {
+    Item item = view.get(key);
+    return item != null && item.type() == KeyType.SET
+        ? new Plain(TreeMembers.open(view, key))
+        : new Sorted(TreeZSet.open(view, key));
+  }
+
+  /** A sorted set, or an absent key. */
+  record Sorted(TreeZSet set) implements Operand {
+    @Override
+    public @Nullable Double score(ByteString member) {
+      return set.score(member);
+    }
+
+    @Override
+    public List<Scored> range(long from, long to) {
+      return set.range(from, to);
+    }
+  }
+
+  /** A set, whose members all have the score 1. */
+  record Plain(TreeMembers set) implements Operand {
+    @Override
+    public @Nullable Double score(ByteString member) {
+      return set.contains(member) ? 1.0 : null;
+    }
+
+    @Override
+    public List<Scored> range(long from, long to) {
+      return set.range(from, to).stream().map(member -> new Scored(member, 1)).toList();
+    }
+  }
+}

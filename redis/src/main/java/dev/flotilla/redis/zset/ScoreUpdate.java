@@ -1,0 +1,116 @@
+package dev.flotilla.redis.zset;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** One ZADD or ZINCRBY: its options, and what it has changed so far. */
+final class ScoreUpdate {
+  private boolean onlyNew;
+  private boolean onlyPresent;
+  private boolean onlyGreater;
+  private boolean onlyLess;
+  private boolean countsChanges;
+  private boolean increments;
+
+  private long added;
+  private long changed;
+
+  private ScoreUpdate(boolean increments) {
+    this.increments = increments;
+  }
+
+  static Reply run(CommandContext context, List<ByteString> arguments, boolean increments) {
+    ScoreUpdate update = new ScoreUpdate(increments);
+    int first = 2;
+    while (first < arguments.size() && update.takeOption(arguments.get(first))) {
+      first++;
+    }
+    return update.apply(context, arguments.get(1), arguments.subList(first, arguments.size()));
+  }
+
+  private boolean takeOption(ByteString argument) {
+    switch (Arguments.keyword(argument)) {
+      case "NX" -> onlyNew = true;
+      case "XX" -> onlyPresent = true;
+      case "GT" -> onlyGreater = true;
+      case "LT" -> onlyLess = true;
+      case "CH" -> countsChanges = true;
+      case "INCR" -> increments = true;
+      default -> {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private Reply apply(CommandContext context, ByteString key, List<ByteString> pairs) {
+    checkOptions(pairs.size());
+    double[] scores = new double[pairs.size() / 2];
+    for (int i = 0; i < scores.length; i++) {
+      scores[i] = Arguments.real(pairs.get(2 * i));
+    }
+    TreeZSet set = TreeZSet.open(context, key);
+    Double result = null;
+    for (int i = 0; i < scores.length; i++) {
+      result = put(set, StoredCollection.requireStorable(context, pairs.get(2 * i + 1)), scores[i]);
+    }
+    set.save();
+    return increments ? Scores.reply(result) : Reply.integer(added + (countsChanges ? changed : 0));
+  }
+
+  private void checkOptions(int remainingArguments) {
+    if (remainingArguments == 0 || remainingArguments % 2 != 0) {
+      throw Errors.syntax();
+    }
+    if (onlyNew && onlyPresent) {
+      throw new CommandError("ERR XX and NX options at the same time are not compatible");
+    }
+    if ((onlyNew && (onlyGreater || onlyLess)) || (onlyGreater && onlyLess)) {
+      throw new CommandError("ERR GT, LT, and/or NX options at the same time are not compatible");
+    }
+    if (increments && remainingArguments > 2) {
+      throw new CommandError("ERR INCR option supports a single increment-element pair");
+    }
+  }
+
+  /** Returns the member's new score, or null if an option keeps the set as it is. */
+  private @Nullable Double put(TreeZSet set, ByteString member, double given) {
+    Double score = given;
+    // A plain ZADD looks for the member only once.
+    if (onlyNew || onlyPresent || onlyGreater || onlyLess || increments) {
+      score = decide(set.score(member), given);
+      if (score == null) {
+        return null;
+      }
+    }
+    Double old = set.put(member, Scores.stored(score));
+    if (old == null) {
+      added++;
+    } else if (old.doubleValue() != score.doubleValue()) {
+      changed++;
+    }
+    return score;
+  }
+
+  private @Nullable Double decide(@Nullable Double old, double given) {
+    if (old == null) {
+      return onlyPresent ? null : given;
+    }
+    if (onlyNew) {
+      return null;
+    }
+    double score = increments ? old + given : given;
+    if (Double.isNaN(score)) {
+      throw new CommandError("ERR resulting score is not a number (NaN)");
+    }
+    return (onlyGreater && score <= old) || (onlyLess && score >= old) ? null : score;
+  }
+}

@@ -1,0 +1,49 @@
+package dev.flotilla.redis.zset;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.tree.TreeZSet.Scored;
+import dev.flotilla.redis.view.CommandContext;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Answers or stores members with their scores. */
+final class Scores {
+  private Scores() {}
+
+  /** A negative zero is stored as zero, as Redis does in small sets. */
+  static double stored(double score) {
+    return score + 0.0;
+  }
+
+  static Reply reply(@Nullable Double score) {
+    return score == null ? Reply.NULL : Reply.real(score);
+  }
+
+  static Reply reply(List<Scored> members, boolean withScores) {
+    List<Reply> items = new ArrayList<>(members.size() * (withScores ? 2 : 1));
+    for (Scored scored : members) {
+      items.add(Reply.bulk(scored.member()));
+      if (withScores) {
+        items.add(Reply.real(scored.score()));
+      }
+    }
+    return withScores ? Reply.pairs(items) : Reply.array(items);
+  }
+
+  /** Replaces a key of any type with the members, and answers their number. */
+  static Reply store(CommandContext context, ByteString key, List<Scored> members) {
+    // Each member is in both trees, with its score.
+    StoredCollection.requireWritable(
+        2 * members.stream().mapToLong(scored -> scored.member().size() + Double.BYTES).sum());
+    TreeZSet set = TreeZSet.replacing(context, key);
+    for (Scored scored : members) {
+      set.put(scored.member(), stored(scored.score()));
+    }
+    set.save();
+    return Reply.integer(members.size());
+  }
+}

@@ -1,0 +1,160 @@
+package dev.flotilla.redis.zset;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.counted;
+import static dev.flotilla.redis.command.KeyPositions.firstAndCounted;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.TreeZSet.Scored;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.CommandHandler;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/** The commands that combine sorted sets, and their arguments. */
+final class ZSetAlgebra {
+  private static final String WEIGHTS =
+      " numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE (SUM | MIN | MAX)]";
+
+  private static final Comparator<Scored> BY_SCORE =
+      Comparator.<Scored>comparingDouble(scored -> Scores.stored(scored.score()))
+          .thenComparing(Scored::member, ByteString.unsignedLexicographicalComparator());
+
+  private enum Operation {
+    UNION,
+    INTER,
+    DIFF
+  }
+
+  private enum Output {
+    REPLY,
+    STORE,
+    COUNT
+  }
+
+  private ZSetAlgebra() {}
+
+  static void register(CommandTable.Builder table) {
+    table
+        .add(
+            "ZUNION" + WEIGHTS + " [WITHSCORES]",
+            -3,
+            counted(1),
+            "Returns the members that are in any of the sets.",
+            handler(Operation.UNION, Output.REPLY),
+            READONLY)
+        .add(
+            "ZINTER" + WEIGHTS + " [WITHSCORES]",
+            -3,
+            counted(1),
+            "Returns the members that are in all of the sets.",
+            handler(Operation.INTER, Output.REPLY),
+            READONLY)
+        .add(
+            "ZDIFF numkeys key [key ...] [WITHSCORES]",
+            -3,
+            counted(1),
+            "Returns the members that are only in the first set.",
+            handler(Operation.DIFF, Output.REPLY),
+            READONLY)
+        .add(
+            "ZUNIONSTORE destination" + WEIGHTS,
+            -4,
+            firstAndCounted(2),
+            "Stores the members that are in any of the sets.",
+            handler(Operation.UNION, Output.STORE),
+            WRITE,
+            DENYOOM)
+        .add(
+            "ZINTERSTORE destination" + WEIGHTS,
+            -4,
+            firstAndCounted(2),
+            "Stores the members that are in all of the sets.",
+            handler(Operation.INTER, Output.STORE),
+            WRITE,
+            DENYOOM)
+        .add(
+            "ZDIFFSTORE destination numkeys key [key ...]",
+            -4,
+            firstAndCounted(2),
+            "Stores the members that are only in the first set.",
+            handler(Operation.DIFF, Output.STORE),
+            WRITE,
+            DENYOOM)
+        .add(
+            "ZINTERCARD numkeys key [key ...] [LIMIT limit]",
+            -3,
+            counted(1),
+            "Counts the members that are in all of the sets.",
+            handler(Operation.INTER, Output.COUNT),
+            READONLY);
+  }
+
+  private static CommandHandler handler(Operation operation, Output output) {
+    return (context, arguments) -> run(context, arguments, operation, output);
+  }
+
+  private static Reply run(
+      CommandContext context, List<ByteString> arguments, Operation operation, Output output) {
+    int next = output == Output.STORE ? 2 : 1;
+    int keys = numberOfKeys(arguments, next++);
+    Combination combination = new Combination();
+    for (int i = 0; i < keys; i++) {
+      combination.add(Operand.open(context, arguments.get(next++)));
+    }
+    boolean weighs = operation != Operation.DIFF && output != Output.COUNT;
+    boolean withScores = false;
+    long limit = 0;
+    while (next < arguments.size()) {
+      String option = Arguments.keyword(arguments.get(next++));
+      int remaining = arguments.size() - next;
+      if (option.equals("WEIGHTS") && weighs && remaining >= keys) {
+        combination.weigh(arguments.subList(next, next + keys));
+        next += keys;
+      } else if (option.equals("AGGREGATE") && weighs && remaining > 0) {
+        combination.aggregateBy(arguments.get(next++));
+      } else if (option.equals("WITHSCORES") && output == Output.REPLY) {
+        withScores = true;
+      } else if (option.equals("LIMIT") && output == Output.COUNT && remaining > 0) {
+        limit =
+            Arguments.integer(
+                arguments.get(next++), 0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
+      } else {
+        throw Errors.syntax();
+      }
+    }
+    List<Scored> members =
+        switch (operation) {
+          case UNION -> combination.union();
+          case INTER -> combination.intersection(limit);
+          case DIFF -> combination.difference();
+        };
+    if (output == Output.COUNT) {
+      return Reply.integer(members.size());
+    }
+    members.sort(BY_SCORE);
+    return output == Output.STORE
+        ? Scores.store(context, arguments.get(1), members)
+        : Scores.reply(members, withScores);
+  }
+
+  private static int numberOfKeys(List<ByteString> arguments, int index) {
+    long keys = Arguments.integer(arguments.get(index));
+    if (keys < 1) {
+      String name = Arguments.keyword(arguments.getFirst()).toLowerCase(Locale.ROOT);
+      throw new CommandError("ERR at least 1 input key is needed for '" + name + "' command");
+    }
+    if (keys >= arguments.size() - index) {
+      throw Errors.syntax();
+    }
+    return (int) keys;
+  }
+}

@@ -1,0 +1,219 @@
+package dev.flotilla.redis.zset;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.tree.TreeZSet.Scored;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.CommandHandler;
+import dev.flotilla.redis.zset.Bounds.By;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The commands that read, count, store or remove a range of members. */
+final class ZSetRanges {
+  private ZSetRanges() {}
+
+  static void register(CommandTable.Builder table) {
+    table
+        .add(
+            "ZRANGE key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]",
+            -4,
+            FIRST,
+            "Returns a range of members.",
+            range(null, false),
+            READONLY)
+        .add(
+            "ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
+            -5,
+            FIRST_TWO,
+            "Stores a range of members.",
+            ZSetRanges::zrangestore,
+            WRITE,
+            DENYOOM)
+        .add(
+            "ZREVRANGE key start stop [WITHSCORES]",
+            -4,
+            FIRST,
+            "Returns the members between two positions, from the highest score.",
+            range(By.RANK, true),
+            READONLY)
+        .add(
+            "ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count]",
+            -4,
+            FIRST,
+            "Returns the members between two scores.",
+            range(By.SCORE, false),
+            READONLY)
+        .add(
+            "ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count]",
+            -4,
+            FIRST,
+            "Returns the members between two scores, from the highest.",
+            range(By.SCORE, true),
+            READONLY)
+        .add(
+            "ZRANGEBYLEX key min max [LIMIT offset count]",
+            -4,
+            FIRST,
+            "Returns the members between two names.",
+            range(By.LEX, false),
+            READONLY)
+        .add(
+            "ZREVRANGEBYLEX key max min [LIMIT offset count]",
+            -4,
+            FIRST,
+            "Returns the members between two names, from the last.",
+            range(By.LEX, true),
+            READONLY)
+        .add(
+            "ZCOUNT key min max",
+            4,
+            FIRST,
+            "Counts the members between two scores.",
+            count(By.SCORE),
+            READONLY,
+            FAST)
+        .add(
+            "ZLEXCOUNT key min max",
+            4,
+            FIRST,
+            "Counts the members between two names.",
+            count(By.LEX),
+            READONLY,
+            FAST)
+        .add(
+            "ZREMRANGEBYRANK key start stop",
+            4,
+            FIRST,
+            "Removes the members between two positions.",
+            remove(By.RANK),
+            WRITE)
+        .add(
+            "ZREMRANGEBYSCORE key min max",
+            4,
+            FIRST,
+            "Removes the members between two scores.",
+            remove(By.SCORE),
+            WRITE)
+        .add(
+            "ZREMRANGEBYLEX key min max",
+            4,
+            FIRST,
+            "Removes the members between two names.",
+            remove(By.LEX),
+            WRITE);
+  }
+
+  private static CommandHandler range(@Nullable By by, boolean reverse) {
+    return (context, arguments) -> {
+      Selection selection = new Selection(by, reverse, false);
+      List<Scored> members = selection.read(context, arguments.subList(1, arguments.size()));
+      return Scores.reply(selection.reverse ? members.reversed() : members, selection.withScores);
+    };
+  }
+
+  private static Reply zrangestore(CommandContext context, List<ByteString> arguments) {
+    List<Scored> members =
+        new Selection(null, false, true).read(context, arguments.subList(2, arguments.size()));
+    return Scores.store(context, arguments.get(1), members);
+  }
+
+  private static CommandHandler count(By by) {
+    return (context, arguments) -> {
+      Bounds bounds = Bounds.parse(by, arguments.get(2), arguments.get(3), false);
+      return Reply.integer(bounds.in(TreeZSet.open(context, arguments.get(1))).length());
+    };
+  }
+
+  private static CommandHandler remove(By by) {
+    return (context, arguments) -> {
+      Bounds bounds = Bounds.parse(by, arguments.get(2), arguments.get(3), false);
+      TreeZSet set = TreeZSet.open(context, arguments.get(1));
+      IndexRange range = bounds.in(set);
+      set.removeRange(range.from(), range.to());
+      set.save();
+      return Reply.integer(range.length());
+    };
+  }
+
+  /** The options of ZRANGE. Its older relatives have the order and the direction in their names. */
+  private static final class Selection {
+    private final boolean choosesDirection;
+    private final boolean stores;
+    private @Nullable By by;
+    private boolean reverse;
+    private boolean withScores;
+    private long offset;
+    private long limit = -1;
+
+    /**
+     * @param by null if the options choose the order and the direction
+     */
+    Selection(@Nullable By by, boolean reverse, boolean stores) {
+      this.choosesDirection = by == null;
+      this.by = by;
+      this.reverse = reverse;
+      this.stores = stores;
+    }
+
+    /**
+     * @param arguments from the key on
+     * @return in ascending order
+     */
+    List<Scored> read(CommandContext context, List<ByteString> arguments) {
+      By order = parseOptions(arguments);
+      Bounds bounds = Bounds.parse(order, arguments.get(1), arguments.get(2), reverse);
+      TreeZSet set = TreeZSet.open(context, arguments.getFirst());
+      IndexRange range = bounds.in(set);
+      if (order != By.RANK) {
+        range = offset < 0 ? IndexRange.EMPTY : range.skip(offset, reverse);
+        range = limit < 0 ? range : range.take(limit, reverse);
+      }
+      return set.range(range.from(), range.to());
+    }
+
+    private By parseOptions(List<ByteString> arguments) {
+      int next = 3;
+      while (next < arguments.size()) {
+        String option = Arguments.keyword(arguments.get(next++));
+        if (option.equals("WITHSCORES") && !stores) {
+          withScores = true;
+        } else if (option.equals("LIMIT") && next + 1 < arguments.size()) {
+          offset = Arguments.integer(arguments.get(next++));
+          limit = Arguments.integer(arguments.get(next++));
+        } else if (option.equals("REV") && choosesDirection && !reverse) {
+          reverse = true;
+        } else if (option.equals("BYSCORE") && by == null) {
+          by = By.SCORE;
+        } else if (option.equals("BYLEX") && by == null) {
+          by = By.LEX;
+        } else {
+          throw Errors.syntax();
+        }
+      }
+      By order = by == null ? By.RANK : by;
+      if (order == By.RANK && limit != -1) {
+        throw new CommandError(
+            "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
+      }
+      if (order == By.LEX && withScores) {
+        throw new CommandError(
+            "ERR syntax error, WITHSCORES not supported in combination with BYLEX");
+      }
+      return order;
+    }
+  }
+}
