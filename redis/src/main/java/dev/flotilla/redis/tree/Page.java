@@ -160,6 +160,9 @@ final class Page {
   }
 
   long keyNumber(int index, int offset, int width) {
+    if (offset + width > keyLength(index)) {
+      throw PageBytes.unreadable();
+    }
     return PageBytes.fixed(data, keyStart(index) + offset, width);
   }
 
@@ -192,8 +195,10 @@ final class Page {
     return ByteString.copyFrom(data, starts[index + 1] - length, length);
   }
 
-  /** The last eight bytes of the value. */
   long valueNumber(int index) {
+    if (valueLength(index) != Long.BYTES) {
+      throw PageBytes.unreadable();
+    }
     return field(index, Long.BYTES, 0);
   }
 

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
+import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +20,11 @@ final class PageStore {
   /** Whole bytes, as in a separator. */
   static final int HASH_BYTES = 7;
 
+  /** It also ends a walk through imported pages that name the same children over and over. */
+  private static final long MAX_TOUCHED_BYTES = 256 << 20;
+
+  private static final int LEAST_PAGE_BYTES = 512;
+
   final PageSizes sizes;
   final RootRecord root;
 
@@ -29,6 +35,7 @@ final class PageStore {
   private final Map<Long, Page> held = new LinkedHashMap<>();
   private final List<Long> removed = new ArrayList<>();
   private @Nullable Hasher64 hasher;
+  private long touchedBytes;
   private boolean changed;
   private boolean dropsParts;
   private boolean incomplete;
@@ -84,20 +91,30 @@ final class PageStore {
   @Nullable Page peek(Page parent, int index) {
     long number = parent.childNumber(index);
     Page child = held.get(number);
-    if (child != null) {
-      return child;
+    if (child == null) {
+      long stamp = parent.childStamp(index);
+      ByteString part = view.part(key, number, stamp);
+      charge(part == null ? 0 : part.size());
+      if (part == null) {
+        incomplete = true;
+        return null;
+      }
+      child = Page.ofPart(number, stamp, part);
     }
-    long stamp = parent.childStamp(index);
-    ByteString part = view.part(key, number, stamp);
-    if (part == null) {
-      incomplete = true;
-      return null;
-    }
-    child = Page.ofPart(number, stamp, part);
-    if (child.height != parent.height - 1 || child.elements() != parent.childElements(index)) {
+    if (child.height != parent.height - 1
+        || child.elements() != parent.childElements(index)
+        || child.leafBytes() != parent.childBytes(index)) {
       throw PageBytes.unreadable();
     }
     return child;
+  }
+
+  private void charge(int pageBytes) {
+    touchedBytes += Math.max(pageBytes, LEAST_PAGE_BYTES);
+    if (touchedBytes > MAX_TOUCHED_BYTES) {
+      throw new LimitExceeded(
+          "ERR the command exceeds the limit of 256 MiB that it may pass in one collection");
+    }
   }
 
   /** Has a child read along with the pages that are missing. */
@@ -127,6 +144,7 @@ final class PageStore {
   }
 
   void remove(long number) {
+    charge(0);
     Page page = held.remove(number);
     if (page == null || !page.stored.isEmpty()) {
       removed.add(number);

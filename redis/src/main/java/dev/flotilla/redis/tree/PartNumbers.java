@@ -14,6 +14,7 @@ import java.util.TreeMap;
  */
 final class PartNumbers {
   private static final int STORED_RANGES = 16;
+  private static final long MAX_NUMBER = (1L << 48) - 1;
 
   /** This number and all higher ones are free. */
   private long next = 1;
@@ -34,6 +35,9 @@ final class PartNumbers {
   }
 
   void release(long number) {
+    if (isFree(number)) {
+      throw PageBytes.unreadable();
+    }
     Map.Entry<Long, Long> below = ranges.lowerEntry(number);
     long first = below != null && below.getValue() == number ? below.getKey() : number;
     Long above = ranges.remove(number + 1);
@@ -46,6 +50,11 @@ final class PartNumbers {
     }
   }
 
+  boolean isFree(long number) {
+    Map.Entry<Long, Long> range = ranges.floorEntry(number);
+    return number < 1 || number >= next || (range != null && number < range.getValue());
+  }
+
   void releaseAll() {
     next = 1;
     ranges.clear();
@@ -53,9 +62,17 @@ final class PartNumbers {
 
   void readFrom(CodedInputStream in) throws IOException {
     next = in.readUInt64();
-    for (int left = in.readUInt32(); left > 0; left--) {
+    int count = in.readUInt32();
+    if (next < 1 || next > MAX_NUMBER || count < 0 || count > STORED_RANGES) {
+      throw PageBytes.unreadable();
+    }
+    for (int i = 0; i < count; i++) {
       long first = in.readUInt64();
-      ranges.put(first, first + in.readUInt64());
+      long end = first + in.readUInt64();
+      if (first < 1 || end <= first || end >= next) {
+        throw PageBytes.unreadable();
+      }
+      ranges.put(first, end);
     }
   }
 

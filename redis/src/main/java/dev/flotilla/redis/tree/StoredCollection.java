@@ -94,6 +94,11 @@ public abstract sealed class StoredCollection<T>
     return reader.range(from, to, ReadAhead.RANGE);
   }
 
+  /** Like a range, but it ends early after about 1 MiB. It has at least one element if any is there. */
+  public final List<T> piece(long from, long to) {
+    return reader.piece(from, to);
+  }
+
   public final List<T> all() {
     return range(0, Long.MAX_VALUE);
   }
