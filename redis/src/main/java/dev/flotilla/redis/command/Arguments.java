@@ -1,19 +1,18 @@
 package dev.flotilla.redis.command;
 
-import dev.flotilla.redis.view.CommandContext;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.syntax.Floats;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.LongDouble;
+import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import java.nio.charset.StandardCharsets;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 
 /**
- * Reads a command's arguments, and throws Redis's {@link CommandError} for a bad one. Where a method
- * takes an {@code error}, that text, with its code, replaces all of the usual ones.
+ * Reads a command's arguments, and throws Redis's {@link CommandError} for a bad one. Where a
+ * method takes an {@code error}, that text, with its code, replaces all of the usual ones.
  */
 public final class Arguments {
   private static final int MAX_KEYWORD = 32;
@@ -66,7 +65,8 @@ public final class Arguments {
     long value = integer(argument);
     if (value < min || value > max) {
       // The missing word is Redis 7.0's.
-      throw new CommandError("ERR value is out of range, value must between " + min + " and " + max);
+      throw new CommandError(
+          "ERR value is out of range, value must between " + min + " and " + max);
     }
     return value;
   }

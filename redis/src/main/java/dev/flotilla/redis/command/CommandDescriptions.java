@@ -1,9 +1,9 @@
 package dev.flotilla.redis.command;
 
+import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import dev.flotilla.redis.resp.Reply;
 
 /** A command as COMMAND INFO, COMMAND DOCS and HELP describe it. */
 final class CommandDescriptions {
@@ -16,7 +16,8 @@ final class CommandDescriptions {
           case KeyPositions.FirstAndCounted _ -> new KeyPositions.Range(1, 1, 1);
           default -> new KeyPositions.Range(0, 0, 0);
         };
-    List<Reply> subcommands = table.subcommands(command).stream().map(sub -> info(table, sub)).toList();
+    List<Reply> subcommands =
+        table.subcommands(command).stream().map(sub -> info(table, sub)).toList();
     return Reply.array(
         Reply.bulk(command.name()),
         Reply.integer(command.arity()),
@@ -63,20 +64,34 @@ final class CommandDescriptions {
 
   /** How a client finds the keys. Each gets the most that the command does to any of them. */
   private static List<Reply> keySpecs(CommandSpec command) {
-    Reply flags = statuses(command.has(CommandFlag.READONLY) ? List.of("RO", "access") : List.of("RW", "access", "update"));
+    Reply flags =
+        statuses(
+            command.has(CommandFlag.READONLY)
+                ? List.of("RO", "access")
+                : List.of("RW", "access", "update"));
     return switch (command.keyPositions()) {
       case KeyPositions.Range(int first, int last, int step) ->
-          step == 0 ? List.of() : List.of(keySpec(flags, index(first), range(last < 0 ? last : last - first, step, 0)));
+          step == 0
+              ? List.of()
+              : List.of(
+                  keySpec(flags, index(first), range(last < 0 ? last : last - first, step, 0)));
       case KeyPositions.Counted counted -> List.of(counted(flags, counted));
       case KeyPositions.FirstAndCounted both ->
           List.of(keySpec(flags, index(1), range(0, 1, 0)), counted(flags, both.sources()));
       case KeyPositions.Streams _ ->
-          List.of(keySpec(flags, search("keyword", map("keyword", "STREAMS", "startfrom", 1)), range(-1, 1, 2)));
+          List.of(
+              keySpec(
+                  flags,
+                  search("keyword", map("keyword", "STREAMS", "startfrom", 1)),
+                  range(-1, 1, 2)));
     };
   }
 
   private static Reply counted(Reply flags, KeyPositions.Counted keys) {
-    return keySpec(flags, index(keys.index()), search("keynum", map("keynumidx", 0, "firstkey", 1, "keystep", 1)));
+    return keySpec(
+        flags,
+        index(keys.index()),
+        search("keynum", map("keynumidx", 0, "firstkey", 1, "keystep", 1)));
   }
 
   private static Reply keySpec(Reply flags, Reply begin, Reply find) {
@@ -114,7 +129,10 @@ final class CommandDescriptions {
 
   static Reply help(CommandTable table, CommandSpec command) {
     List<Reply> lines = new ArrayList<>();
-    lines.add(Reply.status(command.name().toUpperCase(Locale.ROOT) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
+    lines.add(
+        Reply.status(
+            command.name().toUpperCase(Locale.ROOT)
+                + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
     for (CommandSpec subcommand : table.subcommands(command)) {
       String name = CommandTable.lastName(subcommand).toUpperCase(Locale.ROOT);
       lines.add(Reply.status((name + " " + subcommand.syntax()).trim()));

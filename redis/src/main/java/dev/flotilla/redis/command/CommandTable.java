@@ -157,7 +157,8 @@ public final class CommandTable {
       for (CommandSpec command : added.values()) {
         String name = command.name();
         if (name.indexOf('|') < 0) {
-          table.rows[table.slot(ByteString.copyFromUtf8(name))] = new Row(command, subcommandsOf(name));
+          table.rows[table.slot(ByteString.copyFromUtf8(name))] =
+              new Row(command, subcommandsOf(name));
           table.commands.add(command);
         } else if (!added.containsKey(name.substring(0, name.indexOf('|')))) {
           throw new IllegalStateException("the subcommand " + name + " has no command");

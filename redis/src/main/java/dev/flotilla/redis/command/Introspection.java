@@ -1,17 +1,17 @@
 package dev.flotilla.redis.command;
 
-import java.util.ArrayList;
-import com.google.protobuf.ByteString;
-import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.syntax.Glob;
-import java.util.List;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
-import dev.flotilla.redis.resp.Reply;
-
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.view.CommandError;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** COMMAND, and the HELP of every command that has subcommands. */
 final class Introspection {
@@ -29,18 +29,69 @@ final class Introspection {
 
   void register(CommandTable.Builder builder) {
     KeyPositions none = KeyPositions.NONE;
-    builder.group(CommandGroup.SERVER)
-        .add("COMMAND", -1, none, "Describes all commands.", (_, _) -> info(List.of()), LOADING, STALE)
-        .add("COMMAND|COUNT", 2, none, "Counts the commands.", (_, _) -> Reply.integer(table.commands().size()), LOADING, STALE)
-        .add("COMMAND|INFO [command-name ...]", -2, none, "Returns the arity, the flags and the key positions of commands.", (_, arguments) -> info(names(arguments)), LOADING, STALE)
-        .add("COMMAND|DOCS [command-name ...]", -2, none, "Returns the summary and the syntax of commands.", (_, arguments) -> docs(names(arguments)), LOADING, STALE)
-        .add("COMMAND|LIST [FILTERBY (MODULE module-name | ACLCAT category | PATTERN pattern)]", -2, none, "Lists the names of the commands.", (_, arguments) -> list(arguments), LOADING, STALE)
-        .add("COMMAND|GETKEYS command arg [arg ...]", -4, none, "Returns the keys that a command names.", (_, arguments) -> keys(arguments.subList(2, arguments.size())), LOADING, STALE);
+    builder
+        .group(CommandGroup.SERVER)
+        .add(
+            "COMMAND",
+            -1,
+            none,
+            "Describes all commands.",
+            (_, _) -> info(List.of()),
+            LOADING,
+            STALE)
+        .add(
+            "COMMAND|COUNT",
+            2,
+            none,
+            "Counts the commands.",
+            (_, _) -> Reply.integer(table.commands().size()),
+            LOADING,
+            STALE)
+        .add(
+            "COMMAND|INFO [command-name ...]",
+            -2,
+            none,
+            "Returns the arity, the flags and the key positions of commands.",
+            (_, arguments) -> info(names(arguments)),
+            LOADING,
+            STALE)
+        .add(
+            "COMMAND|DOCS [command-name ...]",
+            -2,
+            none,
+            "Returns the summary and the syntax of commands.",
+            (_, arguments) -> docs(names(arguments)),
+            LOADING,
+            STALE)
+        .add(
+            "COMMAND|LIST [FILTERBY (MODULE module-name | ACLCAT category | PATTERN pattern)]",
+            -2,
+            none,
+            "Lists the names of the commands.",
+            (_, arguments) -> list(arguments),
+            LOADING,
+            STALE)
+        .add(
+            "COMMAND|GETKEYS command arg [arg ...]",
+            -4,
+            none,
+            "Returns the keys that a command names.",
+            (_, arguments) -> keys(arguments.subList(2, arguments.size())),
+            LOADING,
+            STALE);
   }
 
   void registerHelp(CommandTable.Builder builder, CommandSpec container) {
-    builder.group(container.group())
-        .add(container.name() + "|HELP", 2, KeyPositions.NONE, "Lists the subcommands.", (_, _) -> CommandDescriptions.help(table, container), LOADING, STALE);
+    builder
+        .group(container.group())
+        .add(
+            container.name() + "|HELP",
+            2,
+            KeyPositions.NONE,
+            "Lists the subcommands.",
+            (_, _) -> CommandDescriptions.help(table, container),
+            LOADING,
+            STALE);
   }
 
   private static List<ByteString> names(List<ByteString> arguments) {
@@ -76,14 +127,19 @@ final class Introspection {
     List<CommandSpec> all = table.all();
     List<@Nullable CommandSpec> named = new ArrayList<>();
     for (ByteString name : names) {
-      named.add(all.stream().filter(command -> Arguments.is(name, command.name())).findAny().orElse(null));
+      named.add(
+          all.stream()
+              .filter(command -> Arguments.is(name, command.name()))
+              .findAny()
+              .orElse(null));
     }
     return named;
   }
 
   private Reply list(List<ByteString> arguments) {
     Predicate<CommandSpec> filter = arguments.size() == 2 ? _ -> true : filter(arguments);
-    return Reply.array(table.all().stream().filter(filter).map(command -> Reply.bulk(command.name())).toList());
+    return Reply.array(
+        table.all().stream().filter(filter).map(command -> Reply.bulk(command.name())).toList());
   }
 
   private static Predicate<CommandSpec> filter(List<ByteString> arguments) {
@@ -93,9 +149,13 @@ final class Introspection {
     ByteString operand = arguments.get(4);
     return switch (Arguments.keyword(arguments.get(3))) {
       case "MODULE" -> _ -> false;
-      case "ACLCAT" -> command -> CommandDescriptions.categories(command).stream().anyMatch(category -> Arguments.is(operand, category));
+      case "ACLCAT" ->
+          command ->
+              CommandDescriptions.categories(command).stream()
+                  .anyMatch(category -> Arguments.is(operand, category));
       case "PATTERN" -> {
-        Glob pattern = Glob.of(ByteString.copyFromUtf8(operand.toStringUtf8().toLowerCase(Locale.ROOT)));
+        Glob pattern =
+            Glob.of(ByteString.copyFromUtf8(operand.toStringUtf8().toLowerCase(Locale.ROOT)));
         yield command -> pattern.matches(ByteString.copyFromUtf8(command.name()));
       }
       default -> throw Errors.syntax();

@@ -1,20 +1,21 @@
 package dev.flotilla.redis.command;
 
+import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.stream.Collectors;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
-import dev.flotilla.redis.resp.Reply;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Turns a command's syntax into the arguments of COMMAND DOCS, which give redis-cli its hints. */
 final class SyntaxTree {
   private static final Set<String> KEYS = Set.of("key", "newkey", "source", "destination");
 
-  private record Node(String name, String type, List<Node> children, boolean optional, boolean multiple) {
+  private record Node(
+      String name, String type, List<Node> children, boolean optional, boolean multiple) {
     Reply reply() {
       List<Reply> fields = new ArrayList<>();
       CommandDescriptions.put(fields, "name", Reply.bulk(name.toLowerCase(Locale.ROOT)));
@@ -92,7 +93,10 @@ final class SyntaxTree {
 
   /** In {@code a b [a b ...]}, the brackets only say that what is before them may be repeated. */
   private static void addOptional(List<Node> nodes, Node inner) {
-    List<Node> repeated = inner.type.equals("block") ? inner.children : List.of(new Node(inner.name, inner.type, inner.children, false, false));
+    List<Node> repeated =
+        inner.type.equals("block")
+            ? inner.children
+            : List.of(new Node(inner.name, inner.type, inner.children, false, false));
     List<Node> before = nodes.subList(Math.max(0, nodes.size() - repeated.size()), nodes.size());
     if (inner.multiple && before.equals(repeated)) {
       before.clear();

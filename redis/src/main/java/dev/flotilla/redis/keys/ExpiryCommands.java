@@ -1,22 +1,23 @@
 package dev.flotilla.redis.keys;
 
-import dev.flotilla.redis.command.Arguments;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.view.CommandHandler;
-import dev.flotilla.redis.command.CommandTable;
-import java.util.EnumSet;
-import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.command.KeyPositions;
+import java.util.EnumSet;
 import java.util.List;
-import dev.flotilla.redis.resp.Reply;
 import java.util.Set;
-import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandFlag.READONLY;
-import static dev.flotilla.redis.command.CommandFlag.FAST;
 
 /** The commands that set, read and remove a key's expiry. */
 public final class ExpiryCommands {
@@ -65,16 +66,80 @@ public final class ExpiryCommands {
 
   public static void register(CommandTable.Builder table) {
     KeyPositions key = KeyPositions.FIRST;
-    table.group(CommandGroup.GENERIC)
-        .add("EXPIRE key seconds" + CONDITIONS, -3, key, "Lets a key expire after so many seconds.", expire("expire", Scale.SECONDS), WRITE, FAST)
-        .add("PEXPIRE key milliseconds" + CONDITIONS, -3, key, "Lets a key expire after so many milliseconds.", expire("pexpire", Scale.MILLIS), WRITE, FAST)
-        .add("EXPIREAT key unix-time-seconds" + CONDITIONS, -3, key, "Lets a key expire at a time in seconds since 1970.", expire("expireat", Scale.UNIX_SECONDS), WRITE, FAST)
-        .add("PEXPIREAT key unix-time-milliseconds" + CONDITIONS, -3, key, "Lets a key expire at a time in milliseconds since 1970.", expire("pexpireat", Scale.UNIX_MILLIS), WRITE, FAST)
-        .add("TTL key", 2, key, "Returns the seconds until a key expires.", read(Scale.SECONDS), READONLY, FAST)
-        .add("PTTL key", 2, key, "Returns the milliseconds until a key expires.", read(Scale.MILLIS), READONLY, FAST)
-        .add("EXPIRETIME key", 2, key, "Returns when a key expires, in seconds since 1970.", read(Scale.UNIX_SECONDS), READONLY, FAST)
-        .add("PEXPIRETIME key", 2, key, "Returns when a key expires, in milliseconds since 1970.", read(Scale.UNIX_MILLIS), READONLY, FAST)
-        .add("PERSIST key", 2, key, "Removes the expiry of a key.", ExpiryCommands::persist, WRITE, FAST);
+    table
+        .group(CommandGroup.GENERIC)
+        .add(
+            "EXPIRE key seconds" + CONDITIONS,
+            -3,
+            key,
+            "Lets a key expire after so many seconds.",
+            expire("expire", Scale.SECONDS),
+            WRITE,
+            FAST)
+        .add(
+            "PEXPIRE key milliseconds" + CONDITIONS,
+            -3,
+            key,
+            "Lets a key expire after so many milliseconds.",
+            expire("pexpire", Scale.MILLIS),
+            WRITE,
+            FAST)
+        .add(
+            "EXPIREAT key unix-time-seconds" + CONDITIONS,
+            -3,
+            key,
+            "Lets a key expire at a time in seconds since 1970.",
+            expire("expireat", Scale.UNIX_SECONDS),
+            WRITE,
+            FAST)
+        .add(
+            "PEXPIREAT key unix-time-milliseconds" + CONDITIONS,
+            -3,
+            key,
+            "Lets a key expire at a time in milliseconds since 1970.",
+            expire("pexpireat", Scale.UNIX_MILLIS),
+            WRITE,
+            FAST)
+        .add(
+            "TTL key",
+            2,
+            key,
+            "Returns the seconds until a key expires.",
+            read(Scale.SECONDS),
+            READONLY,
+            FAST)
+        .add(
+            "PTTL key",
+            2,
+            key,
+            "Returns the milliseconds until a key expires.",
+            read(Scale.MILLIS),
+            READONLY,
+            FAST)
+        .add(
+            "EXPIRETIME key",
+            2,
+            key,
+            "Returns when a key expires, in seconds since 1970.",
+            read(Scale.UNIX_SECONDS),
+            READONLY,
+            FAST)
+        .add(
+            "PEXPIRETIME key",
+            2,
+            key,
+            "Returns when a key expires, in milliseconds since 1970.",
+            read(Scale.UNIX_MILLIS),
+            READONLY,
+            FAST)
+        .add(
+            "PERSIST key",
+            2,
+            key,
+            "Removes the expiry of a key.",
+            ExpiryCommands::persist,
+            WRITE,
+            FAST);
   }
 
   private static CommandHandler expire(String command, Scale scale) {

@@ -1,19 +1,20 @@
 package dev.flotilla.redis.string;
 
-import dev.flotilla.redis.command.Arguments;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.view.CommandContext;
-import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
-import java.util.List;
 import dev.flotilla.redis.resp.Reply;
-import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandFlag.READONLY;
-import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
-import static dev.flotilla.redis.command.CommandFlag.FAST;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
 
 /** The commands that see a string as bits. Bit 0 is the highest of the first byte. */
 public final class BitCommands {
@@ -26,13 +27,54 @@ public final class BitCommands {
 
   public static void register(CommandTable.Builder table) {
     KeyPositions key = KeyPositions.FIRST;
-    table.group(CommandGroup.BITMAP)
-        .add("GETBIT key offset", 3, key, "Returns one bit of a string.", BitCommands::getbit, READONLY, FAST)
-        .add("SETBIT key offset value", 4, key, "Sets or clears one bit, and returns the old one.", BitCommands::setbit, WRITE, DENYOOM)
-        .add("BITCOUNT key [start end [BYTE | BIT]]", -2, key, "Counts the bits that are set.", BitCommands::bitcount, READONLY)
-        .add("BITPOS key bit [start [end [BYTE | BIT]]]", -3, key, "Finds the first bit that is set, or the first that is clear.", BitCommands::bitpos, READONLY)
-        .add("BITFIELD key [(GET encoding offset | SET encoding offset value | INCRBY encoding offset increment | OVERFLOW (WRAP | SAT | FAIL)) ...]", -2, key, "Reads, writes and adds to integers of any width in a string.", (context, arguments) -> BitFields.run(context, arguments, false), WRITE, DENYOOM)
-        .add("BITFIELD_RO key [GET encoding offset ...]", -2, key, "Reads integers of any width in a string.", (context, arguments) -> BitFields.run(context, arguments, true), READONLY, FAST);
+    table
+        .group(CommandGroup.BITMAP)
+        .add(
+            "GETBIT key offset",
+            3,
+            key,
+            "Returns one bit of a string.",
+            BitCommands::getbit,
+            READONLY,
+            FAST)
+        .add(
+            "SETBIT key offset value",
+            4,
+            key,
+            "Sets or clears one bit, and returns the old one.",
+            BitCommands::setbit,
+            WRITE,
+            DENYOOM)
+        .add(
+            "BITCOUNT key [start end [BYTE | BIT]]",
+            -2,
+            key,
+            "Counts the bits that are set.",
+            BitCommands::bitcount,
+            READONLY)
+        .add(
+            "BITPOS key bit [start [end [BYTE | BIT]]]",
+            -3,
+            key,
+            "Finds the first bit that is set, or the first that is clear.",
+            BitCommands::bitpos,
+            READONLY)
+        .add(
+            "BITFIELD key [(GET encoding offset | SET encoding offset value | INCRBY encoding offset increment | OVERFLOW (WRAP | SAT | FAIL)) ...]",
+            -2,
+            key,
+            "Reads, writes and adds to integers of any width in a string.",
+            (context, arguments) -> BitFields.run(context, arguments, false),
+            WRITE,
+            DENYOOM)
+        .add(
+            "BITFIELD_RO key [GET encoding offset ...]",
+            -2,
+            key,
+            "Reads integers of any width in a string.",
+            (context, arguments) -> BitFields.run(context, arguments, true),
+            READONLY,
+            FAST);
   }
 
   /** The offset of a bit, which the argument gives in units of so many bits. */
@@ -61,7 +103,8 @@ public final class BitCommands {
 
   private static Reply setbit(CommandContext context, List<ByteString> arguments) {
     long offset = offset(arguments.get(2), 1);
-    boolean set = Arguments.integer(arguments.get(3), 0, 1, "ERR bit is not an integer or out of range") == 1;
+    boolean set =
+        Arguments.integer(arguments.get(3), 0, 1, "ERR bit is not an integer or out of range") == 1;
     ByteString old = Strings.getOrEmpty(context, arguments.get(1));
     boolean wasSet = bit(old, offset);
     if (set != wasSet || offset >= old.size() * 8L) {

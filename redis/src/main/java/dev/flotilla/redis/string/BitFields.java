@@ -1,14 +1,14 @@
 package dev.flotilla.redis.string;
 
-import dev.flotilla.redis.command.Arguments;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.command.Errors;
+import java.util.ArrayList;
 import java.util.List;
-import dev.flotilla.redis.resp.Reply;
-import com.google.protobuf.UnsafeByteOperations;
 
 /** BITFIELD and BITFIELD_RO. */
 final class BitFields {
@@ -98,7 +98,8 @@ final class BitFields {
       }
       // An unsigned SET takes a negative number for a very large one.
       boolean tooLarge = step.operand > 0 || (step.action == Action.SET && !field.signed);
-      after = step.overflow == Overflow.WRAP ? field.wrap(after) : tooLarge ? field.max() : field.min();
+      after =
+          step.overflow == Overflow.WRAP ? field.wrap(after) : tooLarge ? field.max() : field.min();
     }
     field.write(bytes, after);
     return Reply.integer(step.action == Action.SET ? before : after);
@@ -147,7 +148,10 @@ final class BitFields {
       throw new CommandError(BAD_ENCODING);
     }
     int width = (int) Arguments.integer(encoding.substring(1), 1, signed ? 64 : 63, BAD_ENCODING);
-    long first = startsWith(offset, '#') ? BitCommands.offset(offset.substring(1), width) : BitCommands.offset(offset, 1);
+    long first =
+        startsWith(offset, '#')
+            ? BitCommands.offset(offset.substring(1), width)
+            : BitCommands.offset(offset, 1);
     return new Field(signed, width, first);
   }
 

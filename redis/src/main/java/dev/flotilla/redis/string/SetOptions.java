@@ -1,9 +1,9 @@
 package dev.flotilla.redis.string;
 
-import dev.flotilla.redis.command.Arguments;
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.view.CommandContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

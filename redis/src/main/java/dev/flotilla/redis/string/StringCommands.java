@@ -1,27 +1,27 @@
 package dev.flotilla.redis.string;
 
-import dev.flotilla.redis.command.Arguments;
-import java.util.ArrayList;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.view.CommandContext;
-import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.syntax.Integers;
-import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.command.KeyPositions;
-import dev.flotilla.redis.view.KeyType;
-import java.util.List;
-import dev.flotilla.redis.syntax.LongDouble;
 import dev.flotilla.redis.resp.Reply;
-import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandFlag.READONLY;
-import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
-import static dev.flotilla.redis.command.CommandFlag.FAST;
-
 import dev.flotilla.redis.string.SetOptions.Condition;
 import dev.flotilla.redis.string.SetOptions.Expiry;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.syntax.LongDouble;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The commands that read and write strings and counters. */
 public final class StringCommands {
@@ -33,28 +33,175 @@ public final class StringCommands {
 
   public static void register(CommandTable.Builder table) {
     KeyPositions key = KeyPositions.FIRST;
-    table.group(CommandGroup.STRING)
+    table
+        .group(CommandGroup.STRING)
         .add("GET key", 2, key, "Returns a string.", StringCommands::get, READONLY, FAST)
-        .add("SET key value [NX | XX] [GET] [" + TIMES + " | KEEPTTL]", -3, key, "Stores a string in place of whatever the key holds.", StringCommands::set, WRITE, DENYOOM)
-        .add("SETNX key value", 3, key, "Stores a string if the key is absent.", StringCommands::msetnx, WRITE, DENYOOM, FAST)
-        .add("SETEX key seconds value", 4, key, "Stores a string for so many seconds.", (context, arguments) -> setFor(context, arguments, Expiry.EX, "setex"), WRITE, DENYOOM)
-        .add("PSETEX key milliseconds value", 4, key, "Stores a string for so many milliseconds.", (context, arguments) -> setFor(context, arguments, Expiry.PX, "psetex"), WRITE, DENYOOM)
-        .add("GETSET key value", 3, key, "Stores a string and returns the old one.", StringCommands::getset, WRITE, DENYOOM, FAST)
-        .add("GETDEL key", 2, key, "Returns a string and deletes its key.", StringCommands::getdel, WRITE, FAST)
-        .add("GETEX key [" + TIMES + " | PERSIST]", -2, key, "Returns a string and changes its expiry.", StringCommands::getex, WRITE, FAST)
-        .add("MGET key [key ...]", -2, KeyPositions.ALL, "Returns several strings.", StringCommands::mget, READONLY, FAST)
-        .add("MSET key value [key value ...]", -3, PAIRS, "Stores several strings at once.", StringCommands::mset, WRITE, DENYOOM)
-        .add("MSETNX key value [key value ...]", -3, PAIRS, "Stores several strings if all their keys are absent.", StringCommands::msetnx, WRITE, DENYOOM)
-        .add("INCR key", 2, key, "Adds one to an integer.", (context, arguments) -> add(context, arguments.get(1), 1), WRITE, DENYOOM, FAST)
-        .add("DECR key", 2, key, "Subtracts one from an integer.", (context, arguments) -> add(context, arguments.get(1), -1), WRITE, DENYOOM, FAST)
-        .add("INCRBY key increment", 3, key, "Adds to an integer.", StringCommands::incrby, WRITE, DENYOOM, FAST)
-        .add("DECRBY key decrement", 3, key, "Subtracts from an integer.", StringCommands::decrby, WRITE, DENYOOM, FAST)
-        .add("INCRBYFLOAT key increment", 3, key, "Adds to a floating-point number.", StringCommands::incrbyfloat, WRITE, DENYOOM, FAST)
-        .add("APPEND key value", 3, key, "Appends to a string.", StringCommands::append, WRITE, DENYOOM, FAST)
-        .add("STRLEN key", 2, key, "Returns the length of a string.", StringCommands::strlen, READONLY, FAST)
-        .add("GETRANGE key start end", 4, key, "Returns a part of a string.", StringCommands::getrange, READONLY)
-        .add("SUBSTR key start end", 4, key, "Is the old name of GETRANGE.", StringCommands::getrange, READONLY)
-        .add("SETRANGE key offset value", 4, key, "Overwrites a part of a string.", StringCommands::setrange, WRITE, DENYOOM);
+        .add(
+            "SET key value [NX | XX] [GET] [" + TIMES + " | KEEPTTL]",
+            -3,
+            key,
+            "Stores a string in place of whatever the key holds.",
+            StringCommands::set,
+            WRITE,
+            DENYOOM)
+        .add(
+            "SETNX key value",
+            3,
+            key,
+            "Stores a string if the key is absent.",
+            StringCommands::msetnx,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "SETEX key seconds value",
+            4,
+            key,
+            "Stores a string for so many seconds.",
+            (context, arguments) -> setFor(context, arguments, Expiry.EX, "setex"),
+            WRITE,
+            DENYOOM)
+        .add(
+            "PSETEX key milliseconds value",
+            4,
+            key,
+            "Stores a string for so many milliseconds.",
+            (context, arguments) -> setFor(context, arguments, Expiry.PX, "psetex"),
+            WRITE,
+            DENYOOM)
+        .add(
+            "GETSET key value",
+            3,
+            key,
+            "Stores a string and returns the old one.",
+            StringCommands::getset,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "GETDEL key",
+            2,
+            key,
+            "Returns a string and deletes its key.",
+            StringCommands::getdel,
+            WRITE,
+            FAST)
+        .add(
+            "GETEX key [" + TIMES + " | PERSIST]",
+            -2,
+            key,
+            "Returns a string and changes its expiry.",
+            StringCommands::getex,
+            WRITE,
+            FAST)
+        .add(
+            "MGET key [key ...]",
+            -2,
+            KeyPositions.ALL,
+            "Returns several strings.",
+            StringCommands::mget,
+            READONLY,
+            FAST)
+        .add(
+            "MSET key value [key value ...]",
+            -3,
+            PAIRS,
+            "Stores several strings at once.",
+            StringCommands::mset,
+            WRITE,
+            DENYOOM)
+        .add(
+            "MSETNX key value [key value ...]",
+            -3,
+            PAIRS,
+            "Stores several strings if all their keys are absent.",
+            StringCommands::msetnx,
+            WRITE,
+            DENYOOM)
+        .add(
+            "INCR key",
+            2,
+            key,
+            "Adds one to an integer.",
+            (context, arguments) -> add(context, arguments.get(1), 1),
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "DECR key",
+            2,
+            key,
+            "Subtracts one from an integer.",
+            (context, arguments) -> add(context, arguments.get(1), -1),
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "INCRBY key increment",
+            3,
+            key,
+            "Adds to an integer.",
+            StringCommands::incrby,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "DECRBY key decrement",
+            3,
+            key,
+            "Subtracts from an integer.",
+            StringCommands::decrby,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "INCRBYFLOAT key increment",
+            3,
+            key,
+            "Adds to a floating-point number.",
+            StringCommands::incrbyfloat,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "APPEND key value",
+            3,
+            key,
+            "Appends to a string.",
+            StringCommands::append,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "STRLEN key",
+            2,
+            key,
+            "Returns the length of a string.",
+            StringCommands::strlen,
+            READONLY,
+            FAST)
+        .add(
+            "GETRANGE key start end",
+            4,
+            key,
+            "Returns a part of a string.",
+            StringCommands::getrange,
+            READONLY)
+        .add(
+            "SUBSTR key start end",
+            4,
+            key,
+            "Is the old name of GETRANGE.",
+            StringCommands::getrange,
+            READONLY)
+        .add(
+            "SETRANGE key offset value",
+            4,
+            key,
+            "Overwrites a part of a string.",
+            StringCommands::setrange,
+            WRITE,
+            DENYOOM);
   }
 
   private static Reply get(CommandContext context, List<ByteString> arguments) {
@@ -67,7 +214,9 @@ public final class StringCommands {
     long expiresAt = options.amount == null ? 0 : options.expiry.at(context, options.amount, "set");
     Reply reply = Reply.OK;
     // Any other SET needs no read, and so cannot conflict.
-    if (options.returnsOld || options.condition != Condition.ALWAYS || options.expiry == Expiry.KEEPTTL) {
+    if (options.returnsOld
+        || options.condition != Condition.ALWAYS
+        || options.expiry == Expiry.KEEPTTL) {
       Item old = options.returnsOld ? context.get(key, KeyType.STRING) : context.get(key);
       if (options.returnsOld) {
         reply = Reply.bulk(old == null ? null : old.value());
@@ -83,7 +232,8 @@ public final class StringCommands {
     return reply;
   }
 
-  private static Reply setFor(CommandContext context, List<ByteString> arguments, Expiry unit, String command) {
+  private static Reply setFor(
+      CommandContext context, List<ByteString> arguments, Expiry unit, String command) {
     long expiresAt = unit.at(context, arguments.get(2), command);
     context.put(arguments.get(1), KeyType.STRING, arguments.get(3), expiresAt);
     return Reply.OK;
@@ -120,7 +270,8 @@ public final class StringCommands {
     List<Reply> values = new ArrayList<>(arguments.size() - 1);
     for (int i = 1; i < arguments.size(); i++) {
       Item item = context.get(arguments.get(i));
-      values.add(item != null && item.type() == KeyType.STRING ? Reply.bulk(item.value()) : Reply.NULL);
+      values.add(
+          item != null && item.type() == KeyType.STRING ? Reply.bulk(item.value()) : Reply.NULL);
     }
     return Reply.array(values);
   }
@@ -173,7 +324,8 @@ public final class StringCommands {
 
   private static Reply incrbyfloat(CommandContext context, List<ByteString> arguments) {
     ByteString text = Strings.get(context, arguments.get(1));
-    LongDouble old = text == null ? LongDouble.ZERO : Arguments.longDouble(text, Errors.NOT_A_FLOAT);
+    LongDouble old =
+        text == null ? LongDouble.ZERO : Arguments.longDouble(text, Errors.NOT_A_FLOAT);
     LongDouble sum = old.plus(Arguments.longDouble(arguments.get(2), Errors.NOT_A_FLOAT));
     if (sum.isInfinite()) {
       throw new CommandError(Errors.NOT_FINITE);

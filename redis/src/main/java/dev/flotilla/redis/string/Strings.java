@@ -1,12 +1,12 @@
 package dev.flotilla.redis.string;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import org.jspecify.annotations.Nullable;
-import com.google.protobuf.UnsafeByteOperations;
 
 /** Reads a key's string, and copies it for a change in place. */
 final class Strings {

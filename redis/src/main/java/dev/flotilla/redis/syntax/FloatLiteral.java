@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param digits those of the mantissa, without the point and without leading zeros
  * @param exponent of two if the digits are hexadecimal, and else of ten
  */
-record FloatLiteral(
-    boolean negative, boolean infinite, boolean hex, String digits, int exponent) {
+record FloatLiteral(boolean negative, boolean infinite, boolean hex, String digits, int exponent) {
   /** Redis's limit for long doubles. It also bounds the arithmetic on the digits. */
   private static final int MAX_LENGTH = 5 * 1024 - 1;
 
@@ -99,7 +98,8 @@ record FloatLiteral(
     } else if (isZero()) {
       magnitude = 0;
     } else {
-      magnitude = Double.parseDouble(hex ? "0x" + digits + "p" + exponent : digits + "e" + exponent);
+      magnitude =
+          Double.parseDouble(hex ? "0x" + digits + "p" + exponent : digits + "e" + exponent);
     }
     return negative ? -magnitude : magnitude;
   }
