@@ -104,12 +104,15 @@ class KvFuzzTest {
   }
 
   private void apply(byte[] command) {
-    if (one.machine.applied().index() % 500 == 0) {
+    if (one.machine.applied().index() >= 500) {
       one.close(); // few keys, so that checks are fast
       other.close();
       one = KvReplica.owningAll();
       other = KvReplica.owningAll();
     }
+    // Otherwise the command's entry would sweep what an earlier command has left.
+    TypedSteps.sweep(one);
+    TypedSteps.sweep(other);
     long before = one.machine.stateHash();
     CommandResult result = one.applyBytes(command).getFirst();
     assertThat(other.applyBytes(command).getFirst()).isEqualTo(result);

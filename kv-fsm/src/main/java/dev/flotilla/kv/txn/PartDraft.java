@@ -42,7 +42,7 @@ final class PartDraft {
   private static final int MAX_HELD_BYTES = TxnLimits.MAX_BYTES;
 
   private static final String REWRITES_TOO_MUCH =
-      "a transaction touches or edits up to "
+      "a transaction gives a new expiry to, or edits, up to "
           + TxnLimits.MAX_REWRITTEN_BYTES
           + " bytes of stored values in one group; split it";
 

@@ -12,10 +12,13 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.Splice;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.Touch;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
@@ -100,12 +103,32 @@ final class OperationTest {
     for (Command.Builder write :
         List.of(
             command().setPut(put.setKeepTtl(true)),
+            command().setPut(Put.newBuilder().setType(ValueType.VALUE_TYPE_HASH)),
+            command().setPut(Put.newBuilder().setExpiresAtMillis(1)),
+            command().setPut(Put.newBuilder().setKeepParts(true)),
+            command().setPut(Put.newBuilder().addEdits(PartEdit.newBuilder())),
+            command().setTouch(Touch.newBuilder().setExpiresAtMillis(1)),
             command().setAdd(add.setCondition(PRESENT)),
             command().setDelete(delete.setCondition(Conditions.changeRevisionIs(0))))) {
       Command batch = command().setBatch(Batch.newBuilder().addCommands(write)).build();
       assertThat(List.of(write.build(), batch))
           .allMatch(command -> CommandOperation.of(command).level(command) == Levels.V0_4);
     }
+  }
+
+  @Test
+  void theSizeOfAnOperationCoversTheEncodingOfItsParts() {
+    Splice.Builder splice = Splice.newBuilder().setOffset(4 << 20).setRemove(4 << 20).setInsert(KEY);
+    Command.Builder edits = command();
+    Command.Builder reads = command();
+    for (int i = 0; i < 100; i++) {
+      edits.getPutBuilder().addEditsBuilder().setNumber(-1).addSplices(splice).addSplices(splice);
+      edits.getPutBuilder().addEditsBuilder().setNumber(-1).setContent(ByteString.copyFrom(new byte[200]));
+      reads.getReadBuilder().addParts(-1);
+    }
+
+    assertThat(List.of(edits.build(), reads.build()))
+        .allMatch(op -> CommandOperation.of(op).bytes(op) >= op.getSerializedSize());
   }
 
   @Test
