@@ -48,10 +48,9 @@ final class RestoreOfCollectionsTest {
     assertThat(partsIn(restore(spliced, groups))).containsExactly("ba", "a");
     RecordedGroup last = restore(replaced, groups);
     assertThat(partsIn(last)).containsExactly("c", "");
-    assertThat(last.machine.size().bytes()).isEqualTo(KEY.size() + 1 + 301);
-    for (int i = 0; i < 2; i++) {
-      last.execute(Command.newBuilder().setTick(Tick.newBuilder()), CommandResult.parser());
-    }
+    // The restored group's first entry has swept 256 of the old parts.
+    assertThat(last.machine.size().bytes()).isEqualTo(KEY.size() + 1 + 300 - 256);
+    last.execute(Command.newBuilder().setTick(Tick.newBuilder()), CommandResult.parser());
     assertThat(last.machine.size().bytes()).isEqualTo(KEY.size() + 1);
   }
 
