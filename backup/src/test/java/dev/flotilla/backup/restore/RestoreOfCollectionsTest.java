@@ -70,7 +70,8 @@ final class RestoreOfCollectionsTest {
     Workspace workspace = RecordedCluster.workspace();
     Replay replay = group.replay(workspace, entries);
     replay.audit();
-    return RecordedCluster.restore(List.of(replay), workspace, groups, RecordedCluster.at(START_MILLIS + 1))
+    return RecordedCluster.restore(
+            List.of(replay), workspace, groups, RecordedCluster.at(START_MILLIS + 1))
         .ownerOf(KEY.toStringUtf8());
   }
 

@@ -30,8 +30,8 @@ public final class TxnLimits {
   public static final int PART_OVERHEAD_BYTES = 20;
 
   /**
-   * The stored values and parts that a transaction's new expiries and splices make one group write again.
-   * A replica holds them in memory at once, although the command is small.
+   * The stored values and parts that a transaction's new expiries and splices make one group write
+   * again. A replica holds them in memory at once, although the command is small.
    */
   public static final int MAX_REWRITTEN_BYTES = 32 << 20;
 

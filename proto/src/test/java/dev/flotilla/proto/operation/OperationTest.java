@@ -118,12 +118,17 @@ final class OperationTest {
 
   @Test
   void theSizeOfAnOperationCoversTheEncodingOfItsParts() {
-    Splice.Builder splice = Splice.newBuilder().setOffset(4 << 20).setRemove(4 << 20).setInsert(KEY);
+    Splice.Builder splice =
+        Splice.newBuilder().setOffset(4 << 20).setRemove(4 << 20).setInsert(KEY);
     Command.Builder edits = command();
     Command.Builder reads = command();
     for (int i = 0; i < 100; i++) {
       edits.getPutBuilder().addEditsBuilder().setNumber(-1).addSplices(splice).addSplices(splice);
-      edits.getPutBuilder().addEditsBuilder().setNumber(-1).setContent(ByteString.copyFrom(new byte[200]));
+      edits
+          .getPutBuilder()
+          .addEditsBuilder()
+          .setNumber(-1)
+          .setContent(ByteString.copyFrom(new byte[200]));
       reads.getReadBuilder().addParts(-1);
     }
 

@@ -160,7 +160,11 @@ final class SimulatedClient extends SequentialClient {
           marks.hitIf(call.drawn().conditional(), Mark.COMPARE_SUCCEEDED);
       case KvAnswer.OutOfBounds refused -> marks.hit(Mark.COUNTER_OUT_OF_BOUNDS);
       case KvAnswer.Returned returned -> marks.hit(Mark.VALUE_TAKEN);
-      case KvAnswer.Keys _, KvAnswer.Failed _, KvAnswer.Committed _, KvAnswer.OpFailed _ -> {}
+      case KvAnswer.Keys _,
+          KvAnswer.Failed _,
+          KvAnswer.Committed _,
+          KvAnswer.OpFailed _,
+          KvAnswer.Claimed _ -> {}
     }
   }
 
