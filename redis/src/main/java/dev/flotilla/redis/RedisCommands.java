@@ -1,6 +1,8 @@
 package dev.flotilla.redis;
 
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.engine.ListingCommands;
+import dev.flotilla.redis.engine.SessionCommands;
 import dev.flotilla.redis.hash.HashCommands;
 import dev.flotilla.redis.keys.ExpiryCommands;
 import dev.flotilla.redis.keys.KeyCommands;
@@ -34,6 +36,8 @@ public final class RedisCommands {
     // Scripts
 
     // Sessions and messages
+    SessionCommands.register(table);
+    ListingCommands.register(table);
 
     return table;
   }

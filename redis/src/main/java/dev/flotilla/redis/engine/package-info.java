@@ -1,6 +1,4 @@
-/**
- * Runs the commands of all connections in batches, and commits each batch as one transaction.
- */
+/** Runs the commands of all connections in batches, and commits each batch as one transaction. */
 @NullMarked
 package dev.flotilla.redis.engine;
 

@@ -1,0 +1,50 @@
+package dev.flotilla.redis.engine;
+
+import dev.flotilla.client.routing.KvAnswer.Failed;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.resp.Reply;
+
+/** The errors that do not come from a command's handler. */
+final class EngineErrors {
+  static final String NO_PERMISSION =
+      "NOPERM this user has no permissions to access one of the keys used as arguments";
+
+  static final String TOO_MANY_KEYS =
+      "ERR a command, MULTI or script may use at most " + TxnLimits.MAX_OPS + " keys";
+
+  static final String TOO_MUCH_WRITTEN =
+      "ERR a command, MULTI or script may write at most " + mebibytes(TxnLimits.MAX_BYTES);
+
+  static final Reply INTERNAL = Reply.error("ERR internal error; see the balancer's log");
+
+  private EngineErrors() {}
+
+  static String mebibytes(long bytes) {
+    return (bytes >> 20) + " MiB";
+  }
+
+  static Reply tryAgain(String reason) {
+    return Reply.error("TRYAGAIN the command had no effect: " + reason);
+  }
+
+  static Reply timeout(String reason) {
+    return Reply.error("TIMEOUT the command may or may not take effect: " + reason);
+  }
+
+  static boolean isDiskFull(Failed failed) {
+    return failed.code() == FailureCode.UNAVAILABLE && failed.message().contains("disk is full");
+  }
+
+  static Reply of(Failed failed) {
+    if (failed.outcome().isUnknown()) {
+      return timeout(failed.message());
+    }
+    if (isDiskFull(failed)) {
+      return Reply.error("OOM command not allowed when " + failed.message());
+    }
+    return failed.code().retryable()
+        ? tryAgain(failed.message())
+        : Reply.error("ERR " + failed.message());
+  }
+}

@@ -1,0 +1,115 @@
+package dev.flotilla.redis.engine;
+
+import com.google.protobuf.ByteString;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives each job the lane that has one of its keys or an unanswered job of its connection, and
+ * starts the lanes' batches. Lanes only give speed and order; the checks of a commit give
+ * correctness.
+ */
+final class Lanes {
+  /** The lane of a key or of a connection, while it has jobs there. */
+  static final class Seat {
+    private @Nullable Lane lane;
+    private int jobs;
+
+    private @Nullable Lane join(@Nullable Lane other) {
+      if (lane == null) {
+        return other;
+      }
+      return other == null ? lane.current() : other.merge(lane.current());
+    }
+
+    private void take(Lane chosen) {
+      lane = chosen;
+      jobs++;
+    }
+
+    private boolean leave() {
+      if (--jobs == 0) {
+        lane = null;
+      }
+      return jobs == 0;
+    }
+  }
+
+  private final RedisEngine engine;
+  private final LoneCommands lone;
+  private final Map<ByteString, Seat> keys = new HashMap<>();
+  private final Deque<Lane> ready = new ArrayDeque<>();
+  private boolean scheduled;
+
+  Lanes(RedisEngine engine) {
+    this.engine = engine;
+    this.lone = new LoneCommands(engine);
+  }
+
+  void add(Job job) {
+    Seat[] seats = new Seat[job.keys.size()];
+    Lane lane = job.session.seat.join(null);
+    for (int i = 0; i < seats.length; i++) {
+      seats[i] = keys.computeIfAbsent(job.keys.get(i), unused -> new Seat());
+      lane = seats[i].join(lane);
+    }
+    if (lane == null) {
+      lane = new Lane();
+    }
+    job.session.seat.take(lane);
+    for (Seat seat : seats) {
+      seat.take(lane);
+    }
+    lane.add(job);
+    offer(lane);
+  }
+
+  /** A batch is over, and these jobs leave the lane with their results. */
+  void ended(Lane lane, List<Job> jobs) {
+    for (Job job : jobs) {
+      job.session.seat.leave();
+      for (ByteString key : job.keys) {
+        keys.computeIfPresent(key, (unused, seat) -> seat.leave() ? null : seat);
+      }
+      job.done = true;
+    }
+    lane.current().batchEnded();
+    offer(lane.current());
+    for (Job job : jobs) {
+      job.session.advance();
+    }
+  }
+
+  /** The start waits for the loop's next turn, so that what arrives together shares a batch. */
+  private void offer(Lane lane) {
+    if (lane.isReady() && ready.peekLast() != lane) {
+      ready.add(lane);
+      if (!scheduled) {
+        scheduled = true;
+        engine.loop.execute(this::startBatches);
+      }
+    }
+  }
+
+  private void startBatches() {
+    scheduled = false;
+    for (int left = ready.size(); left > 0; left--) {
+      Lane lane = ready.remove().current();
+      if (lane.isReady()) {
+        LaneBatch batch = new LaneBatch(engine, lane, lane.take());
+        if (!lone.start(batch)) {
+          batch.start();
+        }
+      }
+    }
+    lone.sendWrites();
+  }
+
+  int keysInUse() {
+    return keys.size();
+  }
+}

@@ -1,0 +1,215 @@
+package dev.flotilla.redis.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.kv.KvOptions;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.LeaderHint;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.Wake;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** Three groups, each a real state machine without Raft. Node n leads group n. */
+public final class MemoryGroups implements NodeConnections, NodeConnections.NodeChannel {
+  public static final int COUNT = 3;
+
+  /** What goes wrong in a group. */
+  public enum Trouble {
+    NONE,
+    /** It takes no request. */
+    DOWN,
+    /** It takes only commands that free space. */
+    DISK_FULL,
+    /** It executes commands, but their answers never arrive. */
+    ANSWERS_LOST
+  }
+
+  /** The commands that have reached a log, and the queries, since the test last cleared them. */
+  public final List<Command> commands = new ArrayList<>();
+
+  public final List<Query> queries = new ArrayList<>();
+
+  /** Whether those lists are kept. */
+  public boolean recording;
+
+  private final TestLoop loop;
+  private final SlotTable slots =
+      SlotTable.ofOwners(
+          IntStream.range(0, Slots.COUNT).mapToObj(s -> 1 + s * COUNT / Slots.COUNT).toList(), 1);
+  private final List<InMemoryEngine> engines = new ArrayList<>();
+  private final List<KvStateMachine> machines = new ArrayList<>();
+  private final Trouble[] troubles = new Trouble[COUNT + 1];
+
+  MemoryGroups(TestLoop loop) {
+    this.loop = loop;
+    Arrays.fill(troubles, Trouble.NONE);
+    for (int group = 1; group <= COUNT; group++) {
+      InMemoryEngine engine = new InMemoryEngine(new SimulatedDisk(), "state");
+      engines.add(engine);
+      machines.add(
+          new KvStateMachine(engine, new KvOptions(1, slots.ranges(group), KvSettings.DEFAULT)));
+    }
+    sweep();
+  }
+
+  Layout layout(int level) {
+    List<GroupView> groups = new ArrayList<>();
+    for (int id = 1; id <= COUNT; id++) {
+      groups.add(
+          new GroupView(id, "g" + id, GroupKind.KV, List.of(new GroupView.Member(id, "n:" + id))));
+    }
+    return new Layout("", slots, groups, level, true);
+  }
+
+  /** A key of database 0 that lies in this group. */
+  public String keyIn(int group, String prefix) {
+    for (int i = 0; ; i++) {
+      if (slots.groupOf(Slots.of(ByteString.copyFromUtf8("redis/0/" + prefix + i))) == group) {
+        return prefix + i;
+      }
+    }
+  }
+
+  public void set(int group, Trouble trouble) {
+    troubles[group] = trouble;
+  }
+
+  /** Applies what the state machines have scheduled until now: expiries and garbage. */
+  void sweep() {
+    for (KvStateMachine machine : machines) {
+      for (Optional<Wake> wake = machine.wake();
+          wake.isPresent() && wake.get().atMillis() <= loop.millis();
+          wake = machine.wake()) {
+        apply(machine, wake.get().command(), false);
+      }
+    }
+  }
+
+  long storedParts() {
+    sweep();
+    long[] parts = {0};
+    for (int i = 0; i < COUNT; i++) {
+      assertThat(machines.get(i).audit().indexesMatch()).as("the audit of a group").isTrue();
+      engines
+          .get(i)
+          .scan(
+              new byte[0],
+              (key, value) -> {
+                parts[0] += KeyCodec.slotOf(key) < Slots.COUNT && RecordKind.of(key) == RecordKind.PART ? 1 : 0;
+                return true;
+              });
+    }
+    return parts[0];
+  }
+
+  private byte[] apply(KvStateMachine machine, byte[] command, boolean fromClient) {
+    long index = machine.applied().index() + 1;
+    var entry = new CommittedEntry(index, 1, loop.millis(), fromClient, List.of(command));
+    return machine.apply(List.of(entry)).getFirst().getFirst();
+  }
+
+  @Override
+  public NodeChannel to(int node) {
+    return this;
+  }
+
+  @Override
+  public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+    loop.execute(() -> {
+      Reply reply = execute(group, command.toByteArray());
+      if (troubles[group] == Trouble.ANSWERS_LOST) {
+        Reply lost = failure(Outcome.OUTCOME_UNKNOWN, ErrorCode.ERROR_CODE_TIMEOUT);
+        loop.after(TimeUnit.MILLISECONDS.toNanos(timeoutMillis), () -> onReply.accept(lost));
+      } else {
+        loop.execute(() -> onReply.accept(reply));
+      }
+    });
+  }
+
+  private Reply execute(int group, byte[] command) {
+    KvStateMachine machine = machines.get(group - 1);
+    if (troubles[group] == Trouble.DOWN) {
+      return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_UNAVAILABLE);
+    }
+    if (troubles[group] == Trouble.DISK_FULL && !machine.freesSpace(command)) {
+      return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_DISK_FULL);
+    }
+    Optional<byte[]> refusal =
+        machine.screensCommands() ? machine.screen(command, loop.millis()) : Optional.empty();
+    if (refusal.isPresent()) {
+      return applied(group, refusal.get(), 0);
+    }
+    if (recording) {
+      commands.add(Messages.parse(Command.parser(), command));
+    }
+    byte[] result = apply(machine, command, true);
+    return applied(group, result, machine.applied().index());
+  }
+
+  @Override
+  public void query(
+      int group,
+      ByteString query,
+      ReadConsistency consistency,
+      long minIndex,
+      int timeoutMillis,
+      Consumer<Reply> onReply) {
+    loop.execute(() -> {
+      Reply reply = answer(group, query.toByteArray());
+      loop.execute(() -> onReply.accept(reply));
+    });
+  }
+
+  private Reply answer(int group, byte[] query) {
+    if (troubles[group] == Trouble.DOWN) {
+      return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_UNAVAILABLE);
+    }
+    if (recording) {
+      queries.add(Messages.parse(Query.parser(), query));
+    }
+    KvStateMachine machine = machines.get(group - 1);
+    return applied(group, machine.query(query, loop.millis()), machine.applied().index());
+  }
+
+  private static Reply applied(int group, byte[] result, long index) {
+    return Reply.newBuilder()
+        .setOutcome(Outcome.OUTCOME_APPLIED)
+        .setResult(ByteString.copyFrom(result))
+        .setLeader(LeaderHint.newBuilder().setNode(group).setTerm(1))
+        .setTerm(1)
+        .setIndex(index)
+        .build();
+  }
+
+  private static Reply failure(Outcome outcome, ErrorCode error) {
+    return Reply.newBuilder().setOutcome(outcome).setError(error).build();
+  }
+
+  @Override
+  public void close() {}
+}

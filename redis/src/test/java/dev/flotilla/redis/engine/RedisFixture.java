@@ -1,0 +1,277 @@
+package dev.flotilla.redis.engine;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.RedisCommands;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.resp.InlineCommand;
+import dev.flotilla.redis.resp.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The real engine, router and state machines on one thread. Requests take no time, so the clock
+ * moves only by {@link #advance} and when something waits.
+ */
+public final class RedisFixture {
+  public static final int MAX_VALUE_BYTES = 1 << 20;
+
+  public final TestLoop loop = new TestLoop();
+  public final MemoryGroups groups = new MemoryGroups(loop);
+
+  private final CommandTable table;
+  private final Random random = new Random(1);
+  private final Balancer first;
+  private final Client client;
+
+  /** With all commands of the module. */
+  public RedisFixture() {
+    this(RedisCommands.builder().build());
+  }
+
+  public RedisFixture(CommandTable table) {
+    this.table = table;
+    this.first = addBalancer();
+    this.client = connect();
+  }
+
+  /** Another engine with a router of its own, on the same groups. */
+  public Balancer addBalancer() {
+    return new Balancer(Levels.V0_4);
+  }
+
+  Balancer addBalancerAtLevel(int level) {
+    return new Balancer(level);
+  }
+
+  /** The one that {@link #run} and {@link #connect} use. */
+  public Balancer balancer() {
+    return first;
+  }
+
+  public Client connect() {
+    return first.connect();
+  }
+
+  /** Runs a command that is quoted as for redis-cli. */
+  public Reply run(String line) {
+    return client.run(line);
+  }
+
+  public Reply run(List<ByteString> command) {
+    return client.run(command);
+  }
+
+  public Reply call(String... words) {
+    return client.call(words);
+  }
+
+  public List<Reply> pipeline(String... lines) {
+    return client.pipeline(lines);
+  }
+
+  public void advance(Duration duration) {
+    loop.advance(duration);
+    groups.sweep();
+    loop.advance(Duration.ZERO);
+  }
+
+  public long now() {
+    return loop.millis();
+  }
+
+  /** The parts in all groups, once the garbage is swept. It also audits the groups. */
+  public long storedParts() {
+    return groups.storedParts();
+  }
+
+  /** An engine, with the counts of its events. */
+  public final class Balancer {
+    public final Router router;
+    public final RedisEngine engine;
+    public int batches;
+    public int runs;
+    public int conflicts;
+    public int yields;
+    public int splits;
+    public int hits;
+    public int misses;
+
+    /** Runs the batches that have scripts. */
+    public Executor scripts = loop;
+
+    private Balancer(int level) {
+      RouterEnvironment environment = new RouterEnvironment(loop, loop, random);
+      router =
+          new Router(
+              groups.layout(level),
+              groups,
+              environment,
+              RouterOptions.defaults(),
+              RouterEvents.NONE);
+      engine =
+          new RedisEngine(
+              router,
+              table,
+              new EngineEnvironment(environment, loop::millis, loop, task -> scripts.execute(task)),
+              MAX_VALUE_BYTES,
+              new Counts());
+      router.warmUp();
+      loop.advance(Duration.ZERO);
+    }
+
+    public Client connect() {
+      return new Client(engine);
+    }
+
+    private final class Counts implements EngineEvents {
+      @Override
+      public void batchEnded(int commands, int ofBatch) {
+        batches++;
+        runs += ofBatch;
+      }
+
+      @Override
+      public void conflict() {
+        conflicts++;
+      }
+
+      @Override
+      public void yielded() {
+        yields++;
+      }
+
+      @Override
+      public void batchSplit() {
+        splits++;
+      }
+
+      @Override
+      public void lookedUp(int found, int absent) {
+        hits += found;
+        misses += absent;
+      }
+    }
+  }
+
+  /** One connection. */
+  public final class Client {
+    public final RedisSession session;
+    public KeyRights rights = KeyRights.ALL;
+
+    /** The stored keys that it was denied. */
+    public final List<String> denied = new ArrayList<>();
+
+    /** Gives the error for a command that the connection refuses, or null. */
+    public Function<List<ByteString>, @Nullable Reply> admission = command -> null;
+
+    /** The commands that the connection runs itself, by their name in lower case. */
+    public final Map<String, Supplier<CompletableFuture<Reply>>> local = new HashMap<>();
+
+    private final List<Reply> unflushed = new ArrayList<>();
+    private final List<Reply> received = new ArrayList<>();
+
+    private Client(RedisEngine engine) {
+      session = engine.open(new Peer());
+    }
+
+    public Reply run(String line) {
+      return pipeline(line).getLast();
+    }
+
+    public Reply run(List<ByteString> command) {
+      session.submit(command);
+      session.flush();
+      return await().getLast();
+    }
+
+    public Reply call(String... words) {
+      return run(Stream.of(words).map(ByteString::copyFromUtf8).toList());
+    }
+
+    public List<Reply> pipeline(String... lines) {
+      send(lines);
+      return await();
+    }
+
+    /** Sends commands without letting the loop run. */
+    public void send(String... lines) {
+      for (String line : lines) {
+        session.submit(Objects.requireNonNull(InlineCommand.split(ByteString.copyFromUtf8(line))));
+      }
+      session.flush();
+    }
+
+    /** Runs the loop until all its commands are answered, and takes their replies. */
+    public List<Reply> await() {
+      loop.runUntil(() -> session.unanswered() == 0);
+      return take();
+    }
+
+    /** Runs what is due now, and takes the replies that have arrived. */
+    public List<Reply> take() {
+      loop.advance(Duration.ZERO);
+      List<Reply> replies = List.copyOf(received);
+      received.clear();
+      return replies;
+    }
+
+    private final class Peer implements SessionPeer {
+      @Override
+      public @Nullable Reply admit(List<ByteString> command) {
+        return admission.apply(command);
+      }
+
+      @Override
+      public KeyRights rights() {
+        return rights;
+      }
+
+      @Override
+      public boolean isLocal(List<ByteString> command) {
+        return !local.isEmpty() && local.containsKey(nameOf(command));
+      }
+
+      @Override
+      public CompletableFuture<Reply> runLocal(List<ByteString> command) {
+        return Objects.requireNonNull(local.get(nameOf(command))).get();
+      }
+
+      @Override
+      public void reply(Reply reply) {
+        unflushed.add(reply);
+      }
+
+      @Override
+      public void denied(ByteString key, boolean write) {
+        denied.add(key.toStringUtf8());
+      }
+
+      @Override
+      public void flush() {
+        received.addAll(unflushed);
+        unflushed.clear();
+      }
+
+      private static String nameOf(List<ByteString> command) {
+        return command.getFirst().toStringUtf8().toLowerCase(Locale.ROOT);
+      }
+    }
+  }
+}
