@@ -13,17 +13,17 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.CollectionScan;
-import dev.flotilla.redis.tree.Picks;
-import dev.flotilla.redis.view.CommandContext;
-import java.util.ArrayList;
-import java.util.List;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.LongDouble;
+import dev.flotilla.redis.tree.CollectionScan;
+import dev.flotilla.redis.tree.Picks;
 import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeHash.Field;
+import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
 
 /** The family of hashes. */
@@ -33,22 +33,115 @@ public final class HashCommands {
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.HASH)
-        .add("HSET key field value [field value ...]", -4, FIRST, "Sets fields, and counts the new ones.", HashCommands::hset, WRITE, DENYOOM, FAST)
-        .add("HMSET key field value [field value ...]", -4, FIRST, "Sets fields.", HashCommands::hmset, WRITE, DENYOOM, FAST)
-        .add("HSETNX key field value", 4, FIRST, "Sets a field if it is absent.", HashCommands::hsetnx, WRITE, DENYOOM, FAST)
-        .add("HDEL key field [field ...]", -3, FIRST, "Removes fields.", HashCommands::hdel, WRITE, FAST)
-        .add("HINCRBY key field increment", 4, FIRST, "Adds to a field's integer.", HashCommands::hincrby, WRITE, DENYOOM, FAST)
-        .add("HINCRBYFLOAT key field increment", 4, FIRST, "Adds to a field's number.", HashCommands::hincrbyfloat, WRITE, DENYOOM, FAST)
-        .add("HGET key field", 3, FIRST, "Returns a field's value.", HashCommands::hget, READONLY, FAST)
-        .add("HMGET key field [field ...]", -3, FIRST, "Returns the values of fields.", HashCommands::hmget, READONLY, FAST)
-        .add("HEXISTS key field", 3, FIRST, "Tells whether a field is present.", HashCommands::hexists, READONLY, FAST)
-        .add("HSTRLEN key field", 3, FIRST, "Returns the length of a field's value.", HashCommands::hstrlen, READONLY, FAST)
+        .add(
+            "HSET key field value [field value ...]",
+            -4,
+            FIRST,
+            "Sets fields, and counts the new ones.",
+            HashCommands::hset,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "HMSET key field value [field value ...]",
+            -4,
+            FIRST,
+            "Sets fields.",
+            HashCommands::hmset,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "HSETNX key field value",
+            4,
+            FIRST,
+            "Sets a field if it is absent.",
+            HashCommands::hsetnx,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "HDEL key field [field ...]",
+            -3,
+            FIRST,
+            "Removes fields.",
+            HashCommands::hdel,
+            WRITE,
+            FAST)
+        .add(
+            "HINCRBY key field increment",
+            4,
+            FIRST,
+            "Adds to a field's integer.",
+            HashCommands::hincrby,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "HINCRBYFLOAT key field increment",
+            4,
+            FIRST,
+            "Adds to a field's number.",
+            HashCommands::hincrbyfloat,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "HGET key field",
+            3,
+            FIRST,
+            "Returns a field's value.",
+            HashCommands::hget,
+            READONLY,
+            FAST)
+        .add(
+            "HMGET key field [field ...]",
+            -3,
+            FIRST,
+            "Returns the values of fields.",
+            HashCommands::hmget,
+            READONLY,
+            FAST)
+        .add(
+            "HEXISTS key field",
+            3,
+            FIRST,
+            "Tells whether a field is present.",
+            HashCommands::hexists,
+            READONLY,
+            FAST)
+        .add(
+            "HSTRLEN key field",
+            3,
+            FIRST,
+            "Returns the length of a field's value.",
+            HashCommands::hstrlen,
+            READONLY,
+            FAST)
         .add("HLEN key", 2, FIRST, "Counts the fields.", HashCommands::hlen, READONLY, FAST)
-        .add("HGETALL key", 2, FIRST, "Returns all fields and their values.", HashCommands::hgetall, READONLY)
+        .add(
+            "HGETALL key",
+            2,
+            FIRST,
+            "Returns all fields and their values.",
+            HashCommands::hgetall,
+            READONLY)
         .add("HKEYS key", 2, FIRST, "Returns all fields.", HashCommands::hkeys, READONLY)
         .add("HVALS key", 2, FIRST, "Returns all values.", HashCommands::hvals, READONLY)
-        .add("HRANDFIELD key [count [WITHVALUES]]", -2, FIRST, "Returns random fields.", HashCommands::hrandfield, READONLY)
-        .add("HSCAN key cursor [MATCH pattern] [COUNT count]", -3, FIRST, "Returns the next fields and their values.", HashCommands::hscan, READONLY);
+        .add(
+            "HRANDFIELD key [count [WITHVALUES]]",
+            -2,
+            FIRST,
+            "Returns random fields.",
+            HashCommands::hrandfield,
+            READONLY)
+        .add(
+            "HSCAN key cursor [MATCH pattern] [COUNT count]",
+            -3,
+            FIRST,
+            "Returns the next fields and their values.",
+            HashCommands::hscan,
+            READONLY);
   }
 
   private static TreeHash open(CommandContext context, List<ByteString> arguments) {
@@ -77,7 +170,8 @@ public final class HashCommands {
     return added;
   }
 
-  private static boolean put(CommandContext context, TreeHash hash, ByteString field, ByteString value) {
+  private static boolean put(
+      CommandContext context, TreeHash hash, ByteString field, ByteString value) {
     return hash.put(requireStorable(context, field), requireStorable(context, value));
   }
 
@@ -122,7 +216,10 @@ public final class HashCommands {
     }
     TreeHash hash = open(context, arguments);
     ByteString text = hash.get(arguments.get(2));
-    LongDouble old = text == null ? LongDouble.ZERO : Arguments.longDouble(text, "ERR hash value is not a float");
+    LongDouble old =
+        text == null
+            ? LongDouble.ZERO
+            : Arguments.longDouble(text, "ERR hash value is not a float");
     LongDouble sum = old.plus(increment);
     if (sum.isInfinite()) {
       throw new CommandError(Errors.NOT_FINITE);

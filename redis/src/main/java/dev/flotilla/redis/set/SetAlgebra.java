@@ -41,13 +41,58 @@ final class SetAlgebra {
   static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.SET)
-        .add("SUNION key [key ...]", -2, ALL, "Returns the members of any of the sets.", returning(SetAlgebra::union), READONLY)
-        .add("SINTER key [key ...]", -2, ALL, "Returns the members that all sets have.", returning(SetAlgebra::intersection), READONLY)
-        .add("SDIFF key [key ...]", -2, ALL, "Returns the members that only the first set has.", returning(SetAlgebra::difference), READONLY)
-        .add("SUNIONSTORE destination key [key ...]", -3, ALL, "Stores the members of any of the sets.", storing(SetAlgebra::union), WRITE, DENYOOM)
-        .add("SINTERSTORE destination key [key ...]", -3, ALL, "Stores the members that all sets have.", storing(SetAlgebra::intersection), WRITE, DENYOOM)
-        .add("SDIFFSTORE destination key [key ...]", -3, ALL, "Stores the members that only the first set has.", storing(SetAlgebra::difference), WRITE, DENYOOM)
-        .add("SINTERCARD numkeys key [key ...] [LIMIT limit]", -3, KeyPositions.counted(1), "Counts the members that all sets have.", SetAlgebra::sintercard, READONLY);
+        .add(
+            "SUNION key [key ...]",
+            -2,
+            ALL,
+            "Returns the members of any of the sets.",
+            returning(SetAlgebra::union),
+            READONLY)
+        .add(
+            "SINTER key [key ...]",
+            -2,
+            ALL,
+            "Returns the members that all sets have.",
+            returning(SetAlgebra::intersection),
+            READONLY)
+        .add(
+            "SDIFF key [key ...]",
+            -2,
+            ALL,
+            "Returns the members that only the first set has.",
+            returning(SetAlgebra::difference),
+            READONLY)
+        .add(
+            "SUNIONSTORE destination key [key ...]",
+            -3,
+            ALL,
+            "Stores the members of any of the sets.",
+            storing(SetAlgebra::union),
+            WRITE,
+            DENYOOM)
+        .add(
+            "SINTERSTORE destination key [key ...]",
+            -3,
+            ALL,
+            "Stores the members that all sets have.",
+            storing(SetAlgebra::intersection),
+            WRITE,
+            DENYOOM)
+        .add(
+            "SDIFFSTORE destination key [key ...]",
+            -3,
+            ALL,
+            "Stores the members that only the first set has.",
+            storing(SetAlgebra::difference),
+            WRITE,
+            DENYOOM)
+        .add(
+            "SINTERCARD numkeys key [key ...] [LIMIT limit]",
+            -3,
+            KeyPositions.counted(1),
+            "Counts the members that all sets have.",
+            SetAlgebra::sintercard,
+            READONLY);
   }
 
   private static CommandHandler returning(Operation operation) {
@@ -67,7 +112,9 @@ final class SetAlgebra {
   }
 
   private static Reply sintercard(CommandContext context, List<ByteString> arguments) {
-    long keys = Arguments.integer(arguments.get(1), 1, Long.MAX_VALUE, "ERR numkeys should be greater than 0");
+    long keys =
+        Arguments.integer(
+            arguments.get(1), 1, Long.MAX_VALUE, "ERR numkeys should be greater than 0");
     if (keys > arguments.size() - 2) {
       throw new CommandError("ERR Number of keys can't be greater than number of args");
     }
@@ -77,10 +124,12 @@ final class SetAlgebra {
       if (i + 1 == arguments.size() || !Arguments.is(arguments.get(i), "LIMIT")) {
         throw Errors.syntax();
       }
-      limit = Arguments.integer(arguments.get(i + 1), 0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
+      limit =
+          Arguments.integer(arguments.get(i + 1), 0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
     }
     return Reply.integer(
-        intersection(context, arguments.subList(2, options), limit == 0 ? Long.MAX_VALUE : limit).size());
+        intersection(context, arguments.subList(2, options), limit == 0 ? Long.MAX_VALUE : limit)
+            .size());
   }
 
   /** Checks the type of every key, and opens a key that is named twice only once. */
@@ -120,7 +169,8 @@ final class SetAlgebra {
     return intersection(context, keys, Long.MAX_VALUE);
   }
 
-  private static List<ByteString> intersection(CommandContext context, List<ByteString> keys, long limit) {
+  private static List<ByteString> intersection(
+      CommandContext context, List<ByteString> keys, long limit) {
     List<TreeMembers> others = new ArrayList<>(open(context, keys));
     others.sort(Comparator.comparingLong(TreeMembers::size));
     TreeMembers smallest = others.removeFirst();

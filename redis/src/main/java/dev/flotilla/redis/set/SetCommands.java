@@ -1,11 +1,11 @@
 package dev.flotilla.redis.set;
 
-import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
+import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
 import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
 
 import com.google.protobuf.ByteString;
@@ -15,11 +15,10 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.CollectionScan;
-import dev.flotilla.redis.tree.Picks;
+import dev.flotilla.redis.tree.TreeMembers;
 import dev.flotilla.redis.view.CommandContext;
 import java.util.ArrayList;
 import java.util.List;
-import dev.flotilla.redis.tree.TreeMembers;
 import java.util.function.Function;
 
 /** The family of sets, and those of its commands that deal with single members. */
@@ -29,16 +28,71 @@ public final class SetCommands {
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.SET)
-        .add("SADD key member [member ...]", -3, FIRST, "Adds members.", SetCommands::sadd, WRITE, DENYOOM, FAST)
-        .add("SREM key member [member ...]", -3, FIRST, "Removes members.", SetCommands::srem, WRITE, FAST)
-        .add("SPOP key [count]", -2, FIRST, "Removes and returns random members.", SetCommands::spop, WRITE, FAST)
-        .add("SMOVE source destination member", 4, FIRST_TWO, "Moves a member to another set.", SetCommands::smove, WRITE, FAST)
+        .add(
+            "SADD key member [member ...]",
+            -3,
+            FIRST,
+            "Adds members.",
+            SetCommands::sadd,
+            WRITE,
+            DENYOOM,
+            FAST)
+        .add(
+            "SREM key member [member ...]",
+            -3,
+            FIRST,
+            "Removes members.",
+            SetCommands::srem,
+            WRITE,
+            FAST)
+        .add(
+            "SPOP key [count]",
+            -2,
+            FIRST,
+            "Removes and returns random members.",
+            SetCommands::spop,
+            WRITE,
+            FAST)
+        .add(
+            "SMOVE source destination member",
+            4,
+            FIRST_TWO,
+            "Moves a member to another set.",
+            SetCommands::smove,
+            WRITE,
+            FAST)
         .add("SCARD key", 2, FIRST, "Counts the members.", SetCommands::scard, READONLY, FAST)
-        .add("SISMEMBER key member", 3, FIRST, "Tells whether a member is present.", SetCommands::sismember, READONLY, FAST)
-        .add("SMISMEMBER key member [member ...]", -3, FIRST, "Tells which members are present.", SetCommands::smismember, READONLY, FAST)
+        .add(
+            "SISMEMBER key member",
+            3,
+            FIRST,
+            "Tells whether a member is present.",
+            SetCommands::sismember,
+            READONLY,
+            FAST)
+        .add(
+            "SMISMEMBER key member [member ...]",
+            -3,
+            FIRST,
+            "Tells which members are present.",
+            SetCommands::smismember,
+            READONLY,
+            FAST)
         .add("SMEMBERS key", 2, FIRST, "Returns all members.", SetCommands::smembers, READONLY)
-        .add("SRANDMEMBER key [count]", -2, FIRST, "Returns random members.", SetCommands::srandmember, READONLY)
-        .add("SSCAN key cursor [MATCH pattern] [COUNT count]", -3, FIRST, "Returns the next members.", SetCommands::sscan, READONLY);
+        .add(
+            "SRANDMEMBER key [count]",
+            -2,
+            FIRST,
+            "Returns random members.",
+            SetCommands::srandmember,
+            READONLY)
+        .add(
+            "SSCAN key cursor [MATCH pattern] [COUNT count]",
+            -3,
+            FIRST,
+            "Returns the next members.",
+            SetCommands::sscan,
+            READONLY);
     SetAlgebra.register(table);
   }
 
@@ -127,7 +181,10 @@ public final class SetCommands {
     if (arguments.size() > 3) {
       throw Errors.syntax();
     }
-    long count = arguments.size() == 2 ? 1 : Arguments.integer(arguments.get(2), -Long.MAX_VALUE, Long.MAX_VALUE);
+    long count =
+        arguments.size() == 2
+            ? 1
+            : Arguments.integer(arguments.get(2), -Long.MAX_VALUE, Long.MAX_VALUE);
     List<ByteString> picked = open(context, arguments).pick(context.random(), count);
     return arguments.size() == 2 ? first(picked) : Reply.bulks(picked);
   }
@@ -135,7 +192,11 @@ public final class SetCommands {
   private static Reply sscan(CommandContext context, List<ByteString> arguments) {
     CollectionScan scan = new CollectionScan(arguments);
     TreeMembers set = open(context, arguments);
-    return scan.reply(set, (cursor, count) -> Members.ordered(set.scan(cursor, count)), Function.identity(), null);
+    return scan.reply(
+        set,
+        (cursor, count) -> Members.ordered(set.scan(cursor, count)),
+        Function.identity(),
+        null);
   }
 
   private static Reply first(List<ByteString> picked) {

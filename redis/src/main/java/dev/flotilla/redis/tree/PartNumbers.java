@@ -9,11 +9,15 @@ import java.util.TreeMap;
 
 /**
  * The part numbers that a key does not use. Giving them out again lets a queue overwrite the same
- * few records, where new numbers would leave a trail of tombstones. A root remembers only the
- * largest ranges. That is safe, because 48 bits last for centuries even if none is used twice.
+ * records, where new numbers would leave a trail of tombstones.
+ *
+ * <p>Numbers are taken in long runs, as in a ring, so those that a queue frees form few ranges. A
+ * root remembers only the largest. Random removals may therefore lose numbers, but 48 bits last for
+ * centuries even if none is used twice.
  */
 final class PartNumbers {
   private static final int STORED_RANGES = 16;
+  private static final int LONG_RUN_SHARE = 4;
   private static final long MAX_NUMBER = (1L << 48) - 1;
 
   /** This number and all higher ones are free. */
@@ -22,16 +26,27 @@ final class PartNumbers {
   /** From the first number of each free range to the one after its last. */
   private final TreeMap<Long, Long> ranges = new TreeMap<>();
 
+  private long lastTaken;
+
   long take() {
-    Map.Entry<Long, Long> lowest = ranges.pollFirstEntry();
-    if (lowest == null) {
-      return next++;
+    long number = ranges.containsKey(lastTaken + 1) ? lastTaken + 1 : startOfLongRun();
+    Long end = ranges.remove(number);
+    if (end == null) {
+      next++;
+    } else if (number + 1 < end) {
+      ranges.put(number + 1, end);
     }
-    long number = lowest.getKey();
-    if (number + 1 < lowest.getValue()) {
-      ranges.put(number + 1, lowest.getValue());
-    }
+    lastTaken = number;
     return number;
+  }
+
+  private long startOfLongRun() {
+    for (Map.Entry<Long, Long> range : ranges.entrySet()) {
+      if (range.getValue() - range.getKey() >= next / LONG_RUN_SHARE) {
+        return range.getKey();
+      }
+    }
+    return next;
   }
 
   void release(long number) {
@@ -57,11 +72,13 @@ final class PartNumbers {
 
   void releaseAll() {
     next = 1;
+    lastTaken = 0;
     ranges.clear();
   }
 
   void readFrom(CodedInputStream in) throws IOException {
     next = in.readUInt64();
+    lastTaken = Math.clamp(in.readUInt64(), 0, MAX_NUMBER);
     int count = in.readUInt32();
     if (next < 1 || next > MAX_NUMBER || count < 0 || count > STORED_RANGES) {
       throw PageBytes.unreadable();
@@ -86,11 +103,14 @@ final class PartNumbers {
           .toList()
           .forEach(ranges::remove);
     }
-    return (1 + 2 * ranges.size()) * CodedOutputStream.computeUInt64SizeNoTag(next) + 1;
+    return (2 + 2 * ranges.size())
+            * CodedOutputStream.computeUInt64SizeNoTag(Math.max(next, lastTaken))
+        + 1;
   }
 
   void writeTo(CodedOutputStream out) throws IOException {
     out.writeUInt64NoTag(next);
+    out.writeUInt64NoTag(lastTaken);
     out.writeUInt32NoTag(ranges.size());
     for (Map.Entry<Long, Long> range : ranges.entrySet()) {
       out.writeUInt64NoTag(range.getKey());

@@ -57,7 +57,8 @@ public abstract sealed class StoredCollection<T>
    */
   public static void requireWritable(long bytes) {
     if (bytes > MAX_WRITTEN_BYTES) {
-      throw new LimitExceeded("ERR the collection exceeds the limit of 4 MiB that one command writes");
+      throw new LimitExceeded(
+          "ERR the collection exceeds the limit of 4 MiB that one command writes");
     }
   }
 
@@ -94,7 +95,9 @@ public abstract sealed class StoredCollection<T>
     return reader.range(from, to, ReadAhead.RANGE);
   }
 
-  /** Like a range, but it ends early after about 1 MiB. It has at least one element if any is there. */
+  /**
+   * Like a range, but it ends early after about 1 MiB. It has at least one element if any is there.
+   */
   public final List<T> piece(long from, long to) {
     return reader.piece(from, to);
   }
@@ -117,7 +120,9 @@ public abstract sealed class StoredCollection<T>
     return count >= size() ? all() : at(Picks.ranks(random, size(), count));
   }
 
-  /** Writes the changes, if there are any. The key of an empty collection goes, except a stream's. */
+  /**
+   * Writes the changes, if there are any. The key of an empty collection goes, except a stream's.
+   */
   public final void save() {
     store.save();
   }

@@ -16,12 +16,13 @@
  *
  * <pre>
  * root    = 0x01  length header  length seed  numbers  tree...
- * numbers = next*  ranges*  (first* count*)...     the part numbers that are not in use
+ * numbers = next*  last*  ranges*  (first* count*)...    the part numbers that are not in use
  * tree    = height(1)  length entry...             a leaf has the height 0
  * part    = 0x01  stamp(8)  height(1)  entry...
  * entry   = length key  length value
  * </pre>
  *
+ * All numbers from {@code next} on are free, and {@code last} is the one that was last given out.
  * The header belongs to a stream. The seed has 8 bytes, or none until a hash is first needed.
  *
  * <p>An entry of an inner page names a child. Its value is {@code number(6) elements(5) bytes(6)
