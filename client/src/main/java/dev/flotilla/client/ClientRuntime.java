@@ -1,8 +1,8 @@
 package dev.flotilla.client;
 
 import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.coordinator.AttemptQueue;
 import dev.flotilla.client.history.TaskLoop;
-import dev.flotilla.client.routing.AttemptQueue;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;

@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
+import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.discovery.Discovery;
 import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.discovery.Rediscovery;
@@ -65,7 +66,8 @@ final class DirectPath implements ClusterPath {
             connections,
             environment,
             RouterOptions.defaults().withDefaultTimeout(FlotillaClientBuilder.MAX_TIMEOUT),
-            events);
+            events,
+Coordinator::new);
     this.walk = new MergingScan(router, System::nanoTime, environment.timer());
     this.values = new ValueReader(router, System::nanoTime);
     this.watches =

@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.AttemptQueue;
+import dev.flotilla.client.coordinator.AttemptQueue;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.Refusals;

@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.AttemptQueue;
+import dev.flotilla.client.coordinator.AttemptQueue;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -104,7 +104,7 @@ final class ClientArchitectureTest {
   void routingKnowsNoHttpSpringThreadsOrSockets() {
     classes()
         .that()
-        .resideInAPackage("..routing..")
+        .resideInAnyPackage("..routing..", "..coordinator..")
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
@@ -122,6 +122,7 @@ final class ClientArchitectureTest {
             "dev.flotilla.range..",
             "dev.flotilla.proto..",
             "dev.flotilla.client.ring..",
+            "dev.flotilla.client.coordinator..",
             "dev.flotilla.client.routing..")
         .check(CLASSES);
   }
@@ -134,7 +135,7 @@ final class ClientArchitectureTest {
   void routingIsDeterministic() {
     noClasses()
         .that()
-        .resideInAnyPackage("..routing..", "..ring..")
+        .resideInAnyPackage("..routing..", "..coordinator..", "..ring..")
         .should()
         .callMethod(System.class, "nanoTime")
         .orShould()

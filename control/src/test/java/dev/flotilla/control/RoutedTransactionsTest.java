@@ -3,6 +3,7 @@ package dev.flotilla.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
@@ -101,7 +102,8 @@ class RoutedTransactionsTest {
         new Node(),
         environment,
         RouterOptions.defaults(),
-        counter);
+        counter,
+Coordinator::new);
   }
 
   /** A command takes one to two milliseconds, and a query a fifth of that. */

@@ -21,6 +21,7 @@ import dev.flotilla.balancer.web.WebServices;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.GroupView;
@@ -129,7 +130,8 @@ public final class BalancerServer implements AutoCloseable {
             connections,
             environment,
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),
-            requests);
+            requests,
+Coordinator::new);
     // Transactions end their locks after their answers, and need the connections for that.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());

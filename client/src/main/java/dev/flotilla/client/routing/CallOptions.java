@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing;
 
+import dev.flotilla.proto.kv.v1.Command;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -63,6 +64,15 @@ public record CallOptions(long timeoutNanos, @Nullable CallerIdentity identity) 
 
     public CallerIdentity withSeq(long otherSeq) {
       return new CallerIdentity(clientHigh, clientLow, otherSeq, Math.min(ackedBelow, otherSeq));
+    }
+
+    /** Writes this identity into a command. */
+    public Command.Builder number(Command.Builder command) {
+      return command
+          .setClientIdHigh(clientHigh)
+          .setClientIdLow(clientLow)
+          .setSeq(seq)
+          .setAckedBelow(ackedBelow);
     }
 
     private static byte[] sha256(byte[] bytes) {

@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The result of a request to a group of the sharded store. */
 public sealed interface KvAnswer extends GroupAnswer {
+  /** The answer that a group's result of a command stands for. */
+  static KvAnswer of(int group, long term, CommandResult result) {
+    return SlotRequest.decodeCommand(group, term, result);
+  }
 
   /**
    * A write took effect, or found no key to change.
@@ -136,7 +140,7 @@ public sealed interface KvAnswer extends GroupAnswer {
     public KvAnswer answer(int index, Command op) {
       CommandResult result = results.get(index);
       if (!op.hasRead()) {
-        return SlotRequest.decodeCommand(group, term, result);
+        return KvAnswer.of(group, term, result);
       }
       return result.getStatus() == Status.STATUS_NOT_FOUND
           ? new Absent(group, term)
@@ -225,7 +229,7 @@ public sealed interface KvAnswer extends GroupAnswer {
    */
   record Failed(int group, long term, FailureCode code, OutcomeCode outcome, String message)
       implements KvAnswer, MvccAnswer, RawAnswer {
-    static Failed notApplied(int group, long term, FailureCode code, String message) {
+    public static Failed notApplied(int group, long term, FailureCode code, String message) {
       return new Failed(group, term, code, OutcomeCode.NOT_APPLIED, message);
     }
 

@@ -253,7 +253,7 @@ public sealed interface KvRequest {
     }
 
     /** The limit of the values in its answer. */
-    int valueLimit() {
+    public int valueLimit() {
       if (!writes()) {
         return maxValueBytes;
       }

@@ -23,11 +23,11 @@ public enum RetryReason {
   }
 
   /** The failure reported when all retries failed. */
-  FailureCode code() {
+  public FailureCode code() {
     return code;
   }
 
-  String message() {
+  public String message() {
     return message;
   }
 

@@ -10,6 +10,7 @@ import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,12 +25,13 @@ public final class Router implements KvService, MvccService, LiveLayout {
   final RouterEvents events;
   private final RouterEnvironment.Ticker ticker;
   private final long defaultTimeoutNanos;
-  private final Coordinator coordinator;
+  private final TxnService transactions;
   private volatile Runnable onUnreachable = () -> {};
   private volatile String explanation = "";
 
   /**
    * @param first its addresses take precedence over those that the cluster reports later
+   * @param coordinator makes what executes its transactions: {@code Coordinator::new}
    * @throws IllegalArgumentException when the table assigns slots to a group that is not in the
    *     layout
    */
@@ -38,7 +40,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
       NodeConnections nodes,
       RouterEnvironment environment,
       RouterOptions options,
-      RouterEvents events) {
+      RouterEvents events,
+      Function<StepRouter, TxnService> coordinator) {
     this.nodes = nodes;
     this.timer = environment.timer();
     this.ticker = environment.ticker();
@@ -51,10 +54,21 @@ public final class Router implements KvService, MvccService, LiveLayout {
             (group, members) ->
                 new GroupRoute(
                     group, members, leaders, nodes, environment, options, this::unreachable));
-    this.coordinator = new Coordinator(this, environment, options);
+    this.transactions =
+        coordinator.apply(new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
   }
 
-  /** A router whose layout has no cluster id. */
+  /** A router that refuses transactions. */
+  public Router(
+      Layout first,
+      NodeConnections nodes,
+      RouterEnvironment environment,
+      RouterOptions options,
+      RouterEvents events) {
+    this(first, nodes, environment, options, events, unused -> TxnService.NONE);
+  }
+
+  /** A router that refuses transactions, and whose layout has no cluster id. */
   public Router(
       SlotTable slots,
       List<GroupView> groups,
@@ -77,7 +91,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
       return CompletableFuture.completedFuture(refusal);
     }
     if (request instanceof KvRequest.Txn txn) {
-      return coordinator.execute(txn, call.identity(), timeoutNanos(call));
+      return transactions.execute(txn, call.identity(), timeoutNanos(call));
     }
     SlotRequest toSlot = new SlotRequest(request);
     GroupRoute route = table.route(toSlot);
@@ -98,16 +112,9 @@ public final class Router implements KvService, MvccService, LiveLayout {
         : KvService.super.executeAll(requests, call);
   }
 
-  CompletableFuture<GroupAnswer> execute(BatchRequest request, CallOptions call) {
+  /** For a batch, or the step of a transaction. */
+  CompletableFuture<GroupAnswer> execute(GroupRequest<GroupAnswer> request, CallOptions call) {
     return execute(table.route(request), request, call);
-  }
-
-  /**
-   * @param deadlineNanos on the router's clock
-   */
-  CompletableFuture<GroupAnswer> execute(StepRequest step, long deadlineNanos) {
-    return execute(
-        table.route(step), step, new CallOptions(Math.max(1, deadlineNanos - now()), null));
   }
 
   /**
@@ -116,7 +123,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
    * locked until the resolver finds them.
    */
   public CompletableFuture<Void> closeTransactions() {
-    return coordinator.close();
+    return transactions.close();
   }
 
   private CompletableFuture<KvAnswer> probeKeyspace(GroupRoute route, CallOptions call) {

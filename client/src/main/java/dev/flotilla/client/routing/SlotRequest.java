@@ -95,15 +95,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     if (identity == null) {
       throw new IllegalArgumentException("a command without an identity could not be retried");
     }
-    return number(command, identity).build().toByteString();
-  }
-
-  static Command.Builder number(Command.Builder command, CallerIdentity identity) {
-    return command
-        .setClientIdHigh(identity.clientHigh())
-        .setClientIdLow(identity.clientLow())
-        .setSeq(identity.seq())
-        .setAckedBelow(identity.ackedBelow());
+    return identity.number(command).build().toByteString();
   }
 
   /**

@@ -11,15 +11,20 @@ import org.jspecify.annotations.Nullable;
  * @param stamps of a snapshot's part; see kv.proto
  * @param inDoubt whether another copy of the command may still take effect
  */
-record StepAnswer(int group, long term, CommandResult result, List<Long> stamps, boolean inDoubt)
+public record StepAnswer(int group, long term, CommandResult result, List<Long> stamps, boolean inDoubt)
     implements GroupAnswer {
 
-  boolean isOk() {
+  public boolean isOk() {
     return result.getStatus() == Status.STATUS_OK;
   }
 
+  /** Whether the leader has refused this copy for the sake of an older batch. */
+  public boolean isClaimed() {
+    return result.getStatus() == Status.STATUS_CLAIMED;
+  }
+
   /** Why the step had no effect but may have one later; null = that is not the case. */
-  @Nullable RetryReason obstacle() {
+  public @Nullable RetryReason obstacle() {
     return switch (result.getStatus()) {
       case STATUS_WRONG_SHARD -> RetryReason.WRONG_SHARD;
       case STATUS_SLOT_MOVING ->

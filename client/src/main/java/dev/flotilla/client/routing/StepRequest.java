@@ -23,19 +23,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param slot one of its slots, which it follows
  */
-record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
+public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
     implements GroupRequest<GroupAnswer> {
 
   /**
    * @param command with its identity, if it needs one
    */
-  static StepRequest of(Command.Builder command, int slot, boolean largeAnswer) {
+  public static StepRequest of(Command.Builder command, int slot, boolean largeAnswer) {
     Command built = command.build();
     return new StepRequest(
         Op.of(CommandOperation.of(built)), slot, built.toByteString(), largeAnswer);
   }
 
-  static StepRequest of(Snapshot.Builder snapshot, int slot, boolean largeAnswer) {
+  public static StepRequest of(Snapshot.Builder snapshot, int slot, boolean largeAnswer) {
     ByteString body = Query.newBuilder().setSnapshot(snapshot).build().toByteString();
     return new StepRequest(Op.of(QueryOperation.SNAPSHOT), slot, body, largeAnswer);
   }

@@ -2,6 +2,7 @@ package dev.flotilla.client.routing;
 
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OpFailed;
+import dev.flotilla.client.routing.KvRequest.Txn.Mode;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -26,7 +27,7 @@ final class TxnValidation {
     long bytes = 0;
     for (int i = 0; i < txn.ops().size(); i++) {
       Command op = txn.ops().get(i);
-      String fault = faultOf(op);
+      String fault = faultOf(op, txn.mode());
       if (fault != null) {
         return refused(i, FailureCode.BAD_REQUEST, fault);
       }
@@ -44,10 +45,13 @@ final class TxnValidation {
     return null;
   }
 
-  private static @Nullable String faultOf(Command op) {
+  private static @Nullable String faultOf(Command op, Mode mode) {
     CommandOperation operation = CommandOperation.of(op);
     if (!operation.fitsTransaction()) {
       return "a transaction cannot have the operation " + operation.text();
+    }
+    if ((mode == Mode.LOOSE || mode == Mode.END_CLAIMS) && !operation.onlyReads()) {
+      return "a read cannot have the operation " + operation.text();
     }
     if (operation.key(op).isEmpty()) {
       return "the key is empty";

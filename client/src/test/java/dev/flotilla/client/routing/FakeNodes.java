@@ -29,7 +29,7 @@ import java.util.function.Consumer;
  * Nodes without a network: one leader and term per group, nodes that are down, frozen or behind,
  * and a state machine that keeps to the rules of exactly-once.
  */
-final class FakeNodes implements NodeConnections {
+public final class FakeNodes implements NodeConnections {
 
   /** What a node was asked, probes left out. */
   record Asked(int node, Command command, Query query, long atMillis) {}
@@ -234,7 +234,7 @@ final class FakeNodes implements NodeConnections {
     return (command.hasBatch() ? result : result.setRevision(++effects)).build();
   }
 
-  static Reply refused(ErrorCode error, Leader hint) {
+  public static Reply refused(ErrorCode error, Leader hint) {
     Reply.Builder reply =
         Reply.newBuilder().setOutcome(Outcome.OUTCOME_NOT_APPLIED).setError(error);
     if (hint != null) {
@@ -247,7 +247,7 @@ final class FakeNodes implements NodeConnections {
     return reply.build();
   }
 
-  static Reply unknown(ErrorCode error) {
+  public static Reply unknown(ErrorCode error) {
     return Reply.newBuilder().setOutcome(Outcome.OUTCOME_UNKNOWN).setError(error).build();
   }
 

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 
 /** Time that passes when a test says so; what is due runs on the way, in order. */
-final class ManualTime implements RouterEnvironment.Ticker, RouterEnvironment.Timer {
+public final class ManualTime implements RouterEnvironment.Ticker, RouterEnvironment.Timer {
   private static final class Task {
     final long atNanos;
     final long number;
@@ -37,7 +37,7 @@ final class ManualTime implements RouterEnvironment.Ticker, RouterEnvironment.Ti
     return () -> task.cancelled = true;
   }
 
-  void pass(Duration duration) {
+  public void pass(Duration duration) {
     long until = now + duration.toNanos();
     for (int steps = 0; !tasks.isEmpty() && tasks.peek().atNanos <= until; steps++) {
       if (steps > 1_000_000) {
@@ -52,11 +52,11 @@ final class ManualTime implements RouterEnvironment.Ticker, RouterEnvironment.Ti
     now = until;
   }
 
-  long millis() {
+  public long millis() {
     return now / 1_000_000;
   }
 
-  int pending() {
+  public int pending() {
     tasks.removeIf(task -> task.cancelled);
     return tasks.size();
   }

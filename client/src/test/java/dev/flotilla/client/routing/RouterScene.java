@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * What every test of the router starts from: one group of nodes 1, 2, 3, and time that a test
  * moves.
  */
-abstract class RouterScene {
+public abstract class RouterScene {
   static final int GROUP = 1;
 
   final ManualTime time = new ManualTime();
@@ -81,7 +81,7 @@ abstract class RouterScene {
         counters);
   }
 
-  static String address(int node) {
+  public static String address(int node) {
     return "127.0.0.1:" + (7_000 + node);
   }
 
@@ -112,13 +112,13 @@ abstract class RouterScene {
     return nodes.asked.stream().map(Asked::node).toList();
   }
 
-  static KvAnswer.Failed failed(CompletableFuture<KvAnswer> answer) {
+  public static KvAnswer.Failed failed(CompletableFuture<KvAnswer> answer) {
     assertThat(answer).isCompleted();
     assertThat(answer.join()).isInstanceOf(KvAnswer.Failed.class);
     return (KvAnswer.Failed) answer.join();
   }
 
-  static byte[] bytes(String text) {
+  public static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 }

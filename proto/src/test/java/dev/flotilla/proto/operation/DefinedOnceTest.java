@@ -26,6 +26,7 @@ final class DefinedOnceTest {
           "backup/src/main",
           "server/src/main",
           "client/src/main/java/dev/flotilla/client/routing",
+          "client/src/main/java/dev/flotilla/client/coordinator",
           "load-balancer/src/main/java/dev/flotilla/balancer/gate");
 
   private static final String PROTOCOL = "exchange.proto";

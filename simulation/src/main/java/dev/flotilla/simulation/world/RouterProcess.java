@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.world;
 
+import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.NodeConnections;
@@ -79,7 +80,8 @@ public final class RouterProcess implements Executor {
               public void retried(int group, RetryReason reason) {
                 world.marks().hit(Mark.RETRIED);
               }
-            });
+            },
+            Coordinator::new);
   }
 
   public int endpoint() {

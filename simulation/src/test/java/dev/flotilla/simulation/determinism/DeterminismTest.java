@@ -44,6 +44,7 @@ final class DeterminismTest {
           "dev/flotilla/mvcc/",
           "dev/flotilla/client/ring/",
           "dev/flotilla/client/routing/",
+          "dev/flotilla/client/coordinator/",
           "dev/flotilla/client/meta/",
           "dev/flotilla/client/history/",
           "dev/flotilla/control/",

@@ -1,8 +1,9 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.ManualTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,14 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.FakeNodes;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.RouterInternals;
+import dev.flotilla.client.routing.RouterScene;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -234,10 +240,10 @@ class TxnCallTest extends TxnScene {
     assertThat(idOf(second).getBallot()).isEqualTo(YOUNGER + 1);
     assertThat(second.command().toBuilder().clearCommit().build())
         .isEqualTo(first.command().toBuilder().clearCommit().build());
-    assertThat(router.table.ownerOf(slot(X)).session.lowestInFlight()).isOne();
+    assertThat(RouterInternals.lowestInFlight(router, slot(X))).isOne();
     second.answer(ok(1, 2));
     assertThat(answer).isCompleted();
-    assertThat(router.table.ownerOf(slot(X)).session.lowestInFlight()).isEqualTo(2);
+    assertThat(RouterInternals.lowestInFlight(router, slot(X))).isEqualTo(2);
 
     var unused = txn(add(X), add(Z));
     assertThat(idOf(take("prepare", 3)).getBallot()).as("the clock follows").isGreaterThan(YOUNGER);

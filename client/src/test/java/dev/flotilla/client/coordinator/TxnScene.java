@@ -1,4 +1,4 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,23 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.ring.Tables;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.FakeNodes;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.ManualTime;
+import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.RouterInternals;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.RouterScene;
+import dev.flotilla.client.routing.TxnPath;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -98,8 +115,9 @@ abstract class TxnScene {
             new Groups(),
             new RouterEnvironment(time, time, new Random(42)),
             options,
-            new Events());
-    groups.forEach(group -> created.leaders.learn(group.id(), new GroupView.Leader(group.id(), 1)));
+            new Events(),
+            Coordinator::new);
+    groups.forEach(group -> RouterInternals.teachLeader(created, group.id(), group.id()));
     pass(1); // so that every ballot is above OLDER
     return created;
   }

@@ -1,5 +1,6 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
+import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.kv.v1.Attempt;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,9 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
+import dev.flotilla.client.routing.GroupAnswer;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.StepRequest;
+import dev.flotilla.client.routing.StepRouter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -10,7 +14,7 @@ final class TxnDeadline {
   private static final long MAX_RESERVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final Coordinator coordinator;
-  private final Router router;
+  private final StepRouter router;
   private final long deadlineNanos;
 
   /** A try just before the deadline would only turn a certain outcome into an unknown one. */
@@ -53,7 +57,7 @@ final class TxnDeadline {
     long patience = patienceNanos();
     pausedNanos += wanted;
     CompletableFuture<Boolean> over = new CompletableFuture<>();
-    router.timer.after(Math.min(wanted, patience), () -> over.complete(wanted < patience));
+    router.timer().after(Math.min(wanted, patience), () -> over.complete(wanted < patience));
     return over;
   }
 }

@@ -1,12 +1,17 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.coordinator.TxnAttempt.Ending;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.Failed;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.TxnAttempt.Ending;
+import dev.flotilla.client.routing.Op;
+import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.client.routing.TxnPath;
 import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
 import java.util.Optional;
@@ -16,16 +21,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One transaction: makes {@link TxnAttempt}s until one has an answer or the time is over. One
- * without writes first tries a {@link SnapshotCall}. It may stop at any point, because the resolver
+ * without writes first tries a {@link SnapshotCall} or a {@link LooseRead}. It may stop at any point, because the resolver
  * ends what it leaves.
  *
  * <p>An attempt begins when the one before has ended, so its fields need no lock.
  */
 final class TxnCall {
   private final Coordinator coordinator;
-  private final Router router;
+  private final StepRouter router;
   private final TxnPlan plan;
   private final TxnIdentity identity;
+  private final boolean numberedByCaller;
   private final TxnDeadline deadline;
   private final long startNanos;
 
@@ -48,6 +54,7 @@ final class TxnCall {
     this.startNanos = router.now();
     this.deadline = new TxnDeadline(coordinator, timeoutNanos);
     this.identity = new TxnIdentity(router, plan, ofCaller);
+    this.numberedByCaller = ofCaller != null;
     this.age = coordinator.ballots.next();
     this.ballot = age;
   }
@@ -57,13 +64,19 @@ final class TxnCall {
     if (plan.writes()) {
       queue();
     } else {
-      var unused =
-          new SnapshotCall(router, plan, deadline)
-              .run()
-              .exceptionally(bug -> Optional.of(internal(bug)))
-              .thenAccept(read -> read.ifPresentOrElse(this::finish, this::queue));
+      afterRead(
+          plan.isLoose()
+              ? new LooseRead(router, plan, deadline, true).run()
+              : new SnapshotCall(router, plan, deadline).run());
     }
     return answer;
+  }
+
+  private void afterRead(CompletableFuture<Optional<KvAnswer>> reading) {
+    var unused =
+        reading
+            .exceptionally(bug -> Optional.of(internal(bug)))
+            .thenAccept(read -> read.ifPresentOrElse(this::finish, this::queue));
   }
 
   /** Completes when the caller is answered and nothing more is done about any attempt's locks. */
@@ -78,35 +91,44 @@ final class TxnCall {
     } else {
       path = TxnPath.LOCKING_SNAPSHOT;
     }
+    if (!plan.isQueued()) {
+      attempt(parts, null);
+      return;
+    }
     List<ByteString> toLock = parts.stream().skip(1).flatMap(part -> part.keys().stream()).toList();
     AttemptQueue.Turn turn =
         coordinator.queue.enter(age, toLock, parts.getFirst().keys(), deadline.patienceNanos());
     if (!turn.begun().isDone()) {
-      router.events.attemptQueued();
+      router.events().attemptQueued();
     }
     var unused =
         turn.begun()
             .thenAccept(inTime -> {
-              if (!inTime) {
+              if (inTime) {
+                attempt(parts, turn);
+              } else {
                 String message = "other transactions held its keys until the deadline";
                 finish(plan.failed(router, FailureCode.KEY_LOCKED, message));
-              } else if (coordinator.isClosed()) {
-                turn.end();
-                finish(plan.failed(router, FailureCode.UNAVAILABLE, Coordinator.CLOSED));
-              } else {
-                attempt(parts, turn);
               }
             });
   }
 
-  private void attempt(List<TxnPart> parts, AttemptQueue.Turn turn) {
+  private void attempt(List<TxnPart> parts, AttemptQueue.@Nullable Turn turn) {
+    Runnable endTurn = turn == null ? () -> {} : turn::end;
+    if (coordinator.isClosed()) {
+      endTurn.run();
+      finish(plan.failed(router, FailureCode.UNAVAILABLE, Coordinator.CLOSED));
+      return;
+    }
     Attempt id =
         Attempt.newBuilder()
             .setBallot(ballot)
             .setRandom(parts.size() == 1 ? 0 : coordinator.random.nextLong()) // only locks need it
             .setAnchorSlot(plan.anchorSlot())
             .build();
-    TxnAttempt attempt = new TxnAttempt(coordinator, plan, identity, deadline, id, parts);
+    // A claim refuses a step before the session is asked, which may have the answer already.
+    Claim claim = inDoubt || numberedByCaller ? null : plan.claimOfWrites();
+    TxnAttempt attempt = new TxnAttempt(coordinator, plan, identity, deadline, id, parts, claim);
     var unused =
         CompletableFuture.completedFuture(attempt)
             .thenCompose(TxnAttempt::run)
@@ -114,14 +136,25 @@ final class TxnCall {
             .thenAccept(ending -> {
               inDoubt |= attempt.isInDoubt();
               // Sent before the caller is answered, whose next request may want the same keys.
-              released = CompletableFuture.allOf(released, attempt.release().thenRun(turn::end));
-              turn.leaveSharedKeys();
+              released = CompletableFuture.allOf(released, attempt.release().thenRun(endTurn));
+ if (turn != null) {
+ turn.leaveSharedKeys();
+}
               if (ending.repeatable()) {
                 repeat(ending);
+              } else if (plan.isLoose() && isTooLarge(ending.answer())) {
+                afterRead(new LooseRead(router, plan, deadline, false).run());
               } else {
                 finish(ending.answer());
               }
             });
+  }
+
+  /** A read with locks gives all values or none. */
+  private static boolean isTooLarge(KvAnswer answer) {
+    return answer instanceof KvAnswer.OpFailed failed
+        && failed.cause() instanceof Failed cause
+        && cause.code() == FailureCode.TOO_LARGE;
   }
 
   private void repeat(Ending last) {
@@ -146,9 +179,9 @@ final class TxnCall {
   private void finish(KvAnswer last) {
     KvAnswer result = last instanceof Failed failed ? withOutcome(failed) : last;
     try {
-      router.events.finished(
+      router.events().finished(
           plan.writes() ? Op.TXN : Op.SNAPSHOT, result, router.now() - startNanos);
-      router.events.transactionEnded(path, result);
+      router.events().transactionEnded(path, result);
     } finally {
       identity.end();
       answer.complete(result);

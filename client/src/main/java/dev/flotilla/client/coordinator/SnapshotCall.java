@@ -1,6 +1,14 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
+import dev.flotilla.client.routing.GroupAnswer;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.Failed;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.routing.StepAnswer;
+import dev.flotilla.client.routing.StepRequest;
+import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -22,24 +30,38 @@ import java.util.stream.IntStream;
 final class SnapshotCall {
   private static final int MAX_FAILURES = 2;
 
+  /** A part has about 2 KiB, so more of them seldom fit a small answer. */
+  private static final int MAX_SMALL_PARTS = 8;
+
   /** A lock usually ends sooner. A busy key may never be free when a read arrives. */
   static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private final Router router;
+  private final StepRouter router;
   private final TxnPlan plan;
   private final TxnDeadline deadline;
   private final long startNanos;
   private int failures;
 
-  /** Most snapshots are small, and nodes serve few requests for large answers at a time. */
   private int valueBytes;
 
-  SnapshotCall(Router router, TxnPlan plan, TxnDeadline deadline) {
+  SnapshotCall(StepRouter router, TxnPlan plan, TxnDeadline deadline) {
     this.router = router;
     this.plan = plan;
     this.deadline = deadline;
     this.startNanos = router.now();
-    this.valueBytes = Math.min(plan.valueLimit(), KvRequest.INLINE_BYTES);
+    this.valueBytes = firstLimit(plan.ops(), plan.valueLimit());
+  }
+
+  /**
+   * The limit of values to try first. Most answers are small, and nodes serve few requests for
+   * large ones at a time.
+   */
+  static int firstLimit(List<Command> reads, int limit) {
+    long parts = 0;
+    for (Command read : reads) {
+      parts += read.getRead().getPartsCount();
+    }
+    return parts > MAX_SMALL_PARTS ? limit : Math.min(limit, KvRequest.INLINE_BYTES);
   }
 
   /** Empty when the keys must be read with locks. Fails if an answer does not fit its step. */
@@ -83,6 +105,9 @@ final class SnapshotCall {
         Snapshot.newBuilder()
             .setPart(part.message().setMaxValueBytes(valueBytes))
             .setStampsOnly(stampsOnly);
+    if (!stampsOnly) {
+      plan.claiming(snapshot);
+    }
     boolean large =
         part.positions().size() > TxnLimits.MAX_KEPT_RESULTS
             || (!stampsOnly && valueBytes > KvRequest.INLINE_BYTES);
@@ -92,7 +117,7 @@ final class SnapshotCall {
   private CompletableFuture<Optional<KvAnswer>> onUnread(StepAnswer answer) {
     RetryReason obstacle = answer.obstacle();
     if (obstacle != null) {
-      router.events.retried(answer.group(), obstacle);
+      router.events().retried(answer.group(), obstacle);
       if (obstacle == RetryReason.KEY_LOCKED && router.now() - startNanos >= MAX_LOCK_WAIT_NANOS) {
         return needsLocks();
       }

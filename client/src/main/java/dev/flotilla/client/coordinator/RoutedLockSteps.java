@@ -1,6 +1,11 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupAnswer;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.StepAnswer;
+import dev.flotilla.client.routing.StepRequest;
+import dev.flotilla.client.routing.StepRouter;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Forget;
@@ -21,7 +26,7 @@ import java.util.function.ToIntFunction;
  * divided anew, by the newest layout. Thread-safe. Futures always complete normally, by the timeout
  * or shortly after, and tell whether every owner has confirmed.
  */
-record RoutedLockSteps(Router router) {
+record RoutedLockSteps(StepRouter router) {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -103,7 +108,7 @@ record RoutedLockSteps(Router router) {
         return CompletableFuture.completedFuture(false);
       }
       CompletableFuture<List<T>> paused = new CompletableFuture<>();
-      router.timer.after(pauseNanos, () -> paused.complete(items));
+      router.timer().after(pauseNanos, () -> paused.complete(items));
       return paused.thenCompose(this::send);
     }
   }

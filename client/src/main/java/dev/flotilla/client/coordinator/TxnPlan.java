@@ -1,16 +1,24 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.KvAnswer.Failed;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.KvRequest.Txn.Mode;
+import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.routing.StepAnswer;
+import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.slot.Slots;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** What all attempts of a transaction have in common, whatever the layout. */
 final class TxnPlan {
@@ -19,6 +27,8 @@ final class TxnPlan {
   private final Keep keep;
   private final int valueLimit;
   private final boolean largeAnswer;
+  private final Mode mode;
+  private final @Nullable Claim claim;
 
   /**
    * @param txn valid, and not empty
@@ -34,6 +44,8 @@ final class TxnPlan {
     } else {
       keep = Keep.KEEP_NOTHING;
     }
+    mode = txn.mode();
+    claim = txn.claim();
     valueLimit = txn.valueLimit();
     largeAnswer = txn.largeAnswer() || ops.size() > TxnLimits.MAX_KEPT_RESULTS;
   }
@@ -66,6 +78,23 @@ final class TxnPlan {
 
   boolean keepsResults() {
     return keep == Keep.KEEP_RESULTS;
+  }
+
+  boolean isQueued() {
+    return mode == Mode.QUEUED;
+  }
+
+  boolean isLoose() {
+    return mode == Mode.LOOSE;
+  }
+
+  /** For the steps of a transaction that writes; null = they give way to no claim. */
+  @Nullable Claim claimOfWrites() {
+    return writes() ? claim : null;
+  }
+
+  Snapshot.Builder claiming(Snapshot.Builder read) {
+    return claim == null ? read : read.setClaim(claim);
   }
 
   /** A part as Prepare and Commit carry it. */
@@ -104,8 +133,8 @@ final class TxnPlan {
   }
 
   /** A failure that no group has reported. */
-  Failed failed(Router router, FailureCode code, String message) {
+  Failed failed(StepRouter router, FailureCode code, String message) {
     int group = router.slots().groupOf(anchorSlot());
-    return Failed.notApplied(group, router.leaders.term(group), code, message);
+    return Failed.notApplied(group, router.term(group), code, message);
   }
 }

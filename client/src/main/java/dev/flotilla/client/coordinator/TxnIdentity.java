@@ -1,6 +1,8 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.ClientSession;
+import dev.flotilla.client.routing.StepRouter;
 import dev.flotilla.proto.kv.v1.Command;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * number. One thread at a time may use it.
  */
 final class TxnIdentity {
-  private final Router router;
+  private final StepRouter router;
   private final TxnPlan plan;
   private final int fingerprint;
   private @Nullable CallerIdentity identity;
@@ -21,7 +23,7 @@ final class TxnIdentity {
   /**
    * @param ofCaller null = the router numbers the transaction
    */
-  TxnIdentity(Router router, TxnPlan plan, @Nullable CallerIdentity ofCaller) {
+  TxnIdentity(StepRouter router, TxnPlan plan, @Nullable CallerIdentity ofCaller) {
     this.router = router;
     this.plan = plan;
     this.identity = ofCaller;
@@ -38,13 +40,13 @@ final class TxnIdentity {
       return true;
     }
     if (identity == null) {
-      session = router.table.ownerOf(plan.anchorSlot()).session;
+      session = router.sessionOf(plan.anchorSlot());
       identity = session.begin();
     }
     if (identity == null) {
       return false;
     }
-    SlotRequest.number(commit, identity).getCommitBuilder().setFingerprint(fingerprint);
+    identity.number(commit).getCommitBuilder().setFingerprint(fingerprint);
     return true;
   }
 

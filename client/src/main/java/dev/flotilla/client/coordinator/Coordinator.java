@@ -1,8 +1,14 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.Failed;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.StepRequest;
+import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.client.routing.TxnService;
+import dev.flotilla.proto.kv.v1.Snapshot;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -13,21 +19,21 @@ import org.jspecify.annotations.Nullable;
  * Admits the transactions of one router, and holds what their {@link TxnCall}s share. A transaction
  * counts against the limits until its locks are ended, which is after its answer. Thread-safe.
  */
-final class Coordinator {
+public final class Coordinator implements TxnService {
   /** For a Resolve or a Forget. By then the resolver has taken over. */
   static final long CLEAN_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   static final String CLOSED = "the client or balancer is closing";
 
   /** Above the limits of one group, so that a group without a leader cannot use them up. */
-  private static final long MAX_OPEN_BYTES = 2 * GroupRoute.MAX_IN_FLIGHT_BYTES;
+  private static final long MAX_OPEN_BYTES = 2 * StepRouter.MAX_IN_FLIGHT_BYTES;
 
   private static final int OPEN_PER_IN_FLIGHT = 4;
 
   /** Roughly what an operation takes beside its key and value, here and in the queue. */
   private static final int BYTES_PER_OP = 512;
 
-  final Router router;
+  final StepRouter router;
   final RandomGenerator random;
   final Ballots ballots;
   final AttemptQueue queue;
@@ -41,17 +47,18 @@ final class Coordinator {
   private int open;
   private long openBytes;
 
-  Coordinator(Router router, RouterEnvironment environment, RouterOptions options) {
+  public Coordinator(StepRouter router) {
     this.router = router;
-    this.random = environment.random();
-    this.ballots = new Ballots(environment.ticker());
-    this.queue = new AttemptQueue(environment.timer());
+    this.random = router.random();
+    this.ballots = new Ballots(router::now);
+    this.queue = new AttemptQueue(router.timer());
     this.steps = new RoutedLockSteps(router);
-    this.decisions = new ForgetQueue(steps, environment.timer());
-    this.maxOpen = (long) OPEN_PER_IN_FLIGHT * options.maxInFlightPerGroup();
+    this.decisions = new ForgetQueue(steps, router.timer());
+    this.maxOpen = (long) OPEN_PER_IN_FLIGHT * router.maxInFlightPerGroup();
   }
 
-  CompletableFuture<KvAnswer> execute(
+  @Override
+  public CompletableFuture<KvAnswer> execute(
       KvRequest.Txn txn, @Nullable CallerIdentity identity, long timeoutNanos) {
     KvAnswer invalid = txn.refusal();
     if (invalid != null) {
@@ -61,12 +68,17 @@ final class Coordinator {
       return CompletableFuture.completedFuture(new KvAnswer.Committed(0, 0, List.of()));
     }
     TxnPlan plan = new TxnPlan(txn);
+    if (txn.mode() == KvRequest.Txn.Mode.END_CLAIMS) {
+      return endClaims(plan, timeoutNanos);
+    }
     TxnCall call = new TxnCall(this, plan, identity, timeoutNanos);
     long bytes = txn.bytes() + (long) BYTES_PER_OP * txn.ops().size();
-    GroupRoute.Refusal refusal = admit(bytes);
-    if (refusal != null) {
-      Failed failed = plan.failed(router, refusal.code(), refusal.message());
-      router.events.refused(txn.op(), failed);
+    if (!admit(bytes)) {
+      Failed failed =
+          closed
+              ? plan.failed(router, FailureCode.UNAVAILABLE, CLOSED)
+              : plan.failed(router, FailureCode.OVERLOADED, "too many transactions are in flight");
+      router.events().refused(txn.op(), failed);
       return CompletableFuture.completedFuture(failed);
     }
     var unused = call.ended().thenRun(() -> leave(bytes));
@@ -74,16 +86,24 @@ final class Coordinator {
     return call.start().copy();
   }
 
-  private synchronized GroupRoute.@Nullable Refusal admit(long bytes) {
-    if (closed) {
-      return new GroupRoute.Refusal(FailureCode.UNAVAILABLE, CLOSED);
-    }
-    if (open >= maxOpen || openBytes + bytes > MAX_OPEN_BYTES) {
-      return new GroupRoute.Refusal(FailureCode.OVERLOADED, "too many transactions are in flight");
+  /** What the groups answer does not matter, because claims soon end by themselves. */
+  private CompletableFuture<KvAnswer> endClaims(TxnPlan plan, long timeoutNanos) {
+    Snapshot.Builder end = plan.claiming(Snapshot.newBuilder().setEndsClaims(true));
+    long deadlineNanos = router.now() + timeoutNanos;
+    return CompletableFuture.allOf(
+            plan.parts(router.slots()).stream()
+                .map(part -> router.execute(StepRequest.of(end, part.firstSlot(), false), deadlineNanos))
+                .toArray(CompletableFuture[]::new))
+        .thenApply(unused -> new KvAnswer.Committed(0, 0, List.of()));
+  }
+
+  private synchronized boolean admit(long bytes) {
+    if (closed || open >= maxOpen || openBytes + bytes > MAX_OPEN_BYTES) {
+      return false;
     }
     open++;
     openBytes += bytes;
-    return null;
+    return true;
   }
 
   private void leave(long bytes) {
@@ -94,8 +114,8 @@ final class Coordinator {
     checkIdle();
   }
 
-  /** See {@link Router#closeTransactions}. */
-  CompletableFuture<Void> close() {
+  @Override
+  public CompletableFuture<Void> close() {
     synchronized (this) {
       closed = true;
     }

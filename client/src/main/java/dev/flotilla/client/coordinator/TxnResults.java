@@ -1,6 +1,8 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.StepAnswer;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import java.util.Arrays;
@@ -48,7 +50,7 @@ final class TxnResults {
     long bytes = 0;
     for (int op = 0; op < results.length; op++) {
       CommandResult result = results[op];
-      bytes += result == null ? 0 : result.getValue().size();
+      bytes += result == null ? 0 : bytesOf(result);
       if (bytes > plan.valueLimit()) {
         return CommandResult.newBuilder()
             .setStatus(Status.STATUS_VALUE_TOO_LARGE)
@@ -58,6 +60,14 @@ final class TxnResults {
       }
     }
     return null;
+  }
+
+  private static long bytesOf(CommandResult result) {
+    long bytes = result.getValue().size();
+    for (int i = 0; i < result.getPartsCount(); i++) {
+      bytes += result.getParts(i).getContent().size();
+    }
+    return bytes;
   }
 
   /** The answer of a snapshot whose parts have all been added. */
@@ -93,7 +103,7 @@ final class TxnResults {
     if (step.result().hasFailedOp()) {
       return opFailed(step, step.result());
     }
-    if (SlotRequest.decodeCommand(step.group(), step.term(), step.result())
+    if (KvAnswer.of(step.group(), step.term(), step.result())
         instanceof KvAnswer.Failed failed) {
       return failed;
     }
@@ -111,7 +121,7 @@ final class TxnResults {
                 "with this operation the transaction would return more than "
                     + plan.valueLimit()
                     + " bytes of values")
-            : SlotRequest.decodeCommand(group, from.term(), failure);
+            : KvAnswer.of(group, from.term(), failure);
     return new KvAnswer.OpFailed(group, from.term(), failure.getFailedOp(), cause);
   }
 }

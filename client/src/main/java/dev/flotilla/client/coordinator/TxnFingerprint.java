@@ -1,4 +1,4 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;

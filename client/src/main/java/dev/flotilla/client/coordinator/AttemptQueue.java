@@ -1,6 +1,7 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,8 +1,15 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
+import dev.flotilla.client.routing.GroupAnswer;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.Failed;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.routing.StepAnswer;
+import dev.flotilla.client.routing.StepRequest;
+import dev.flotilla.client.routing.StepRouter;
 import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Commit;
@@ -43,11 +50,12 @@ final class TxnAttempt {
   record Ending(KvAnswer answer, boolean repeatable, long fence) {}
 
   private final Coordinator coordinator;
-  private final Router router;
+  private final StepRouter router;
   private final TxnPlan plan;
   private final TxnIdentity identity;
   private final TxnDeadline deadline;
   private final Attempt id;
+  private final @Nullable Claim claim;
   private final TxnPart local;
   private final List<TxnPart> others;
   private final long startNanos;
@@ -69,6 +77,7 @@ final class TxnAttempt {
 
   /**
    * @param parts the anchor's first
+   * @param claim with which its steps give way to older batches
    */
   TxnAttempt(
       Coordinator coordinator,
@@ -76,13 +85,15 @@ final class TxnAttempt {
       TxnIdentity identity,
       TxnDeadline deadline,
       Attempt id,
-      List<TxnPart> parts) {
+      List<TxnPart> parts,
+      @Nullable Claim claim) {
     this.coordinator = coordinator;
     this.router = coordinator.router;
     this.plan = plan;
     this.identity = identity;
     this.deadline = deadline;
     this.id = id;
+    this.claim = claim;
     this.local = parts.getFirst();
     this.others = parts.subList(1, parts.size());
     this.startNanos = router.now();
@@ -91,7 +102,7 @@ final class TxnAttempt {
 
   /** Call {@link #release} afterwards. Fails if an answer does not fit its step. */
   CompletableFuture<Ending> run() {
-    router.events.attemptBegun();
+    router.events().attemptBegun();
     return others.isEmpty() ? commit() : prepare(others);
   }
 
@@ -111,6 +122,9 @@ final class TxnAttempt {
   private CompletableFuture<GroupAnswer> sendPrepare(TxnPart part) {
     Prepare.Builder prepare =
         Prepare.newBuilder().setAttempt(id).setPart(plan.message(part)).setKeep(plan.keep());
+    if (claim != null) {
+      prepare.setClaim(claim);
+    }
     return deadline.send(
         StepRequest.of(
             Command.newBuilder().setPrepare(prepare), part.firstSlot(), plan.largeAnswer()));
@@ -140,6 +154,8 @@ final class TxnAttempt {
         refused.add(part);
         blocked = meet(answer, obstacle);
         waits &= mayWait(part, answer);
+      } else if (answer.isClaimed()) {
+        fault = new KvAnswer.Claimed(answer.group(), answer.term());
       } else {
         fault = results.ofFailure(answer);
       }
@@ -191,6 +207,9 @@ final class TxnAttempt {
       return commit.setFailure(failure);
     }
     commit.setPart(plan.message(local)).addAllLocks(locks);
+    if (claim != null && !inDoubt) {
+      commit.setClaim(claim);
+    }
     return plan.keepsResults() ? commit.addAllPrepared(results.soFar()) : commit;
   }
 
@@ -201,7 +220,7 @@ final class TxnAttempt {
     }
     boolean refused =
         switch (step.result().getStatus()) {
-          case STATUS_FENCED, STATUS_SESSION_EXPIRED, STATUS_INVALID -> true;
+          case STATUS_FENCED, STATUS_CLAIMED, STATUS_SESSION_EXPIRED, STATUS_INVALID -> true;
           default -> step.obstacle() != null;
         };
     // A decision shows that an earlier copy has committed, even if its answer is forgotten.
@@ -213,6 +232,10 @@ final class TxnAttempt {
     RetryReason obstacle = answer.obstacle();
     if (obstacle != null) {
       return waitOrGiveUp(mayWait(local, answer), meet(answer, obstacle), this::commit);
+    }
+    if (answer.isClaimed()) {
+      // Only the session can tell what became of an earlier copy. It is asked without the claim.
+      return inDoubt ? commit() : end(new KvAnswer.Claimed(answer.group(), answer.term()));
     }
     if (result.getStatus() == Status.STATUS_FENCED) {
       coordinator.ballots.follow(result.getFence());
@@ -233,7 +256,7 @@ final class TxnAttempt {
 
   private Failed meet(StepAnswer refused, RetryReason obstacle) {
     coordinator.ballots.follow(refused.result().getLocked().getAttempt().getBallot());
-    router.events.retried(refused.group(), obstacle);
+    router.events().retried(refused.group(), obstacle);
     return plan.blocked(refused, obstacle);
   }
 

@@ -1,10 +1,11 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.coordinator;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -27,12 +28,31 @@ final class TxnPart {
   static List<TxnPart> divide(List<Command> ops, int[] slots, SlotTable table) {
     Map<Integer, TxnPart> parts = new LinkedHashMap<>();
     for (int i = 0; i < slots.length; i++) {
-      TxnPart part = parts.computeIfAbsent(table.groupOf(slots[i]), unused -> new TxnPart());
-      part.ops.add(ops.get(i));
-      part.positions.add(i);
-      part.slots.add(slots[i]);
+      add(parts, ops.get(i), i, slots[i], table);
     }
     return List.copyOf(parts.values());
+  }
+
+  /** Its operations by their owners in a newer table. */
+  List<TxnPart> divide(SlotTable table) {
+    Map<Integer, TxnPart> parts = new LinkedHashMap<>();
+    List<ByteString> keys = keys();
+    for (int i = 0; i < ops.size(); i++) {
+      add(parts, ops.get(i), positions.get(i), Slots.of(keys.get(i)), table);
+    }
+    return List.copyOf(parts.values());
+  }
+
+  private static void add(
+      Map<Integer, TxnPart> parts, Command op, int position, int slot, SlotTable table) {
+    TxnPart part = parts.computeIfAbsent(table.groupOf(slot), unused -> new TxnPart());
+    part.ops.add(op);
+    part.positions.add(position);
+    part.slots.add(slot);
+  }
+
+  List<Command> ops() {
+    return ops;
   }
 
   /** Of its operations in the whole transaction, ascending. */

@@ -1,0 +1,144 @@
+package dev.flotilla.client.coordinator;
+
+import dev.flotilla.client.routing.GroupAnswer;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.Failed;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.routing.StepAnswer;
+import dev.flotilla.client.routing.StepRequest;
+import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Snapshot;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.TxnLimits;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads each group of some keys once, at an instant of its own. A group that has refused is asked
+ * again alone, so a busy key does not make the others be read twice.
+ *
+ * <p>Each round begins when all answers to the one before are there, so its fields need no lock.
+ */
+final class LooseRead {
+  /** A part that has not been read, and the limit of its values. */
+  private record Unread(TxnPart part, int valueBytes) {}
+
+  private final StepRouter router;
+  private final TxnPlan plan;
+  private final TxnDeadline deadline;
+  private final boolean mayLock;
+  private final TxnResults results;
+  private final long startNanos;
+
+  /**
+   * @param mayLock whether it gives up on keys that stay locked, so that they are read with locks
+   */
+  LooseRead(StepRouter router, TxnPlan plan, TxnDeadline deadline, boolean mayLock) {
+    this.router = router;
+    this.plan = plan;
+    this.deadline = deadline;
+    this.mayLock = mayLock;
+    this.results = new TxnResults(plan);
+    this.startNanos = router.now();
+  }
+
+  /** Empty when the keys must be read with locks. Fails if an answer does not fit its step. */
+  CompletableFuture<Optional<KvAnswer>> run() {
+    List<Unread> all = new ArrayList<>();
+    for (TxnPart part : plan.parts(router.slots())) {
+      all.add(new Unread(part, SnapshotCall.firstLimit(part.ops(), plan.valueLimit())));
+    }
+    return round(all);
+  }
+
+  private CompletableFuture<Optional<KvAnswer>> round(List<Unread> asked) {
+    List<CompletableFuture<GroupAnswer>> sent = asked.stream().map(this::send).toList();
+    return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
+        .thenCompose(unused -> onRound(asked, sent));
+  }
+
+  private CompletableFuture<GroupAnswer> send(Unread unread) {
+    TxnPart part = unread.part;
+    Snapshot.Builder read =
+        Snapshot.newBuilder()
+            .setPart(part.message().setMaxValueBytes(unread.valueBytes))
+            .setLoose(true);
+    boolean large =
+        unread.valueBytes > KvRequest.INLINE_BYTES
+            || part.ops().size() > TxnLimits.MAX_KEPT_RESULTS;
+    return deadline.send(StepRequest.of(plan.claiming(read), part.firstSlot(), large));
+  }
+
+  private CompletableFuture<Optional<KvAnswer>> onRound(
+      List<Unread> asked, List<CompletableFuture<GroupAnswer>> answers) {
+    List<Unread> again = new ArrayList<>();
+    Failed blocked = null;
+    for (int i = 0; i < asked.size(); i++) {
+      Unread unread = asked.get(i);
+      GroupAnswer reply = answers.get(i).join();
+      if (!(reply instanceof StepAnswer answer)) {
+        return end((Failed) reply);
+      }
+      RetryReason obstacle = answer.obstacle();
+      if (obstacle != null) {
+        router.events().retried(answer.group(), obstacle);
+        if (obstacle == RetryReason.KEY_LOCKED && hasWaitedEnough()) {
+          return CompletableFuture.completedFuture(Optional.empty());
+        }
+        blocked = plan.blocked(answer, obstacle);
+        again.add(unread);
+      } else if (!answer.isOk()) {
+        return end(results.ofFailure(answer));
+      } else {
+        results.add(unread.part, answer.result().getResultsList());
+        if (unread.valueBytes < plan.valueLimit() && isCutShort(unread.part, answer.result())) {
+          again.add(new Unread(unread.part, plan.valueLimit()));
+        }
+      }
+    }
+    if (again.isEmpty()) {
+      int group = router.slots().groupOf(plan.anchorSlot());
+      return end(new KvAnswer.Committed(group, router.term(group), results.soFar()));
+    }
+    return blocked == null ? round(again) : afterPause(again, blocked);
+  }
+
+  private boolean hasWaitedEnough() {
+    return mayLock && router.now() - startNanos >= SnapshotCall.MAX_LOCK_WAIT_NANOS;
+  }
+
+  private static boolean isCutShort(TxnPart part, CommandResult answer) {
+    for (int i = 0; i < answer.getResultsCount(); i++) {
+      CommandResult result = answer.getResults(i);
+      if (result.getStatus() == Status.STATUS_VALUE_TOO_LARGE
+          || (result.getStatus() == Status.STATUS_OK
+              && result.getPartsCount() < part.ops().get(i).getRead().getPartsCount())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private CompletableFuture<Optional<KvAnswer>> afterPause(List<Unread> again, Failed blocked) {
+    return deadline.pause().thenCompose(hasTime -> hasTime ? round(byOwner(again)) : end(blocked));
+  }
+
+  /** Slots may have moved since the parts were made. */
+  private List<Unread> byOwner(List<Unread> unread) {
+    List<Unread> divided = new ArrayList<>();
+    for (Unread one : unread) {
+      for (TxnPart part : one.part.divide(router.slots())) {
+        divided.add(new Unread(part, one.valueBytes));
+      }
+    }
+    return divided;
+  }
+
+  private static CompletableFuture<Optional<KvAnswer>> end(KvAnswer answer) {
+    return CompletableFuture.completedFuture(Optional.of(answer));
+  }
+}
