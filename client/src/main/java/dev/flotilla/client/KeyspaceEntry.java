@@ -1,6 +1,9 @@
 package dev.flotilla.client;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.operation.ValueTypes;
 
 /**
  * A key of a {@link Keyspace} and its value, as of one revision.
@@ -13,9 +16,15 @@ import dev.flotilla.proto.mvcc.v1.KeyValue;
  */
 public final class KeyspaceEntry {
   private final KeyValue kv;
+  private final ValueType type;
 
   KeyspaceEntry(KeyValue kv) {
+    this(kv, ValueType.VALUE_TYPE_STRING);
+  }
+
+  KeyspaceEntry(KeyValue kv, ValueType type) {
     this.kv = kv;
+    this.type = type;
   }
 
   /**
@@ -31,14 +40,38 @@ public final class KeyspaceEntry {
   }
 
   /**
+   * As {@link StoredKey#type}. Only a {@link ShardedWatch} has others than {@code string}.
+   *
+   * {@snippet :
+   * for (Change change : client.watch("redis/").next(Duration.ofSeconds(10))) {
+   *   if (change instanceof Change.Put put && put.entry().type().equals("string")) {
+   *     System.out.println(put.entry().text());
+   *   }
+   * }
+   * }
+   */
+  public String type() {
+    return ValueTypes.name(type);
+  }
+
+  private ByteString value() {
+    if (type != ValueType.VALUE_TYPE_STRING) {
+      throw new NotAppliedException(Outcome.Reason.INVALID, ValueTypes.wrongType(type));
+    }
+    return kv.getValue();
+  }
+
+  /**
    * The value as UTF-8 text.
    *
    * {@snippet :
    * String limit = client.keyspace().get("config/limit").orElseThrow().text();
    * }
+   *
+   * @throws NotAppliedException unless the {@link #type} is {@code string}
    */
   public String text() {
-    return kv.getValue().toStringUtf8();
+    return value().toStringUtf8();
   }
 
   /**
@@ -47,9 +80,11 @@ public final class KeyspaceEntry {
    * {@snippet :
    * byte[] limit = client.keyspace().get("config/limit").orElseThrow().bytes();
    * }
+   *
+   * @throws NotAppliedException unless the {@link #type} is {@code string}
    */
   public byte[] bytes() {
-    return kv.getValue().toByteArray();
+    return value().toByteArray();
   }
 
   /**

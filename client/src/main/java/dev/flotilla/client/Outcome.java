@@ -62,8 +62,8 @@ public sealed interface Outcome<T extends @Nullable Object> {
     /** The request's condition or bound did not hold. */
     CONDITION,
     /**
-     * The request is invalid and a retry would fail too: for example, it is too large, or adds to a
-     * value that is not a number.
+     * The request is invalid and a retry would fail too: for example, it is too large, adds to a
+     * value that is not a number, or reads a collection of the Redis port.
      */
     INVALID,
     /** The cluster cannot serve the request now: no leader, overload or timeout. */

@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.proto.operation.ValueTypes;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Optional;
@@ -56,7 +57,20 @@ public final class StoredKey {
   }
 
   /**
-   * Size of the value in bytes.
+   * {@code string}, or for a collection of the Redis port {@code hash}, {@code list}, {@code set},
+   * {@code zset} or {@code stream}. This client can replace, delete and touch a collection, but not
+   * read it.
+   *
+   * {@snippet :
+   * long hashes = client.scan("redis/").filter(key -> key.type().equals("hash")).count();
+   * }
+   */
+  public String type() {
+    return ValueTypes.name(key.type());
+  }
+
+  /**
+   * Size of the value in bytes; 0 for a collection.
    *
    * {@snippet :
    * long total = client.scan("user:").mapToLong(StoredKey::valueBytes).sum();
@@ -68,7 +82,7 @@ public final class StoredKey {
 
   /**
    * The value; empty unless the scan used {@link Request.Scan#withValues}, or above 64 KiB: read it
-   * with {@link FlotillaClient#get}.
+   * with {@link FlotillaClient#get}. It is always empty for a {@linkplain #type collection}.
    *
    * {@snippet :
    * StoredKey key = client.scan(Request.scan("user:").withValues()).findFirst().orElseThrow();

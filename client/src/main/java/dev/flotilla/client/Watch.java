@@ -5,6 +5,7 @@ import dev.flotilla.client.history.HistoryReader.Cursor;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.Event.EventType;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -109,6 +110,6 @@ public final class Watch {
   static Change change(Event event, KeyValue kv) {
     return event.getType() == EventType.DELETE
         ? new Change.Deleted(kv.getKey().toString(StandardCharsets.UTF_8), kv.getModRevision())
-        : new Change.Put(new KeyspaceEntry(kv));
+        : new Change.Put(new KeyspaceEntry(kv, ValueTypes.of(event.getValueType())));
   }
 }

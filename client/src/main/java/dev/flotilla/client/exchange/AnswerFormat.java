@@ -6,13 +6,17 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.Refusals;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.Failure;
 import dev.flotilla.proto.exchange.v1.KeyList;
 import dev.flotilla.proto.exchange.v1.KeyResult;
 import dev.flotilla.proto.exchange.v1.KeyResult.Kind;
+import dev.flotilla.proto.exchange.v1.ScanKeys;
 import dev.flotilla.proto.exchange.v1.TxnResults;
 import dev.flotilla.proto.kv.v1.KeyInfo;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.ValueTypes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.stream.Stream;
@@ -46,6 +50,24 @@ public final class AnswerFormat {
             .setExisted(done.existed())
             .setNumber(done.result().getNumber());
     return Answer.newBuilder().setGroup(done.group()).setTerm(done.term()).setKey(sum);
+  }
+
+  /** The answer to a scan. A client that knows no types would take a typed key for a string. */
+  public static Answer.Builder ofScan(ScanKeys scan, KvAnswer answer) {
+    if (!scan.getKnowsTypes() && answer instanceof KvAnswer.Keys page) {
+      for (KvAnswer.Key key : page.keys()) {
+        if (key.isTyped()) {
+          return refusal(FailureCode.WRONG_TYPE, unknownType(key.name(), key.type()));
+        }
+      }
+    }
+    return ofKeys(answer);
+  }
+
+  /** Why the client of an earlier release cannot list or watch a key. */
+  public static String unknownType(ByteString key, ValueType type) {
+    return "the key '%s' holds a Redis %s, which this client does not know; update the client jar"
+        .formatted(Refusals.printable(key), ValueTypes.name(type));
   }
 
   public static Answer.Builder ofKeys(KvAnswer answer) {
@@ -97,7 +119,8 @@ public final class AnswerFormat {
               .setKey(key.name())
               .setRevision(key.revision())
               .setSizeBytes(key.sizeBytes())
-              .setExpiresAtMillis(key.expiresAtMillis());
+              .setExpiresAtMillis(key.expiresAtMillis())
+              .setType(key.type());
       ByteString value = key.value();
       list.addKeys(value == null ? info : info.setValue(value));
     }
@@ -161,7 +184,8 @@ public final class AnswerFormat {
         key.getRevision(),
         key.getSizeBytes(),
         key.getExpiresAtMillis(),
-        key.hasValue() ? key.getValue() : null);
+        key.hasValue() ? key.getValue() : null,
+ key.getType());
   }
 
   static MvccAnswer toKeyspace(Answer answer, boolean command) {

@@ -68,7 +68,8 @@ public final class CallFormat {
               ScanKeys.newBuilder()
                   .setRange(range(scan.range()))
                   .setLimit(scan.limit())
-                  .setWithValues(scan.maxValueBytes() > 0));
+                  .setWithValues(scan.maxValueBytes() > 0)
+.setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
       case KvRequest.Probe unused -> throw noCall(request);
     };
@@ -142,10 +143,13 @@ public final class CallFormat {
     return new KvRequest.Txn(ops);
   }
 
-  private static boolean hasUnknownFields(Message message) {
-    return !message.getUnknownFields().isEmpty()
-        || message.getAllFields().values().stream()
-            .anyMatch(value -> value instanceof Message inner && hasUnknownFields(inner));
+  private static boolean hasUnknownFields(Object value) {
+    if (value instanceof List<?> repeated) {
+      return repeated.stream().anyMatch(CallFormat::hasUnknownFields);
+    }
+    return value instanceof Message message
+        && (!message.getUnknownFields().isEmpty()
+            || message.getAllFields().values().stream().anyMatch(CallFormat::hasUnknownFields));
   }
 
   private static Command accepted(Command op) {

@@ -119,6 +119,12 @@ public sealed interface KvRequest {
       return new Read(Query.newBuilder().setGet(get).build(), consistency);
     }
 
+    /** Reads the revisions and the expiry of a key of any type. */
+    public static Read withoutValue(ByteString key, Consistency consistency) {
+      Query.Builder get = Query.newBuilder().setGet(Get.newBuilder().setKey(key));
+      return new Read(get.setKnowsTypes(true).build(), consistency);
+    }
+
     public QueryOperation operation() {
       return QueryOperation.of(message);
     }

@@ -114,6 +114,12 @@ public final class HttpApi {
           && document().path("code").asString("").equals("NOT_FOUND");
     }
 
+    /** Whether a read has found a Redis collection, and tells its revision and expiry. */
+    public boolean isCollection() {
+      return document().path("code").asString("").equals("WRONG_TYPE")
+          && revision.matches("[1-9][0-9]*");
+    }
+
     /** Whether it is an error that a balancer has written. */
     boolean isProblem() {
       return status >= 400 && (!group.isEmpty() || document().has("outcome"));

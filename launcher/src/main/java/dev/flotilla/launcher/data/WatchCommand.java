@@ -24,7 +24,8 @@ import picocli.CommandLine.Parameters;
     name = "watch",
     description = {
       "Prints each change of the keys that begin with a prefix, until Ctrl-C.",
-      "It watches the etcd keyspace; with --sharded, the keys of flotilla set and the HTTP API."
+      "It watches the etcd keyspace; with --sharded, the keys of flotilla set and the HTTP API.",
+      "The change of a Redis collection has its type in place of put, and no value."
     },
     footer = {
       "  flotilla watch services/",
@@ -109,6 +110,11 @@ public final class WatchCommand implements Callable<Integer> {
 
   private void print(Change change) {
     switch (change) {
+      case Change.Put put when !put.entry().type().equals("string") ->
+          options.print(
+              terminal,
+              Json.object("revision", put.revision(), "key", put.key(), "type", put.entry().type()),
+              OneLine.printable(put.revision() + " " + put.entry().type() + " " + put.key()));
       case Change.Put put -> {
         String value = put.entry().text();
         options.print(

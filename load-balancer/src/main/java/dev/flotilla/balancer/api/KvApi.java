@@ -9,7 +9,9 @@ import dev.flotilla.balancer.http.RequestValues;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Consistency;
@@ -189,15 +191,31 @@ final class KvApi {
             .map(KvApi::consistency)
             .orElse(Consistency.LINEARIZABLE);
     Preconditions conditions = Preconditions.ofRead(request);
-    return (head
-            ? calls.execute(request, KvRequest.Read.ofValue(key, 0, consistency))
-            : calls.read(request, KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency)))
-        .thenApply(answer -> {
+    KvRequest.Read get = KvRequest.Read.ofValue(key, head ? 0 : KvRequest.INLINE_BYTES, consistency);
+    CallOptions options = CallHeaders.parse(request);
+    return (head ? request.permit().execute(get, options) : request.permit().read(get, options))
+        .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Found found) {
-            return response(found, head, conditions);
+            return CompletableFuture.completedFuture(response(found, head, conditions));
+          }
+          if (answer instanceof KvAnswer.Failed failed && failed.code() == FailureCode.WRONG_TYPE) {
+            return wrongType(request, get, failed);
           }
           throw calls.problem(answer);
         });
+  }
+
+  /** It has the key's revision and expiry, which conditional writes and {@code ttl} need. */
+  private CompletableFuture<WebResponse> wrongType(
+      WebRequest request, KvRequest.Read get, KvAnswer.Failed failed) {
+    WebResponse refusal = WebResponse.problem(calls.problem(failed));
+    return request
+        .permit()
+        .readExpiry(get, new CallOptions(TimeLeft.MAX_READ_NANOS, null))
+        .thenApply(answer ->
+            answer instanceof KvAnswer.Found found
+                ? expiring(refusal.meta(calls.meta(found)), TimeLeft.of(found))
+                : refusal);
   }
 
   private WebResponse response(KvAnswer.Found found, boolean head, Preconditions conditions) {

@@ -16,6 +16,7 @@ import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.ScanCursor;
+import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import java.util.Set;
 
@@ -110,6 +111,9 @@ final class ListApi {
       json.bytes("key", key.name());
       json.raw(",\"revision\":").number(key.revision());
       json.raw(",\"size\":").number(key.sizeBytes());
+      if (key.isTyped()) {
+        json.raw(",\"type\":").string(ValueTypes.name(key.type()));
+      }
       if (key.expiresAtMillis() > 0) {
         json.raw(",\"expires_at_millis\":").number(key.expiresAtMillis());
       }

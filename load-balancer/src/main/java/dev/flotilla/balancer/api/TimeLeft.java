@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * not have set it pay for that.
  */
 final class TimeLeft {
-  private static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(1);
+  static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private TimeLeft() {}
 

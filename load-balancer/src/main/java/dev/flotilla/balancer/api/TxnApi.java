@@ -3,7 +3,9 @@ package dev.flotilla.balancer.api;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
+import dev.flotilla.balancer.http.QueryString;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
@@ -14,6 +16,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -36,6 +39,7 @@ final class TxnApi {
 
   private CompletableFuture<WebResponse> transact(WebRequest request) {
     OperationParser.TRANSACTION.checkHeaders(request);
+    requireLinearizable(request);
     CallOptions options = CallHeaders.parse(request);
     byte[] body = request.body();
     // Parsing a large body would hold up the other connections of this thread.
@@ -44,6 +48,13 @@ final class TxnApi {
         : CompletableFuture.supplyAsync(
                 () -> OperationParser.transaction(body), Thread::startVirtualThread)
             .thenCompose(txn -> execute(request, txn, options));
+  }
+
+  private static void requireLinearizable(WebRequest request) {
+    QueryString query = QueryString.parse(request.query(), Set.of("consistency"));
+    if (!query.text("consistency").orElse("linearizable").equals("linearizable")) {
+      throw HttpProblem.badRequest("a transaction has no consistency other than linearizable");
+    }
   }
 
   private CompletableFuture<WebResponse> execute(

@@ -16,6 +16,7 @@ import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -107,7 +108,9 @@ final class WatchApi {
         json.raw(separator).raw(deleted ? "{\"type\":\"delete\"," : "{\"type\":\"put\",");
         json.bytes("key", event.getKv().getKey());
         json.raw(",\"revision\":").number(event.getKv().getVersion());
-        if (!deleted) {
+        if (event.getValueType() != 0) {
+          json.raw(",\"value_type\":").string(ValueTypes.name(ValueTypes.of(event.getValueType())));
+        } else if (!deleted) {
           json.raw(",").bytes("value", event.getKv().getValue());
         }
         json.raw("}");

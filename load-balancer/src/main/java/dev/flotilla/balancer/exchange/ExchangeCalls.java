@@ -78,7 +78,7 @@ record ExchangeCalls(
         default -> {
           KvRequest request = CallFormat.request(call);
           yield execute(
-              request, permit, request.command() ? numbered(options, call, permit) : options);
+              call, request, permit, request.command() ? numbered(options, call, permit) : options);
         }
       };
     } catch (IllegalArgumentException e) {
@@ -93,14 +93,14 @@ record ExchangeCalls(
   }
 
   private CompletableFuture<Answer.Builder> execute(
-      KvRequest request, Permit permit, CallOptions options) {
+      Call call, KvRequest request, Permit permit, CallOptions options) {
     return switch (request) {
       case KvRequest.Read get -> answer(permit.lookUp(get, options));
       case KvRequest.Scan scan ->
           withPage(
               permit,
               CallDeadline.startNow(options),
-              left -> answer(permit.list(lists, scan, left)));
+              left -> permit.list(lists, scan, left).thenApply(page -> AnswerFormat.ofScan(call.getScan(), page)));
       case KvRequest.Write write
           when write.message().getPut().getRestoredRevision() > MAX_RESTORED_REVISION
               && !permit.permissions().mayWrite(KeyInterval.ALL) ->

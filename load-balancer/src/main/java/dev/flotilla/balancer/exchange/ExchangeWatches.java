@@ -20,6 +20,7 @@ import dev.flotilla.proto.exchange.v1.KeyRange;
 import dev.flotilla.proto.exchange.v1.WatchKeys;
 import dev.flotilla.proto.exchange.v1.WatchUpdate;
 import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -68,7 +69,7 @@ record ExchangeWatches(KeyFeeds feeds) {
         WatchPosition.parse(call.getPosition())
             .orElseThrow(() -> HttpProblem.badRequest("the position is invalid"));
     ChunkedBody body = new ChunkedBody();
-    Updates updates = new Updates(body, keys, request.permit());
+    Updates updates = new Updates(body, keys, request.permit(), call.getKnowsTypes());
     KvAnswer.Failed refused = request.permit().decideWatch(keys);
     if (refused != null) {
       updates.write(AnswerFormat.ofKeys(refused));
@@ -119,7 +120,7 @@ record ExchangeWatches(KeyFeeds feeds) {
   }
 
   /** After a loss the client closes the connection, and reads nothing that follows. */
-  private record Updates(ChunkedBody body, KeyInterval keys, Permit permit)
+  private record Updates(ChunkedBody body, KeyInterval keys, Permit permit, boolean knowsTypes)
       implements KeyWatch.Listener {
     void write(Answer.Builder answer) {
       ByteString.Output bytes = ByteString.newOutput();
@@ -143,6 +144,12 @@ record ExchangeWatches(KeyFeeds feeds) {
 
     @Override
     public void changed(List<Event> changes, WatchPosition position) {
+      for (Event change : changes) {
+        if (!knowsTypes && change.getValueType() != 0 && change.getType() == Event.EventType.PUT) {
+          lost(AnswerFormat.unknownType(change.getKv().getKey(), ValueTypes.of(change.getValueType())));
+          return;
+        }
+      }
       write(update(changes, position));
     }
 

@@ -219,14 +219,12 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Reads the expiry of a key whose write has passed the gate. The read is a part of that write, so
-   * it is neither audited nor counted against a rate.
+   * Reads the revision and expiry of a key of any type, for a request that has passed the gate. The
+   * read is a part of that request, so it is neither audited nor counted against a rate.
    */
-  public CompletableFuture<KvAnswer> readExpiry(KvRequest.Write write, CallOptions options) {
-    return gate.access().rules().isOpen() || permissions().mayRead(KeyInterval.ofKey(write.key()))
-        ? gate.service.execute(
-            KvRequest.Read.ofValue(write.key().toByteArray(), 0, KvRequest.Consistency.LEASE),
-            options)
+  public CompletableFuture<KvAnswer> readExpiry(KvRequest.OnKey request, CallOptions options) {
+    return gate.access().rules().isOpen() || permissions().mayRead(KeyInterval.ofKey(request.key()))
+        ? gate.service.execute(KvRequest.Read.withoutValue(request.key(), KvRequest.Consistency.LEASE), options)
         : CompletableFuture.completedFuture(
             Gate.refused(FailureCode.FORBIDDEN, "permission denied"));
   }

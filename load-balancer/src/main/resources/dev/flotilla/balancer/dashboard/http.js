@@ -21,6 +21,7 @@ export class Failure extends Error {
     retryable = false,
     revision = null,
     group = null,
+    expiresIn = null,
   }) {
     super(detail);
     this.status = status;
@@ -30,6 +31,7 @@ export class Failure extends Error {
     this.retryable = retryable;
     this.revision = revision;
     this.group = group;
+    this.expiresIn = expiresIn;
   }
 }
 
@@ -46,7 +48,7 @@ export function outcomeWord(outcome) {
   }
 }
 
-function sentence(text) {
+export function sentence(text) {
   const trimmed = text.trim();
   const first = trimmed.charAt(0).toUpperCase() + trimmed.slice(1);
   return /[.!?]$/.test(first) ? first : `${first}.`;
@@ -63,7 +65,7 @@ export function describe(failure) {
 }
 
 /** A failure from a problem document, or from an answer that has none. */
-export function failureFrom(status, contentType, body, revision, writes) {
+export function failureFrom(status, contentType, body, revision, writes, expiresIn = null) {
   if (contentType.includes('problem+json') && body.length <= MAX_PROBLEM_CHARS) {
     try {
       const problem = JSON.parse(body);
@@ -77,6 +79,7 @@ export function failureFrom(status, contentType, body, revision, writes) {
           retryable: problem.retryable === true,
           revision,
           group: typeof problem.group === 'string' ? problem.group : null,
+          expiresIn,
         });
       }
     } catch {
@@ -133,7 +136,8 @@ export async function send(method, path, { headers = {}, body = null, signal = n
     if (!response.ok) {
       const type = response.headers.get('Content-Type') ?? '';
       const text = new TextDecoder().decode(bytes);
-      throw failureFrom(response.status, type, text, revisionOf(response), writes);
+      const expiresIn = response.headers.get('X-Flotilla-Expires-In');
+      throw failureFrom(response.status, type, text, revisionOf(response), writes, expiresIn);
     }
     return { status: response.status, headers: response.headers, body: bytes };
   } catch (error) {

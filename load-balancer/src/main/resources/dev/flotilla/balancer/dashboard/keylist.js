@@ -115,7 +115,7 @@ export class KeyList {
     return {
       root,
       update: (now) => {
-        const parts = [`revision ${now.revision}`, size(now.size)];
+        const parts = [`revision ${now.revision}`, now.type === null ? size(now.size) : `Redis ${now.type}`];
         if (now.expiresAt !== null) {
           parts.push(`expires about ${clock(now.expiresAt)}`);
         }

@@ -134,7 +134,7 @@ export class KeyPanel {
     show(byId('key-meta'), loaded !== null);
     setText(byId('key-revision'), found ? String(loaded.revision) : 'absent');
     setText(byId('key-group'), loaded?.group ?? NONE);
-    setText(byId('key-size'), found ? size(loaded.bytes) : NONE);
+    setText(byId('key-size'), found && loaded.bytes !== null ? size(loaded.bytes) : NONE);
     setText(byId('key-read-at'), loaded === null ? NONE : clock(loaded.readAt));
     setText(byId('key-note'), found ? loaded.note : '');
     const losesTtl = found && loaded.expiresAt !== null;

@@ -6,7 +6,7 @@ import { clock } from './format.js';
 import { describe, Failure } from './http.js';
 import { KeyPanel } from './keypanel.js';
 import { get, put, remove, revisionIn } from './kv.js';
-import { conflictSentence, valueLook, writeObstacle } from './value.js';
+import { collectionLook, conflictSentence, valueLook, writeObstacle } from './value.js';
 
 function why(error) {
   return error instanceof Failure ? describe(error) : String(error.message);
@@ -177,7 +177,8 @@ export class KeyEditor {
 
   /** Shows the result of a read. */
   #showLoaded(key, answer) {
-    const look = answer.found ? valueLook(answer.value) : valueLook(new Uint8Array());
+    const value = answer.found ? answer.value : new Uint8Array();
+    const look = value === null ? collectionLook(answer.reason) : valueLook(value);
     this.#panel.value = look.text;
     if (look.editable && this.#panel.value !== look.text) {
       look.editable = false;
@@ -191,7 +192,7 @@ export class KeyEditor {
       expiresAt: answer.found ? answer.expiresAt : null,
       group: answer.group,
       readAt: answer.readAt,
-      bytes: answer.found ? answer.value.length : 0,
+      bytes: value?.length ?? null,
       ...look,
     };
     this.#outcomeUnknown = false;

@@ -65,7 +65,8 @@ export function preconditionHeaders({ etag = null, absent = false }) {
 /**
  * Reads a key, linearizably.
  *
- * @returns {found: true, value, etag, expiresAt, group, readAt}, or {found: false, group, readAt}
+ * @returns {found: true, value, etag, expiresAt, group, readAt}, or {found: false, group, readAt}.
+ *     A Redis collection has the value null, and a `reason` that names its type
  */
 export async function get(key) {
   try {
@@ -82,6 +83,17 @@ export async function get(key) {
   } catch (error) {
     if (error instanceof Failure && error.status === 404 && error.code === 'NOT_FOUND') {
       return { found: false, group: error.group, readAt: Date.now() };
+    }
+    if (error instanceof Failure && error.code === 'WRONG_TYPE' && Number(error.revision) > 0) {
+      return {
+        found: true,
+        value: null,
+        reason: error.detail,
+        etag: `"${error.revision}"`,
+        expiresAt: expiresAt(error.expiresIn, Date.now()),
+        group: error.group,
+        readAt: Date.now(),
+      };
     }
     throw error;
   }
@@ -131,7 +143,7 @@ export async function remove(key, condition) {
  * One page of keys with a prefix.
  *
  * @param cursor from the page before; null = the first page
- * @returns {keys: [{key: Uint8Array, revision, size, expiresAt}], cursor}
+ * @returns {keys: [{key: Uint8Array, revision, size, type, expiresAt}], cursor}
  */
 export async function list(prefix, cursor, limit) {
   const parts = [`limit=${limit}`, `prefix=${percentEncoded(utf8(prefix))}`];
@@ -155,5 +167,11 @@ function listed(raw) {
         : null;
   return key === null
     ? null
-    : { key, revision: raw.revision, size: raw.size, expiresAt: raw.expires_at_millis ?? null };
+    : {
+        key,
+        revision: raw.revision,
+        size: raw.size,
+        type: raw.type ?? null,
+        expiresAt: raw.expires_at_millis ?? null,
+      };
 }

@@ -2,7 +2,7 @@
 
 import { forTextarea, hexDump, textOf } from './bytes.js';
 import { size } from './format.js';
-import { describe } from './http.js';
+import { describe, sentence } from './http.js';
 
 /** Larger values are shown in part and not edited. */
 export const MAX_EDITED = 256 * 1024;
@@ -42,6 +42,11 @@ export function valueLook(bytes) {
     };
   }
   return { ...fits, editable: true, note: '' };
+}
+
+/** Like {@link valueLook}, for a Redis collection. */
+export function collectionLook(reason) {
+  return { text: '', eol: '\n', editable: false, note: sentence(reason) };
 }
 
 /** What saving will do, for the line beside the button. */

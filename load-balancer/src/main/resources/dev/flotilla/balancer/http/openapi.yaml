@@ -57,7 +57,7 @@ paths:
           description: "A field is missing, the verb is unknown, or the keys differ or are empty."
           headers: *origin
           content: &formErrorContent {application/json: {schema: {$ref: "#/components/schemas/FormError"}}}
-        "409": {description: "SESSION_EXPIRED: the retry came too late to tell whether the command took effect.", headers: *origin, content: *formErrorContent}
+        "409": {description: "SESSION_EXPIRED: the retry came too late to tell whether the command took effect. WRONG_TYPE: a GET of a Redis collection.", headers: *origin, content: *formErrorContent}
         "413": {description: "TOO_LARGE.", headers: *origin, content: *formErrorContent}
         "429": {description: "OVERLOADED. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
         "503": {description: "NO_LEADER, WRONG_SHARD, SLOT_MOVING, KEY_LOCKED or UNAVAILABLE. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
@@ -192,6 +192,7 @@ paths:
         "304": {description: "`If-None-Match` names the key's revision.", headers: *originAndTag}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/WrongType"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "429": {$ref: "#/components/responses/Overloaded"}
@@ -208,6 +209,7 @@ paths:
         "304": {description: As for GET.}
         "400": {description: As for GET.}
         "404": {description: The key is absent.}
+        "409": {description: As for GET.}
         "412": {description: As for GET.}
         "413": {description: As for GET.}
         "429": {description: As for GET.}
@@ -234,7 +236,7 @@ paths:
         "204": {description: Deleted., headers: *origin}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
-        "409": {$ref: "#/components/responses/SessionExpired"}
+        "409": {$ref: "#/components/responses/WrongTypeOrExpired"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "429": {$ref: "#/components/responses/Overloaded"}
@@ -278,7 +280,8 @@ paths:
                         key: {type: string, description: If it is UTF-8 text.}
                         key_base64: {type: string, description: Otherwise.}
                         revision: {type: integer, format: int64}
-                        size: {type: integer, description: Bytes of the value.}
+                        size: {type: integer, description: Bytes of the value; 0 for a collection.}
+                        type: {type: string, description: "Only for a Redis collection, which has no value here: `hash`, `list`, `set`, `zset` or `stream`."}
                         expires_at_millis: {type: integer, format: int64, description: "On the group's clock; only for a key with a TTL."}
                         value: {type: string, description: If it is UTF-8 text.}
                         value_base64: {type: string, description: Otherwise.}
@@ -329,6 +332,7 @@ paths:
         Server-sent events. `changes` has the changes of some keys since the last event, in the order of each key:
         `{"changes":[{"type":"put","key":"a","revision":5,"value":"1"},{"type":"delete","key":"b","revision":6}]}`. An
         expired key is deleted too. Keys and values that are not UTF-8 come as `key_base64` and `value_base64`.
+        The change of a Redis collection has no value, but a `value_type` such as `hash`.
 
         `position` has no changes, `{"changes":[]}`, and only a newer id. The first one says that the watch has begun.
 
@@ -432,7 +436,8 @@ paths:
         effect, and the error's field `op` names it. One `X-Request-Seq` numbers the whole transaction.
 
         It has up to 4 MiB of keys and values. It returns up to 16 KiB of values if it writes, and otherwise up to 4 MiB.
-        An operation has one condition at most; `check` has nothing else.
+        An operation has one condition at most; `check` has nothing else. A transaction is always linearizable, so
+        any other `consistency` is refused.
       parameters: *call
       requestBody:
         required: true
@@ -1335,7 +1340,9 @@ components:
     NotFound: {description: The key is absent., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     SessionExpired: {description: The retry came too late to tell whether the command took effect., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     PreconditionFailed: {description: If-Match or If-None-Match did not hold; no effect., headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    NotANumber: {description: "The value is not a whole number of 64 bits; or SESSION_EXPIRED, as for PUT.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    NotANumber: {description: "The value is not a whole number of 64 bits; WRONG_TYPE, as for GET; or SESSION_EXPIRED, as for PUT.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    WrongType: {description: "WRONG_TYPE: the key holds a Redis collection, whose type `detail` names.", headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    WrongTypeOrExpired: {description: "WRONG_TYPE, if the value of a Redis collection is asked for; or SESSION_EXPIRED, as for PUT.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     OutOfBounds: {description: The sum would be outside its bounds; no effect., headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     TooLarge: {description: Key or body is larger than allowed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     UnsupportedMediaType: {description: The body is not application/json., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}

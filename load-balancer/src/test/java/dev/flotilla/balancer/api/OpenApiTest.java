@@ -99,6 +99,8 @@ final class OpenApiTest {
     }
     kv("GET", "/v1/kv/k");
     kv("HEAD", "/v1/kv/k");
+    failWith(FailureCode.WRONG_TYPE, () -> kv("GET", "/v1/kv/k"));
+    failWith(FailureCode.WRONG_TYPE, () -> kv("HEAD", "/v1/kv/k"));
     kv("GET", "/v1/kv/k", "If-Match", "\"0\"");
     kv("HEAD", "/v1/kv/k", "If-Match", "\"0\"");
     kv("GET", "/v1/kv/k", "If-None-Match", "*");
