@@ -26,7 +26,7 @@ public final class Durations {
   /** Exact as a number of JSON, and far from overflow when it is added to a time. */
   private static final Duration MAX_MILLIS = Duration.ofMillis(1L << 53);
 
-  private static final int MAX_TTL_DAYS = 36_600;
+  public static final int MAX_TTL_DAYS = 36_600;
 
   private static final BigInteger MAX_NANOS =
       BigInteger.valueOf(Long.MAX_VALUE).multiply(BigInteger.valueOf(MILLISECOND));

@@ -5,6 +5,7 @@ import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.discovery.BalancerSource;
+import dev.flotilla.client.exchange.Balancers;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -18,7 +19,9 @@ import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateFiles;
 import io.netty.handler.ssl.SslContext;
 import java.net.URI;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -90,6 +93,21 @@ public final class ClientOptions {
                   : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
     }
+  }
+
+  /** For the collections of the Redis port. */
+  public ExchangeConnection exchange() {
+    return new ExchangeConnection(
+        () -> {
+          Balancer to = balancer();
+          String secret = token.token();
+          return new Balancers(
+              List.of(to.url().toString()),
+              tls.context(to.certificates()),
+              secret == null ? null : () -> secret,
+              new SecureRandom());
+        },
+        timeout);
   }
 
   private boolean needsLogIn(Balancer to) {

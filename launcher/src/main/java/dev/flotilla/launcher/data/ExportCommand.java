@@ -1,17 +1,24 @@
 package dev.flotilla.launcher.data;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.StoredKey;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -20,7 +27,8 @@ import picocli.CommandLine.Parameters;
     name = "export",
     description = {
       "Prints the sharded keys with values, revisions and expiry times as JSON lines.",
-      "flotilla import reads them, into this cluster or any other.",
+      "flotilla import reads them, into this cluster or any other. A Redis collection has a line",
+      "for every 1,000 elements.",
       "",
       "The etcd keyspace is not included. The export is not a point-in-time snapshot.",
       "It is complete only if the exit code is 0. Its last line has the number of keys, so that",
@@ -33,6 +41,14 @@ import picocli.CommandLine.Parameters;
     })
 public final class ExportCommand implements Callable<Integer> {
   private static final int CHECK_EVERY = 1_000;
+
+  /** Each collection needs a read of its own, so those of so many keys run together. */
+  private static final int READ_AHEAD = 64;
+
+  /**
+   * @param read null for a string
+   */
+  private record Listed(StoredKey key, @Nullable CompletableFuture<KvAnswer> read) {}
 
   @Mixin private ClientOptions options = new ClientOptions();
 
@@ -50,19 +66,23 @@ public final class ExportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (FlotillaClient client = options.connect()) {
+    try (FlotillaClient client = options.connect();
+        ExchangeConnection exchange = options.exchange()) {
       terminal.whenInterrupted("The export is incomplete.");
       ExportMarks.Writer out =
           new ExportMarks.Writer(new BufferedOutputStream(terminal.out(), 64 << 10));
+      CollectionExport collections = new CollectionExport(exchange::send, out, terminal::problem);
+      Queue<Listed> ahead = new ArrayDeque<>();
       Iterable<StoredKey> keys = client.scan(Request.scan(prefix).withValues())::iterator;
       for (StoredKey key : keys) {
-        Optional<ExportedKey> whole = withValue(client, key);
-        if (whole.isPresent()) {
-          out.add(whole.get());
+        boolean isString = key.type().equals("string");
+        ahead.add(new Listed(key, isString ? null : collections.begin(nameOf(key))));
+        if (ahead.size() == READ_AHEAD) {
+          write(ahead.remove(), client, collections);
         }
-        if (out.count() % CHECK_EVERY == 0) {
-          checkOutput(out.count());
-        }
+      }
+      for (Listed rest : ahead) {
+        write(rest, client, collections);
       }
       out.finish();
       checkOutput(out.count());
@@ -72,6 +92,26 @@ public final class ExportCommand implements Callable<Integer> {
       }
     }
     return ExitCode.DONE;
+  }
+
+  private static ByteString nameOf(StoredKey key) {
+    return ByteString.copyFrom(key.bytes());
+  }
+
+  private void write(Listed listed, FlotillaClient client, CollectionExport collections)
+      throws IOException {
+    ExportMarks.Writer out = collections.out();
+    if (listed.read != null) {
+      collections.write(nameOf(listed.key), listed.read.join(), () -> checkOutput(out.count()));
+      return;
+    }
+    Optional<ExportedKey> whole = withValue(client, listed.key);
+    if (whole.isPresent()) {
+      out.add(whole.get());
+    }
+    if (out.count() % CHECK_EVERY == 0) {
+      checkOutput(out.count());
+    }
   }
 
   /** A PrintStream fails silently. */

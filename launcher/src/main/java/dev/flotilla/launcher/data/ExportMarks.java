@@ -11,11 +11,12 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * What shows that an export is complete. Every line has the field {@value #MARK}, and the last one
- * has the number of lines in {@value #TOTAL}. An export without keys is one line with only that
+ * has the number of keys in {@value #TOTAL}. An export without keys is one line with only that
  * field, because no output at all is what a failed export leaves.
  *
  * <p>The marks are fields and not lines of their own, so that programs can treat each line as a
- * key. Exports may be sorted or joined. Lines without a mark are not counted.
+ * key. Exports may be sorted or joined. Lines without a mark are not counted, and a large
+ * collection counts with its last line.
  */
 final class ExportMarks {
   static final String MARK = "export";
@@ -26,6 +27,7 @@ final class ExportMarks {
 
   private long marked;
   private long announced;
+  private boolean endsWithinKey;
 
   /** Writes the lines of an export. It holds back the latest one, which may be the last. */
   static final class Writer {
@@ -42,11 +44,19 @@ final class ExportMarks {
     }
 
     void add(ExportedKey key) throws IOException {
+      add(key.toJson());
+    }
+
+    void add(ExportedPiece piece) throws IOException {
+      add(piece.toJson());
+    }
+
+    private void add(ObjectNode line) throws IOException {
       if (latest != null) {
         write(latest + "\n");
       }
-      latest = key.toJson().put(MARK, true);
-      count++;
+      latest = line.put(MARK, true);
+      count += continues(line) ? 0 : 1;
     }
 
     void finish() throws IOException {
@@ -64,17 +74,25 @@ final class ExportMarks {
     return line.size() == 1 && line.path(TOTAL).asLong(-1) == 0;
   }
 
+  private static boolean continues(JsonNode line) {
+    return line.path(ExportedPiece.MORE).asBoolean(false);
+  }
+
   void count(JsonNode line) {
-    marked += line.has(MARK) ? 1 : 0;
+    endsWithinKey = continues(line);
+    marked += line.has(MARK) && !endsWithinKey ? 1 : 0;
     announced += line.path(TOTAL).asLong(0);
   }
 
   boolean sawMarks() {
-    return marked > 0;
+    return marked > 0 || endsWithinKey;
   }
 
   /** Why the lines counted are not a whole export; empty if they are, or have no marks. */
   Optional<String> problem() {
+    if (endsWithinKey) {
+      return Optional.of("it ends within a collection");
+    }
     if (marked == announced) {
       return Optional.empty();
     }

@@ -40,15 +40,10 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
           "expires_at_millis",
           "ttl",
           "size",
+"type",
           "group",
           ExportMarks.MARK,
           ExportMarks.TOTAL);
-
-  private static final Map<String, String> SPELLINGS =
-      Map.of(
-          "keyBase64", "key_base64",
-          "valueBase64", "value_base64",
-          "expiresAtMillis", "expires_at_millis");
 
   static ExportedKey of(byte[] key, byte[] value, long revision, Optional<Instant> expiresAt) {
     return new ExportedKey(
@@ -57,18 +52,16 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
 
   ObjectNode toJson() {
     ObjectNode line = Json.MAPPER.createObjectNode();
-    put(line, "key", key);
-    put(line, "value", value);
+    LineFields.put(line, "key", key);
+    LineFields.put(line, "value", value);
     line.put("revision", revision);
     expiresAtMillis.ifPresent(time -> line.put("expires_at_millis", time));
     return line;
   }
 
-  private static void put(ObjectNode line, String name, byte[] bytes) {
-    OneLine.utf8(bytes)
-        .ifPresentOrElse(
-            text -> line.put(name, text),
-            () -> line.put(name + "_base64", Base64.getEncoder().encodeToString(bytes)));
+  /** Whether only the Redis port can have set its expiry, which no time to live reaches. */
+  boolean expiresBeyondTtl(long nowMillis) {
+    return expiresAtMillis.orElse(0) > nowMillis + Duration.ofDays(Durations.MAX_TTL_DAYS).toMillis();
   }
 
   /** The write that restores the key; empty if the key has expired. */
@@ -88,102 +81,14 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
    * @throws IllegalArgumentException when the JSON is not an exported key
    */
   static ExportedKey parse(JsonNode json, long nowMillis) {
-    ObjectNode line = knownFields(json);
-    byte[] key = bytes(line, "key");
+    ObjectNode line = LineFields.known(json, FIELDS);
+    byte[] key = LineFields.bytes(line, "key");
     if (line.has("size") && !line.has("value") && !line.has("value_base64")) {
       throw new IllegalArgumentException(
           "it has no value; a scan lists values only with --values, and only up to 64 KiB");
     }
     return new ExportedKey(
-        key, bytes(line, "value"), number(line, "revision").orElse(0), expiry(line, nowMillis));
+        key, LineFields.bytes(line, "value"), LineFields.number(line, "revision").orElse(0), LineFields.expiry(line, nowMillis));
   }
 
-  private static ObjectNode knownFields(JsonNode json) {
-    if (!json.isObject()) {
-      throw new IllegalArgumentException("expected an object, found " + kind(json));
-    }
-    ObjectNode line = Json.MAPPER.createObjectNode();
-    for (Map.Entry<String, JsonNode> field : json.properties()) {
-      String name = SPELLINGS.getOrDefault(field.getKey(), field.getKey());
-      if (!FIELDS.contains(name)) {
-        throw new IllegalArgumentException(
-            "there is no field "
-                + OneLine.printable(OneLine.shortened(name))
-                + DidYouMean.hint(OneLine.shortened(name), FIELDS));
-      }
-      if (line.replace(name, field.getValue()) != null) {
-        throw new IllegalArgumentException(name + " is given twice");
-      }
-    }
-    return line;
-  }
-
-  private static OptionalLong expiry(ObjectNode line, long nowMillis) {
-    if (!line.has("ttl")) {
-      return number(line, "expires_at_millis");
-    }
-    if (line.has("expires_at_millis")) {
-      throw new IllegalArgumentException("it has both ttl and expires_at_millis");
-    }
-    try {
-      return OptionalLong.of(nowMillis + Durations.parseTtlMillis(text(line, "ttl")));
-    } catch (InvalidValueException e) {
-      throw new IllegalArgumentException(
-          "ttl is not a duration such as 30s, 2h or 7d, " + e.found(), e);
-    }
-  }
-
-  /** Digits in quotes count too: {@code flotilla get} prints its revision so. */
-  private static OptionalLong number(ObjectNode line, String name) {
-    JsonNode number = line.path(name);
-    if (number.isMissingNode()) {
-      return OptionalLong.empty();
-    }
-    String digits = number.isIntegralNumber() || number.isString() ? number.asString() : "";
-    try {
-      return OptionalLong.of(Long.parseLong(digits));
-    } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(name + " is not a whole number of 64 bits", e);
-    }
-  }
-
-  private static byte[] bytes(ObjectNode line, String name) {
-    String encoded = name + "_base64";
-    if (line.has(name) == line.has(encoded)) {
-      throw new IllegalArgumentException(
-          line.has(name) ? "it has both " + name + " and " + encoded : "it has no " + name);
-    }
-    String text = text(line, line.has(name) ? name : encoded);
-    if (line.has(name)) {
-      byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-      if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
-        throw new IllegalArgumentException(
-            name + " has half of a surrogate pair; " + encoded + " takes any bytes");
-      }
-      return bytes;
-    }
-    try {
-      return Base64.getDecoder().decode(text);
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(encoded + " is not Base64", e);
-    }
-  }
-
-  private static String text(ObjectNode line, String name) {
-    JsonNode text = line.path(name);
-    if (!text.isString()) {
-      throw new IllegalArgumentException(name + " is " + kind(text) + ", not a string in quotes");
-    }
-    return text.stringValue();
-  }
-
-  private static String kind(JsonNode json) {
-    return switch (json.getNodeType()) {
-      case NUMBER -> "a number";
-      case STRING -> "a string";
-      case ARRAY -> "an array";
-      case OBJECT -> "an object";
-      default -> json.toString();
-    };
-  }
 }

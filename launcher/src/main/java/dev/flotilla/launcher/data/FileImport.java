@@ -1,9 +1,17 @@
 package dev.flotilla.launcher.data;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Refusals;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.redis.dump.CollectionWriter;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.view.KeyType;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,23 +21,35 @@ import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
  * Imports keys in batches. The writes of a batch run concurrently, so a repeated key starts a new
- * batch to make its last line win. The next batch is read while one is written.
+ * batch to make its last line win. The next batch is read while one is written. A Redis collection
+ * that needs several writes is written alone.
  */
 final class FileImport {
   private static final int MAX_KEYS = 4_000;
+
+  /** Each of them is a command of its own. */
+  private static final int MAX_TYPED_KEYS = 500;
+
+  /** What an element takes beside its bytes, about. */
+  private static final int ELEMENT_BYTES = 32;
 
   /** Limits memory. A larger value is sent alone. */
   private static final long MAX_BYTES = 8 << 20;
@@ -37,11 +57,19 @@ final class FileImport {
   private static final int MAX_CHECKED_BYTES = 16 << 20;
 
   private final Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll;
+  private final Function<KvRequest, CompletableFuture<KvAnswer>> exchange;
   private final boolean keepsExisting;
+  private final RandomGenerator stamps = new SecureRandom();
   private final List<Request<WriteResult>> batch = new ArrayList<>();
   private final List<Integer> lines = new ArrayList<>();
+
+  // The same for the batch's writes that the public client cannot make.
+  private final List<KvRequest> typedBatch = new ArrayList<>();
+  private final List<Integer> typedLines = new ArrayList<>();
+
   private final Set<ByteBuffer> keys = new HashSet<>();
   private @Nullable Running running;
+  private @Nullable CollectionImport unfinished;
   private long bytes;
   private long written;
   private long kept;
@@ -52,7 +80,9 @@ final class FileImport {
    */
   FileImport(
       Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll,
+      Function<KvRequest, CompletableFuture<KvAnswer>> exchange,
       boolean keepsExisting) {
+    this.exchange = exchange;
     this.executeAll = executeAll;
     this.keepsExisting = keepsExisting;
   }
@@ -116,8 +146,12 @@ final class FileImport {
       flush();
       Optional<String> problem = reader.whyIncomplete();
       if (problem.isPresent() && !mayBePartial) {
+        if (unfinished != null) {
+          throw unfinished.abandon("The export is incomplete: " + problem.get());
+        }
         throw incomplete(problem.get(), "Its %,d keys are written.".formatted(written));
       }
+      finishCollection();
       return new Counts(written, kept, expired);
     } catch (ExportReader.UnreadableException e) {
       throw unreadable(String.valueOf(e.getMessage()), e);
@@ -126,6 +160,9 @@ final class FileImport {
 
   private CommandFailure unreadable(String problem, Exception cause) {
     flush();
+    if (unfinished != null) {
+      return unfinished.abandon(problem);
+    }
     return CommandFailure.failed(
         problem + ".",
         "All lines before are written. Fix the input and run the command again.",
@@ -134,26 +171,108 @@ final class FileImport {
 
   private void add(int line, JsonNode node) {
     long nowMillis = System.currentTimeMillis();
-    ExportedKey exported;
+    if (ExportedPiece.isPiece(node)) {
+      add(line, parse(line, () -> ExportedPiece.parse(node, nowMillis)), nowMillis);
+    } else if (unfinished != null) {
+      throw unfinished.brokenOff(line);
+    } else {
+      add(line, parse(line, () -> ExportedKey.parse(node, nowMillis)), nowMillis);
+    }
+  }
+
+  private <T> T parse(int line, Supplier<T> parser) {
     try {
-      exported = ExportedKey.parse(node, nowMillis);
-    } catch (IllegalArgumentException e) {
+      return parser.get();
+    } catch (IllegalArgumentException | DumpException e) {
       throw unreadable("Line %d is not an exported key: %s".formatted(line, e.getMessage()), e);
+    }
+  }
+
+  private void add(int line, ExportedKey exported, long nowMillis) {
+    byte[] key = exported.key();
+    if (exported.expiresBeyondTtl(nowMillis)) {
+      List<Element> value = List.of(new Element.Value(ByteString.copyFrom(exported.value())));
+      CollectionWriter writer = writer(ByteString.copyFrom(key), KeyType.STRING, exported.expiresAtMillis());
+      addTyped(line, key, writer.whole(value, null, exported.revision()).orElseThrow(), exported.value().length);
+      return;
     }
     Optional<Request.Put> put = exported.request(nowMillis);
     if (put.isEmpty()) {
       expired++;
       return;
     }
-    byte[] key = exported.key();
-    long size = (long) key.length + exported.value().length;
-    if (batch.size() == MAX_KEYS
+    makeRoom(key, exported.value().length);
+    batch.add(keepsExisting ? put.get().ifAbsent() : put.get());
+    lines.add(line);
+  }
+
+  private void add(int line, ExportedPiece piece, long nowMillis) {
+    CollectionImport collection = unfinished;
+    if (collection == null) {
+      CollectionWriter writer = writer(piece.key(), piece.type(), piece.expiresAtMillis());
+      Optional<KvRequest> whole = parse(line, () -> whole(piece, writer, nowMillis));
+      if (whole.isPresent()) {
+        long size = piece.elements().stream().mapToLong(element -> element.bytes() + ELEMENT_BYTES).sum();
+        addTyped(line, piece.key().toByteArray(), whole.get(), size);
+        return;
+      }
+      if (piece.more() || !CollectionImport.hasExpired(piece, nowMillis)) {
+        flush();
+      }
+      collection = new CollectionImport(piece, line, writer, nowMillis);
+      unfinished = collection;
+    }
+    if (!collection.isContinuedBy(piece)) {
+      throw collection.brokenOff(line);
+    }
+    collection.add(piece, line, System::currentTimeMillis);
+    if (!piece.more()) {
+      finishCollection();
+    }
+  }
+
+  /** The one request for a collection that begins with this line, if it needs no other. */
+  private static Optional<KvRequest> whole(ExportedPiece piece, CollectionWriter writer, long nowMillis) {
+    if (piece.offset() != 0) {
+      throw new IllegalArgumentException(
+          "it has the offset %d, and the lines of its key with the elements before are missing"
+              .formatted(piece.offset()));
+    }
+    return piece.more() || CollectionImport.hasExpired(piece, nowMillis)
+        ? Optional.empty()
+        : writer.whole(piece.elements(), piece.header(), piece.revision());
+  }
+
+  private CollectionWriter writer(ByteString key, KeyType type, OptionalLong expiresAtMillis) {
+    return new CollectionWriter(
+        request -> exchange.apply(request).join(), stamps, key, type, expiresAtMillis.orElse(0), keepsExisting);
+  }
+
+  private void finishCollection() {
+    if (unfinished != null) {
+      switch (unfinished.result()) {
+        case WRITTEN -> written++;
+        case KEPT -> kept++;
+        case EXPIRED -> expired++;
+      }
+      unfinished = null;
+    }
+  }
+
+  private void addTyped(int line, byte[] key, KvRequest write, long valueBytes) {
+    makeRoom(key, valueBytes);
+    typedBatch.add(write);
+    typedLines.add(line);
+  }
+
+  private void makeRoom(byte[] key, long valueBytes) {
+    long size = key.length + valueBytes;
+    if (keys.size() == MAX_KEYS
+        || typedBatch.size() == MAX_TYPED_KEYS
         || bytes + size > MAX_BYTES
         || keys.contains(ByteBuffer.wrap(key))) {
       send();
     }
-    batch.add(keepsExisting ? put.get().ifAbsent() : put.get());
-    lines.add(line);
     keys.add(ByteBuffer.wrap(key));
     bytes += size;
   }
@@ -161,18 +280,36 @@ final class FileImport {
   /** Starts to write the keys that were read, once all before them are written. */
   private void send() {
     awaitRunning();
-    if (!batch.isEmpty()) {
+    if (!keys.isEmpty()) {
       List<Request<WriteResult>> requests = List.copyOf(batch);
+      List<KvRequest> typed = List.copyOf(typedBatch);
       running =
           new Running(
-              List.copyOf(lines),
-              CompletableFuture.supplyAsync(
-                  () -> executeAll.apply(requests), Thread::startVirtualThread));
+              Stream.concat(lines.stream(), typedLines.stream()).toList(),
+              CompletableFuture.supplyAsync(() -> execute(requests, typed), Thread::startVirtualThread));
     }
-    batch.clear();
-    lines.clear();
+    List.of(batch, lines, typedBatch, typedLines).forEach(List::clear);
     keys.clear();
     bytes = 0;
+  }
+
+  private List<Outcome<WriteResult>> execute(List<Request<WriteResult>> requests, List<KvRequest> typed) {
+    List<CompletableFuture<KvAnswer>> answers = typed.stream().map(exchange).toList();
+    List<Outcome<WriteResult>> outcomes = new ArrayList<>(requests.isEmpty() ? List.of() : executeAll.apply(requests));
+    answers.forEach(answer -> outcomes.add(outcomeOf(answer.join())));
+    return outcomes;
+  }
+
+  private static Outcome<WriteResult> outcomeOf(KvAnswer answer) {
+    KvAnswer cause = answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
+    return switch (answer.outcome()) {
+      case APPLIED -> new Outcome.Applied<>(new WriteResult(0, false));
+      case UNKNOWN -> new Outcome.Unknown<>(Refusals.reason(cause));
+      case NOT_APPLIED ->
+          new Outcome.NotApplied<>(
+              cause instanceof KvAnswer.ConditionFailed ? Outcome.Reason.CONDITION : Outcome.Reason.INVALID,
+              Refusals.reason(cause));
+    };
   }
 
   private void flush() {
@@ -208,7 +345,7 @@ final class FileImport {
       return CommandFailure.failed(
           "The key of line %d %s: %s.".formatted(lines.get(key), outcome, message),
           "All lines before %d are written. The same command may run again."
-              .formatted(lines.getFirst()));
+              .formatted(Collections.min(lines)));
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.EtcdImport;
@@ -29,6 +30,7 @@ import picocli.CommandLine.Parameters;
       "From an export: restores each key's value, revision and remaining TTL, and skips expired",
       "keys. Repeating an import is safe; existing keys then get newer revisions. An incomplete",
       "export is refused. The lines of flotilla scan --values -o json are read too.",
+      "Redis collections keep their type, elements and expiry.",
       "",
       "With --etcd: copies all keys, then replicates changes while clients migrate. Ctrl-C",
       "copies the last changes and exits. Keys with a lease are skipped; their owners recreate",
@@ -70,10 +72,11 @@ public final class ImportCommand implements Callable<Integer> {
   }
 
   private int readFile() throws IOException {
-    try (FlotillaClient client = options.connect()) {
+    try (FlotillaClient client = options.connect();
+ ExchangeConnection exchange = options.exchange()) {
       terminal.whenInterrupted("Some keys may be written. The same command may run again.");
       FileImport.Counts keys =
-          new FileImport(client::executeAll, ifAbsent)
+          new FileImport(client::executeAll, exchange::send, ifAbsent)
               .read(file, ValueInput::standardInput, partial);
       options.print(
           terminal,

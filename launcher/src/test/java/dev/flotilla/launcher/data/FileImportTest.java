@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.server.json.Json;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -15,6 +17,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,11 +26,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FileImportTest {
+  private static final Function<KvRequest, CompletableFuture<KvAnswer>> NO_EXCHANGE =
+      request -> {
+        throw new AssertionError("strings need no exchange: " + request);
+      };
+
   private final List<Request<WriteResult>> sent = new ArrayList<>();
 
   private static void importOneKey(Outcome<WriteResult> outcome) throws IOException {
     byte[] line = "{\"key\":\"a\",\"value\":\"b\"}".getBytes(StandardCharsets.UTF_8);
-    new FileImport(_ -> List.of(outcome), false)
+    new FileImport(_ -> List.of(outcome), NO_EXCHANGE, false)
         .read(null, () -> new ByteArrayInputStream(line), false);
   }
 
@@ -38,6 +47,7 @@ class FileImportTest {
               return Collections.nCopies(
                   batch.size(), new Outcome.Applied<>(new WriteResult(1, false)));
             },
+            NO_EXCHANGE,
             false);
     return importer.read(null, () -> new ByteArrayInputStream(input), partial).written();
   }
@@ -158,6 +168,7 @@ class FileImportTest {
                       ? new Outcome.Unknown<>("no answer")
                       : new Outcome.Applied<>(new WriteResult(1, false)));
             },
+            NO_EXCHANGE,
             false);
     assertThatThrownBy(() -> importer.read(null, () -> new ByteArrayInputStream(input), false))
         .hasMessageStartingWith("The key of line 2 may or may not");

@@ -1,0 +1,71 @@
+package dev.flotilla.launcher.connect;
+
+import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.exchange.BalancerService;
+import dev.flotilla.client.exchange.Balancers;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterEvents;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends requests that the public client has no words for, through the balancer. It connects at the
+ * first one. Thread-safe.
+ */
+public final class ExchangeConnection implements AutoCloseable {
+  private record Open(
+      Balancers balancers, ThreadTimer timer, ExecutorService loop, BalancerService service) {}
+
+  private final Supplier<Balancers> address;
+  private final CallOptions options;
+  private @Nullable Open open;
+  private KvAnswer.@Nullable Failed refusal;
+
+  ExchangeConnection(Supplier<Balancers> address, Duration timeout) {
+    this.address = address;
+    this.options = new CallOptions(timeout.toNanos(), null);
+  }
+
+  /** Completes normally, by the timeout or shortly after. */
+  public synchronized CompletableFuture<KvAnswer> send(KvRequest request) {
+    if (open == null) {
+      open = connect();
+      refusal = open.service.describe(options).join().orElse(null);
+    }
+    return refusal == null
+        ? open.service.execute(request, options)
+        : CompletableFuture.completedFuture(refusal);
+  }
+
+  private Open connect() {
+    Balancers balancers = address.get();
+    ThreadTimer timer = new ThreadTimer("flotilla-exchange-timer");
+    ExecutorService loop =
+        Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().daemon().name("flotilla-exchange").factory());
+    RouterEnvironment environment = new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
+    return new Open(
+        balancers,
+        timer,
+        loop,
+        new BalancerService(balancers, new TaskLoop(loop, environment), RouterEvents.NONE));
+  }
+
+  @Override
+  public synchronized void close() {
+    if (open != null) {
+      open.balancers.close();
+      open.timer.close();
+      open.loop.shutdownNow();
+    }
+  }
+}

@@ -1,0 +1,124 @@
+package dev.flotilla.launcher.data;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.server.json.Json;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * A line of {@code flotilla export} with elements of a Redis collection. Its other fields are those
+ * of an {@link ExportedKey}.
+ *
+ * @param offset the number of elements in the key's earlier lines
+ * @param more whether the key has another line
+ * @param header of a stream, on its last line
+ */
+record ExportedPiece(
+    ByteString key,
+    KeyType type,
+    long offset,
+    boolean more,
+    List<Element> elements,
+    @Nullable StreamHeader header,
+    long revision,
+    OptionalLong expiresAtMillis) {
+  static final String MORE = "more";
+
+  private static final List<String> OF_STREAM = List.of("last_id", "entries_added", "max_deleted_id");
+  private static final List<String> FIELDS =
+      Stream.concat(
+              Stream.of(
+                  "key", "key_base64", "type", "offset", MORE, "elements", "revision", "expires_at_millis", "ttl", ExportMarks.MARK, ExportMarks.TOTAL),
+              OF_STREAM.stream())
+          .toList();
+
+  /** Whether a line is meant as one, and not as a string. */
+  static boolean isPiece(JsonNode line) {
+    return line.has("elements")
+        || (line.has("type") && !line.path("type").asString("").equalsIgnoreCase("string"));
+  }
+
+  ObjectNode toJson() {
+    ObjectNode line = Json.MAPPER.createObjectNode();
+    LineFields.put(line, "key", key.toByteArray());
+    line.put("type", type.redisName());
+    if (more || offset > 0) {
+      // With zeros in front, so that sorting an export's lines keeps these in their order.
+      line.put("offset", String.format(Locale.ROOT, "%012d", offset));
+    }
+    if (more) {
+      line.put(MORE, true);
+    }
+    ElementJson.addAll(line.putArray("elements"), elements);
+    if (header != null) {
+      line.put("last_id", header.lastId().toString());
+      line.put("entries_added", header.entriesAdded());
+      line.put("max_deleted_id", header.maxDeletedId().toString());
+    }
+    line.put("revision", revision);
+    expiresAtMillis.ifPresent(time -> line.put("expires_at_millis", time));
+    return line;
+  }
+
+  /**
+   * @param nowMillis from when a {@code ttl} counts
+   * @throws IllegalArgumentException when the JSON is not such a line
+   */
+  static ExportedPiece parse(JsonNode json, long nowMillis) {
+    KeyType type = type(json.path("type"));
+    if (!json.has("elements")) {
+      throw new IllegalArgumentException(
+          "a %s needs elements; flotilla export prints them, a scan does not".formatted(type.redisName()));
+    }
+    ObjectNode line = LineFields.known(json, FIELDS);
+    List<Element> elements = ElementJson.parse(type, "elements", line.path("elements"));
+    if (elements.isEmpty() && type != KeyType.STREAM) {
+      throw new IllegalArgumentException("a " + type.redisName() + " needs at least one element");
+    }
+    if (line.has(MORE) && !line.path(MORE).isBoolean()) {
+      throw new IllegalArgumentException(MORE + " is not true or false");
+    }
+    return new ExportedPiece(
+        ByteString.copyFrom(LineFields.bytes(line, "key")),
+        type,
+        LineFields.number(line, "offset").orElse(0),
+        line.path(MORE).asBoolean(false),
+        elements,
+        header(type, line),
+        LineFields.number(line, "revision").orElse(0),
+        LineFields.expiry(line, nowMillis));
+  }
+
+  private static KeyType type(JsonNode name) {
+    for (KeyType type : KeyType.values()) {
+      if (type != KeyType.STRING && type.redisName().equalsIgnoreCase(name.asString(""))) {
+        return type;
+      }
+    }
+    throw new IllegalArgumentException("the type of elements must be hash, list, set, zset or stream");
+  }
+
+  private static @Nullable StreamHeader header(KeyType type, ObjectNode line) {
+    Optional<String> given = OF_STREAM.stream().filter(line::has).findFirst();
+    if (given.isEmpty()) {
+      return null;
+    }
+    if (type != KeyType.STREAM) {
+      throw new IllegalArgumentException("only a stream has " + given.get());
+    }
+    return new StreamHeader(
+        ElementJson.id(line, "last_id"),
+        LineFields.number(line, "entries_added").orElse(0),
+        line.has("max_deleted_id") ? ElementJson.id(line, "max_deleted_id") : Id.MIN);
+  }
+}

@@ -1,0 +1,63 @@
+package dev.flotilla.redis.dump;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import java.util.List;
+
+/** An element of a collection of any type. */
+public sealed interface Element {
+  /** A piece has at most this many elements. */
+  int MAX_IN_PIECE = 1_000;
+
+  /** A piece ends before the element that would make it larger, unless that is its first. */
+  int MAX_PIECE_BYTES = 1 << 20;
+
+  long bytes();
+
+  /** How many of the first elements make a piece. */
+  static int firstPiece(List<Element> elements) {
+    long bytes = 0;
+    int count = 0;
+    while (count < Math.min(elements.size(), MAX_IN_PIECE)) {
+      bytes += elements.get(count).bytes();
+      if (count > 0 && bytes > MAX_PIECE_BYTES) {
+        break;
+      }
+      count++;
+    }
+    return count;
+  }
+
+  /** Of a list or a set. */
+  record Value(ByteString value) implements Element {
+    @Override
+    public long bytes() {
+      return value.size();
+    }
+  }
+
+  /** Of a hash. */
+  record Field(ByteString name, ByteString value) implements Element {
+    @Override
+    public long bytes() {
+      return (long) name.size() + value.size();
+    }
+  }
+
+  /** Of a sorted set. */
+  record Scored(ByteString member, double score) implements Element {
+    @Override
+    public long bytes() {
+      return member.size();
+    }
+  }
+
+  /** Of a stream. */
+  record Entry(Id id, List<Field> fields) implements Element {
+    @Override
+    public long bytes() {
+      // Empty fields take room too.
+      return fields.stream().mapToLong(field -> field.bytes() + Long.BYTES).sum();
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package dev.flotilla.redis.dump;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Read;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.tree.PageDiff;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One collection in the cluster, as the view that a tree needs.
+ *
+ * <p>It keeps its root for as long as the pages that it needs are unchanged, so that ranks stay
+ * what they were. When one has changed, it takes the new root, and reads all pages of the step
+ * again together with it.
+ */
+final class RemoteKey implements KeyView {
+  private static final long CACHE_BYTES = 48 << 20;
+  private static final int MAX_PARTS_IN_READ = 1_000;
+  private static final int MAX_NEW_ROOTS_IN_STEP = 100;
+
+  private final Function<KvRequest, KvAnswer> cluster;
+  private final ByteString key;
+  private final RandomGenerator random;
+  private final PageCache cache = new PageCache(CACHE_BYTES);
+  private @Nullable Item item;
+  private int newRoots;
+
+  // Of the present step. The cache may drop a page, or refuse a large one.
+  private final Map<Long, ByteString> fetched = new HashMap<>();
+
+  // Of the present run, by the parts' numbers.
+  private final Map<Long, Long> missingStamps = new LinkedHashMap<>();
+  private final Set<Long> used = new LinkedHashSet<>();
+  private final Set<Long> ahead = new LinkedHashSet<>();
+  private final Map<Long, ByteString> writtenParts = new LinkedHashMap<>();
+  private Put.Builder write = Put.newBuilder();
+
+  RemoteKey(
+      Function<KvRequest, KvAnswer> cluster,
+      ByteString key,
+      @Nullable Item item,
+      RandomGenerator random) {
+    this.cluster = cluster;
+    this.key = key;
+    this.item = item;
+    this.random = random;
+  }
+
+  static KvRequest read(ByteString key, List<Long> parts) {
+    Read.Builder read = Read.newBuilder().setKey(key).setAnyType(true).addAllParts(parts);
+    return new KvRequest.Txn(List.of(Command.newBuilder().setRead(read).build()));
+  }
+
+  /** The result in the answer to a {@link #read}. */
+  static CommandResult resultOf(KvAnswer answer) {
+    if (answer instanceof KvAnswer.Committed read) {
+      return read.results().getFirst();
+    }
+    throw new DumpException(DumpException.reason(answer));
+  }
+
+  /** Null if the key is absent. */
+  static @Nullable Item itemOf(CommandResult read) {
+    if (read.getStatus() == Status.STATUS_NOT_FOUND) {
+      return null;
+    }
+    for (KeyType type : KeyType.values()) {
+      if (valueType(type) == read.getType()) {
+        return new Item(type, read.getValue(), read.getExpiresAtMillis());
+      }
+    }
+    throw new DumpException("it has a type that this release does not know");
+  }
+
+  private static ValueType valueType(KeyType type) {
+    return ValueType.valueOf("VALUE_TYPE_" + type.name());
+  }
+
+  /** How often the collection was found changed. */
+  int newRoots() {
+    return newRoots;
+  }
+
+  /** Runs a step until it has had all its pages. */
+  <T> T run(Supplier<T> step) {
+    fetched.clear();
+    int rootsBefore = newRoots;
+    while (newRoots - rootsBefore < MAX_NEW_ROOTS_IN_STEP) {
+      missingStamps.clear();
+used.clear();
+ahead.clear();
+writtenParts.clear();
+      write = Put.newBuilder().setKey(key).setKeepParts(true);
+      T result;
+      try {
+        result = step.get();
+      } catch (CommandError unreadable) {
+        throw new DumpException("it is damaged, or a later release has written it");
+      }
+      if (missingStamps.isEmpty()) {
+        return result;
+      }
+      fetch(newRoots > rootsBefore);
+    }
+    throw new DumpException("it changes too often");
+  }
+
+  private void fetch(boolean isChanging) {
+    Set<Long> wanted = new LinkedHashSet<>(missingStamps.keySet());
+    if (isChanging) {
+      wanted.addAll(used);
+    }
+    wanted.addAll(ahead);
+    List<Long> numbers = wanted.stream().limit(MAX_PARTS_IN_READ).toList();
+    KvAnswer answer = cluster.apply(read(key, numbers));
+    while (DumpException.isTooLarge(answer) && numbers.size() > 1) {
+      numbers = numbers.subList(0, numbers.size() / 2);
+      answer = cluster.apply(read(key, numbers));
+    }
+    CommandResult result = resultOf(answer);
+    for (StoredPart part : result.getPartsList()) {
+      fetched.put(part.getNumber(), part.getContent());
+      cache.put(key, part.getNumber(), part.getContent());
+    }
+    boolean fits =
+        numbers.stream()
+            .allMatch(number -> {
+              Long stamp = missingStamps.get(number);
+              return stamp == null || known(number, stamp) != null;
+            });
+    if (!fits || isChanging) {
+      Item now = itemOf(result);
+      item = now != null && item != null && now.type() == item.type() ? now : null;
+      newRoots += fits ? 0 : 1;
+    }
+  }
+
+  private @Nullable ByteString known(long number, long stamp) {
+    ByteString part = fetched.get(number);
+    return part != null && PageCache.hasStamp(part, stamp) ? part : cache.get(key, number, stamp);
+  }
+
+  /** What the last step has written, without a condition or an expiry. */
+  Put.Builder written() {
+    return write;
+  }
+
+  /** Call when the cluster has stored {@link #written}. */
+  void stored(KeyType type) {
+    item = new Item(type, write.getValue(), 0);
+    writtenParts.forEach((number, part) -> cache.put(key, number, part));
+  }
+
+  @Override
+  public @Nullable Item get(ByteString key) {
+    return item;
+  }
+
+  @Override
+  public @Nullable ByteString part(ByteString key, long number, long stamp) {
+    ByteString part = known(number, stamp);
+    if (part == null) {
+missingStamps.put(number, stamp);
+} else {
+used.add(number);
+}
+    return part;
+  }
+
+  @Override
+  public void prefetchPart(ByteString key, long number, long stamp) {
+    if (known(number, stamp) == null) {
+      ahead.add(number);
+    }
+  }
+
+  @Override
+  public void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis) {
+    write.setKeepParts(false);
+    update(key, type, value);
+  }
+
+  @Override
+  public void update(ByteString key, KeyType type, ByteString value) {
+    write.setType(valueType(type)).setValue(value);
+  }
+
+  @Override
+  public void putPart(ByteString key, long number, ByteString before, ByteString after) {
+    PartEdit.Builder edit = PartEdit.newBuilder().setNumber(number);
+    write.addEdits(
+        before.isEmpty()
+            ? edit.setContent(after)
+            : edit.addAllSplices(PageDiff.splices(before, after)));
+    writtenParts.put(number, after);
+  }
+
+  @Override
+  public void deletePart(ByteString key, long number) {
+    write.addEdits(PartEdit.newBuilder().setNumber(number).setDelete(true));
+  }
+
+  @Override
+  public long newStamp() {
+    return random.nextLong();
+  }
+
+  @Override
+  public @Nullable ByteString part(ByteString key, long number) {
+    throw notForTrees();
+  }
+
+  @Override
+  public void prefetchPart(ByteString key, long number) {
+    throw notForTrees();
+  }
+
+  @Override
+  public void expire(ByteString key, long expiresAtMillis) {
+    throw notForTrees();
+  }
+
+  @Override
+  public boolean delete(ByteString key) {
+    throw notForTrees();
+  }
+
+  @Override
+  public long now() {
+    throw notForTrees();
+  }
+
+  private static UnsupportedOperationException notForTrees() {
+    return new UnsupportedOperationException("a tree that is read or filled does not need this");
+  }
+}
