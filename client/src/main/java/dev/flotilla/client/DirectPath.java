@@ -67,7 +67,7 @@ final class DirectPath implements ClusterPath {
             environment,
             RouterOptions.defaults().withDefaultTimeout(FlotillaClientBuilder.MAX_TIMEOUT),
             events,
-Coordinator::new);
+            Coordinator::new);
     this.walk = new MergingScan(router, System::nanoTime, environment.timer());
     this.values = new ValueReader(router, System::nanoTime);
     this.watches =

@@ -103,7 +103,7 @@ class RoutedTransactionsTest {
         environment,
         RouterOptions.defaults(),
         counter,
-Coordinator::new);
+        Coordinator::new);
   }
 
   /** A command takes one to two milliseconds, and a query a fifth of that. */

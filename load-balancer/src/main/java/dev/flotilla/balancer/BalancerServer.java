@@ -131,7 +131,7 @@ public final class BalancerServer implements AutoCloseable {
             environment,
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),
             requests,
-Coordinator::new);
+            Coordinator::new);
     // Transactions end their locks after their answers, and need the connections for that.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());

@@ -92,7 +92,8 @@ public final class Coordinator implements TxnService {
     long deadlineNanos = router.now() + timeoutNanos;
     return CompletableFuture.allOf(
             plan.parts(router.slots()).stream()
-                .map(part -> router.execute(StepRequest.of(end, part.firstSlot(), false), deadlineNanos))
+                .map(part ->
+                    router.execute(StepRequest.of(end, part.firstSlot(), false), deadlineNanos))
                 .toArray(CompletableFuture[]::new))
         .thenApply(unused -> new KvAnswer.Committed(0, 0, List.of()));
   }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One transaction: makes {@link TxnAttempt}s until one has an answer or the time is over. One
- * without writes first tries a {@link SnapshotCall} or a {@link LooseRead}. It may stop at any point, because the resolver
- * ends what it leaves.
+ * without writes first tries a {@link SnapshotCall} or a {@link LooseRead}. It may stop at any
+ * point, because the resolver ends what it leaves.
  *
  * <p>An attempt begins when the one before has ended, so its fields need no lock.
  */
@@ -137,9 +137,9 @@ final class TxnCall {
               inDoubt |= attempt.isInDoubt();
               // Sent before the caller is answered, whose next request may want the same keys.
               released = CompletableFuture.allOf(released, attempt.release().thenRun(endTurn));
- if (turn != null) {
- turn.leaveSharedKeys();
-}
+              if (turn != null) {
+                turn.leaveSharedKeys();
+              }
               if (ending.repeatable()) {
                 repeat(ending);
               } else if (plan.isLoose() && isTooLarge(ending.answer())) {
@@ -179,8 +179,9 @@ final class TxnCall {
   private void finish(KvAnswer last) {
     KvAnswer result = last instanceof Failed failed ? withOutcome(failed) : last;
     try {
-      router.events().finished(
-          plan.writes() ? Op.TXN : Op.SNAPSHOT, result, router.now() - startNanos);
+      router
+          .events()
+          .finished(plan.writes() ? Op.TXN : Op.SNAPSHOT, result, router.now() - startNanos);
       router.events().transactionEnded(path, result);
     } finally {
       identity.end();

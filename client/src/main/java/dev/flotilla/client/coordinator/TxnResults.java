@@ -103,8 +103,7 @@ final class TxnResults {
     if (step.result().hasFailedOp()) {
       return opFailed(step, step.result());
     }
-    if (KvAnswer.of(step.group(), step.term(), step.result())
-        instanceof KvAnswer.Failed failed) {
+    if (KvAnswer.of(step.group(), step.term(), step.result()) instanceof KvAnswer.Failed failed) {
       return failed;
     }
     throw new IllegalStateException("a failure names no operation");

@@ -185,7 +185,7 @@ public final class AnswerFormat {
         key.getSizeBytes(),
         key.getExpiresAtMillis(),
         key.hasValue() ? key.getValue() : null,
- key.getType());
+        key.getType());
   }
 
   static MvccAnswer toKeyspace(Answer answer, boolean command) {

@@ -162,7 +162,10 @@ public final class BalancerService implements KvService, MvccService {
   /** Starts a watch on sharded keys. */
   public RemoteWatch watch(KeyInterval keys, WatchPosition from, KeyWatch.Listener listener) {
     WatchKeys.Builder watch =
-        WatchKeys.newBuilder().setRange(CallFormat.range(keys)).setPosition(from.toString()).setKnowsTypes(true);
+        WatchKeys.newBuilder()
+            .setRange(CallFormat.range(keys))
+            .setPosition(from.toString())
+            .setKnowsTypes(true);
     RemoteWatch remote = new RemoteWatch(balancers, loop.environment().timer(), listener);
     remote.start(
         header.get().toBuilder().clearUser().build(), Call.newBuilder().setWatch(watch).build());

@@ -69,7 +69,7 @@ public final class CallFormat {
                   .setRange(range(scan.range()))
                   .setLimit(scan.limit())
                   .setWithValues(scan.maxValueBytes() > 0)
-.setKnowsTypes(true));
+                  .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
       case KvRequest.Probe unused -> throw noCall(request);
     };

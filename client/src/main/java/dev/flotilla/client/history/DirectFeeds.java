@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param options for each request
  */
-public record DirectFeeds(MvccService service, TaskLoop loop, CallOptions options, EventFilter filter)
-    implements Feeds {
+public record DirectFeeds(
+    MvccService service, TaskLoop loop, CallOptions options, EventFilter filter) implements Feeds {
 
   public DirectFeeds(MvccService service, TaskLoop loop, CallOptions options) {
     this(service, loop, options, EventFilter.NONE);

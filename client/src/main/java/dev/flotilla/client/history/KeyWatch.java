@@ -98,7 +98,12 @@ public final class KeyWatch {
   private boolean begun;
   private boolean closed;
 
-  KeyWatch(KeyWatches watches, Feeds feeds, KeyInterval range, Optional<WatchPosition> from, Listener listener) {
+  KeyWatch(
+      KeyWatches watches,
+      Feeds feeds,
+      KeyInterval range,
+      Optional<WatchPosition> from,
+      Listener listener) {
     this.watches = watches;
     this.feeds = feeds;
     this.loop = watches.loop;
@@ -281,8 +286,7 @@ public final class KeyWatch {
       // The old one closes last, so that a shared feed does not become idle in between.
       Feeds.Subscription old = subscription;
       state = now;
-      subscription =
-          feeds.subscribe(group, range, positions.getOrDefault(group, 1L), now, this);
+      subscription = feeds.subscribe(group, range, positions.getOrDefault(group, 1L), now, this);
       if (old != null) {
         old.close();
       }

@@ -70,7 +70,8 @@ public final class KeyWatches implements AutoCloseable {
       Optional<WatchPosition> from,
       EventFilter filter,
       KeyWatch.Listener listener) {
-    Feeds own = filter.equals(EventFilter.NONE) ? feeds : new DirectFeeds(service, loop, options, filter);
+    Feeds own =
+        filter.equals(EventFilter.NONE) ? feeds : new DirectFeeds(service, loop, options, filter);
     return new KeyWatch(this, own, range, from, listener);
   }
 

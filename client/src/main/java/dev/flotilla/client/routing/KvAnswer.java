@@ -169,7 +169,9 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
   }
 
-  /** A transaction with a claim had no effect, because an older batch claims a key that it writes. */
+  /**
+   * A transaction with a claim had no effect, because an older batch claims a key that it writes.
+   */
   record Claimed(int group, long term) implements KvAnswer {
     @Override
     public OutcomeCode outcome() {

@@ -55,7 +55,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
                 new GroupRoute(
                     group, members, leaders, nodes, environment, options, this::unreachable));
     this.transactions =
-        coordinator.apply(new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
+        coordinator.apply(
+            new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
   }
 
   /** A router that refuses transactions. */

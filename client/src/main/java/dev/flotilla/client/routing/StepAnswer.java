@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param stamps of a snapshot's part; see kv.proto
  * @param inDoubt whether another copy of the command may still take effect
  */
-public record StepAnswer(int group, long term, CommandResult result, List<Long> stamps, boolean inDoubt)
+public record StepAnswer(
+    int group, long term, CommandResult result, List<Long> stamps, boolean inDoubt)
     implements GroupAnswer {
 
   public boolean isOk() {

@@ -4,19 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.KvRequest.Txn;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.QueryResult;
-import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.kv.v1.StoredPart;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Transactions whose caller orders them, and which give way to claims. */

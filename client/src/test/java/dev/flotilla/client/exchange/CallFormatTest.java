@@ -31,7 +31,7 @@ final class CallFormatTest {
           .build();
 
   private static final Set<String> OF_LEVEL_5 =
-      Set.of("Put.keep_ttl", "Add.condition", "Condition.change_revision_is");
+      Set.of("Put.keep_ttl", "Put.type", "Put.expires_at_millis", "Put.keep_parts", "Touch.expires_at_millis", "Add.condition", "Condition.change_revision_is");
 
   /**
    * Two commands of each operation on a key: with a value in every field, and in those that release
@@ -65,6 +65,7 @@ final class CallFormatTest {
           }
           case BYTE_STRING -> ByteString.copyFromUtf8(field.getName());
           case BOOLEAN -> true;
+          case ENUM -> field.getEnumType().getValues().getLast();
           case INT -> field.getNumber();
           case LONG -> (long) field.getNumber();
           default -> throw new AssertionError("no example for " + field);
@@ -110,6 +111,8 @@ final class CallFormatTest {
   @ValueSource(
       strings = {
         "put { keep_ttl: true }",
+        "put { type: VALUE_TYPE_HASH }",
+        "touch { expires_at_millis: 1 }",
         "put { condition { change_revision_is: 0 } }",
         "delete { condition { change_revision_is: 1 } }",
         "add { condition { change_revision_is: 1 } }"
@@ -132,6 +135,15 @@ final class CallFormatTest {
           .isThrownBy(() -> CallFormat.request(call))
           .withMessageStartingWith("operation 1: ");
     }
+  }
+
+  @Test
+  void anUnknownFieldOfAnEditIsRefusedToo() {
+    Command.Builder put = Command.newBuilder();
+    put.getPutBuilder().addEditsBuilder().addSplicesBuilder().setUnknownFields(UNKNOWN);
+    Call call = CallFormat.call(new KvRequest.Txn(List.of(put.build()))).build();
+
+    assertThatIllegalArgumentException().isThrownBy(() -> CallFormat.request(call));
   }
 
   @Test

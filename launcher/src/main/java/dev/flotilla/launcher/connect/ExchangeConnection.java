@@ -52,7 +52,8 @@ public final class ExchangeConnection implements AutoCloseable {
     ExecutorService loop =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name("flotilla-exchange").factory());
-    RouterEnvironment environment = new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
+    RouterEnvironment environment =
+        new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     return new Open(
         balancers,
         timer,

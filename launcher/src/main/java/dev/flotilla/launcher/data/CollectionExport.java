@@ -20,7 +20,9 @@ import java.util.function.Function;
 
 /** Writes the lines of a Redis collection. */
 record CollectionExport(
-    Function<KvRequest, CompletableFuture<KvAnswer>> cluster, ExportMarks.Writer out, Consumer<String> warn) {
+    Function<KvRequest, CompletableFuture<KvAnswer>> cluster,
+    ExportMarks.Writer out,
+    Consumer<String> warn) {
 
   /** Begins to read a key. Give the answer to {@link #write}. */
   CompletableFuture<KvAnswer> begin(ByteString key) {
@@ -48,9 +50,12 @@ record CollectionExport(
     }
   }
 
-  private void write(ByteString key, CollectionReader reader, Runnable afterLine) throws IOException {
+  private void write(ByteString key, CollectionReader reader, Runnable afterLine)
+      throws IOException {
     OptionalLong expiry =
-        reader.expiresAtMillis() == 0 ? OptionalLong.empty() : OptionalLong.of(reader.expiresAtMillis());
+        reader.expiresAtMillis() == 0
+            ? OptionalLong.empty()
+            : OptionalLong.of(reader.expiresAtMillis());
     long offset = 0;
     do {
       List<Element> elements = reader.next();
@@ -60,7 +65,9 @@ record CollectionExport(
       } else if (!elements.isEmpty() || reader.type() == KeyType.STREAM) {
         boolean more = reader.hasMore();
         StreamHeader header = more ? null : reader.header();
-        out.add(new ExportedPiece(key, reader.type(), offset, more, elements, header, reader.revision(), expiry));
+        out.add(
+            new ExportedPiece(
+                key, reader.type(), offset, more, elements, header, reader.revision(), expiry));
       }
       offset += elements.size();
       afterLine.run();

@@ -37,7 +37,9 @@ final class CollectionImport {
   }
 
   boolean isContinuedBy(ExportedPiece piece) {
-    return piece.key().equals(first.key()) && piece.type() == first.type() && piece.offset() == elements;
+    return piece.key().equals(first.key())
+        && piece.type() == first.type()
+        && piece.offset() == elements;
   }
 
   /**

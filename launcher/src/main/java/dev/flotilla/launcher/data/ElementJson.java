@@ -21,7 +21,8 @@ final class ElementJson {
   private static final double MAX_EXACT_INTEGER = 0x1p53;
 
   private static final List<String> OF_VALUE = List.of("value", "value_base64");
-  private static final List<String> OF_FIELD = List.of("field", "field_base64", "value", "value_base64");
+  private static final List<String> OF_FIELD =
+      List.of("field", "field_base64", "value", "value_base64");
   private static final List<String> OF_SCORED = List.of("member", "member_base64", "score");
   private static final List<String> OF_ENTRY = List.of("id", "fields");
 
@@ -30,7 +31,8 @@ final class ElementJson {
   static void addAll(ArrayNode array, List<? extends Element> elements) {
     for (Element element : elements) {
       switch (element) {
-        case Element.Value(ByteString value) when value.isValidUtf8() -> array.add(value.toStringUtf8());
+        case Element.Value(ByteString value) when value.isValidUtf8() ->
+            array.add(value.toStringUtf8());
         case Element.Value(ByteString value) -> put(array.addObject(), "value", value);
         case Element.Field(ByteString name, ByteString value) ->
             put(put(array.addObject(), "field", name), "value", value);
@@ -50,7 +52,8 @@ final class ElementJson {
   private static void putScore(ObjectNode object, double score) {
     if (Double.isInfinite(score)) {
       object.put("score", score > 0 ? "inf" : "-inf");
-    } else if (Math.abs(score) < MAX_EXACT_INTEGER && Double.compare(score, (double) (long) score) == 0) {
+    } else if (Math.abs(score) < MAX_EXACT_INTEGER
+        && Double.compare(score, (double) (long) score) == 0) {
       object.put("score", (long) score);
     } else {
       object.put("score", score);
@@ -82,7 +85,8 @@ final class ElementJson {
     try {
       return switch (type) {
         case STRING, LIST, SET -> {
-          JsonNode object = json.isObject() ? json : Json.MAPPER.createObjectNode().set("value", json);
+          JsonNode object =
+              json.isObject() ? json : Json.MAPPER.createObjectNode().set("value", json);
           yield new Element.Value(bytes(LineFields.known(object, OF_VALUE), "value"));
         }
         case HASH -> {
@@ -111,7 +115,8 @@ final class ElementJson {
     // As text, so that a number beyond the range of doubles is refused as ZADD refuses it.
     boolean isWritten = score.isString() || (score.isNumber() && !score.asString().contains("Inf"));
     return Floats.parse(ByteString.copyFromUtf8(isWritten ? score.asString() : ""))
-        .orElseThrow(() -> new IllegalArgumentException("score is not a number such as 1.5 or \"-inf\""));
+        .orElseThrow(
+            () -> new IllegalArgumentException("score is not a number such as 1.5 or \"-inf\""));
   }
 
   private static Element entry(ObjectNode entry) {
@@ -119,7 +124,8 @@ final class ElementJson {
     if (fields.isEmpty()) {
       throw new IllegalArgumentException("an entry needs a field");
     }
-    return new Element.Entry(id(entry, "id"), fields.stream().map(Element.Field.class::cast).toList());
+    return new Element.Entry(
+        id(entry, "id"), fields.stream().map(Element.Field.class::cast).toList());
   }
 
   static Id id(ObjectNode object, String name) {

@@ -33,7 +33,8 @@ public interface ExpiryCommands {
         options
             .client()
             .send("GET", keyPath(key), Map.of("If-None-Match", "*"), HttpApi.EMPTY_BODY);
-    String left = (answer.status() == 304 || answer.isCollection() ? answer : answer.orFail(key)).expiresIn();
+    String left =
+        (answer.status() == 304 || answer.isCollection() ? answer : answer.orFail(key)).expiresIn();
     options.print(
         terminal(),
         Json.object(

@@ -1,17 +1,11 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.Request;
-import dev.flotilla.launcher.terminal.OneLine;
-import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.Durations;
-import dev.flotilla.text.InvalidValueException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import tools.jackson.databind.JsonNode;
@@ -40,7 +34,7 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
           "expires_at_millis",
           "ttl",
           "size",
-"type",
+          "type",
           "group",
           ExportMarks.MARK,
           ExportMarks.TOTAL);
@@ -61,7 +55,8 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
 
   /** Whether only the Redis port can have set its expiry, which no time to live reaches. */
   boolean expiresBeyondTtl(long nowMillis) {
-    return expiresAtMillis.orElse(0) > nowMillis + Duration.ofDays(Durations.MAX_TTL_DAYS).toMillis();
+    return expiresAtMillis.orElse(0)
+        > nowMillis + Duration.ofDays(Durations.MAX_TTL_DAYS).toMillis();
   }
 
   /** The write that restores the key; empty if the key has expired. */
@@ -88,7 +83,9 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
           "it has no value; a scan lists values only with --values, and only up to 64 KiB");
     }
     return new ExportedKey(
-        key, LineFields.bytes(line, "value"), LineFields.number(line, "revision").orElse(0), LineFields.expiry(line, nowMillis));
+        key,
+        LineFields.bytes(line, "value"),
+        LineFields.number(line, "revision").orElse(0),
+        LineFields.expiry(line, nowMillis));
   }
-
 }

@@ -34,11 +34,22 @@ record ExportedPiece(
     OptionalLong expiresAtMillis) {
   static final String MORE = "more";
 
-  private static final List<String> OF_STREAM = List.of("last_id", "entries_added", "max_deleted_id");
+  private static final List<String> OF_STREAM =
+      List.of("last_id", "entries_added", "max_deleted_id");
   private static final List<String> FIELDS =
       Stream.concat(
               Stream.of(
-                  "key", "key_base64", "type", "offset", MORE, "elements", "revision", "expires_at_millis", "ttl", ExportMarks.MARK, ExportMarks.TOTAL),
+                  "key",
+                  "key_base64",
+                  "type",
+                  "offset",
+                  MORE,
+                  "elements",
+                  "revision",
+                  "expires_at_millis",
+                  "ttl",
+                  ExportMarks.MARK,
+                  ExportMarks.TOTAL),
               OF_STREAM.stream())
           .toList();
 
@@ -78,7 +89,8 @@ record ExportedPiece(
     KeyType type = type(json.path("type"));
     if (!json.has("elements")) {
       throw new IllegalArgumentException(
-          "a %s needs elements; flotilla export prints them, a scan does not".formatted(type.redisName()));
+          "a %s needs elements; flotilla export prints them, a scan does not"
+              .formatted(type.redisName()));
     }
     ObjectNode line = LineFields.known(json, FIELDS);
     List<Element> elements = ElementJson.parse(type, "elements", line.path("elements"));
@@ -105,7 +117,8 @@ record ExportedPiece(
         return type;
       }
     }
-    throw new IllegalArgumentException("the type of elements must be hash, list, set, zset or stream");
+    throw new IllegalArgumentException(
+        "the type of elements must be hash, list, set, zset or stream");
   }
 
   private static @Nullable StreamHeader header(KeyType type, ObjectNode line) {

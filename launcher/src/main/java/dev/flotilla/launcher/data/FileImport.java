@@ -192,8 +192,13 @@ final class FileImport {
     byte[] key = exported.key();
     if (exported.expiresBeyondTtl(nowMillis)) {
       List<Element> value = List.of(new Element.Value(ByteString.copyFrom(exported.value())));
-      CollectionWriter writer = writer(ByteString.copyFrom(key), KeyType.STRING, exported.expiresAtMillis());
-      addTyped(line, key, writer.whole(value, null, exported.revision()).orElseThrow(), exported.value().length);
+      CollectionWriter writer =
+          writer(ByteString.copyFrom(key), KeyType.STRING, exported.expiresAtMillis());
+      addTyped(
+          line,
+          key,
+          writer.whole(value, null, exported.revision()).orElseThrow(),
+          exported.value().length);
       return;
     }
     Optional<Request.Put> put = exported.request(nowMillis);
@@ -212,7 +217,8 @@ final class FileImport {
       CollectionWriter writer = writer(piece.key(), piece.type(), piece.expiresAtMillis());
       Optional<KvRequest> whole = parse(line, () -> whole(piece, writer, nowMillis));
       if (whole.isPresent()) {
-        long size = piece.elements().stream().mapToLong(element -> element.bytes() + ELEMENT_BYTES).sum();
+        long size =
+            piece.elements().stream().mapToLong(element -> element.bytes() + ELEMENT_BYTES).sum();
         addTyped(line, piece.key().toByteArray(), whole.get(), size);
         return;
       }
@@ -232,7 +238,8 @@ final class FileImport {
   }
 
   /** The one request for a collection that begins with this line, if it needs no other. */
-  private static Optional<KvRequest> whole(ExportedPiece piece, CollectionWriter writer, long nowMillis) {
+  private static Optional<KvRequest> whole(
+      ExportedPiece piece, CollectionWriter writer, long nowMillis) {
     if (piece.offset() != 0) {
       throw new IllegalArgumentException(
           "it has the offset %d, and the lines of its key with the elements before are missing"
@@ -245,7 +252,12 @@ final class FileImport {
 
   private CollectionWriter writer(ByteString key, KeyType type, OptionalLong expiresAtMillis) {
     return new CollectionWriter(
-        request -> exchange.apply(request).join(), stamps, key, type, expiresAtMillis.orElse(0), keepsExisting);
+        request -> exchange.apply(request).join(),
+        stamps,
+        key,
+        type,
+        expiresAtMillis.orElse(0),
+        keepsExisting);
   }
 
   private void finishCollection() {
@@ -286,16 +298,19 @@ final class FileImport {
       running =
           new Running(
               Stream.concat(lines.stream(), typedLines.stream()).toList(),
-              CompletableFuture.supplyAsync(() -> execute(requests, typed), Thread::startVirtualThread));
+              CompletableFuture.supplyAsync(
+                  () -> execute(requests, typed), Thread::startVirtualThread));
     }
     List.of(batch, lines, typedBatch, typedLines).forEach(List::clear);
     keys.clear();
     bytes = 0;
   }
 
-  private List<Outcome<WriteResult>> execute(List<Request<WriteResult>> requests, List<KvRequest> typed) {
+  private List<Outcome<WriteResult>> execute(
+      List<Request<WriteResult>> requests, List<KvRequest> typed) {
     List<CompletableFuture<KvAnswer>> answers = typed.stream().map(exchange).toList();
-    List<Outcome<WriteResult>> outcomes = new ArrayList<>(requests.isEmpty() ? List.of() : executeAll.apply(requests));
+    List<Outcome<WriteResult>> outcomes =
+        new ArrayList<>(requests.isEmpty() ? List.of() : executeAll.apply(requests));
     answers.forEach(answer -> outcomes.add(outcomeOf(answer.join())));
     return outcomes;
   }
@@ -307,7 +322,9 @@ final class FileImport {
       case UNKNOWN -> new Outcome.Unknown<>(Refusals.reason(cause));
       case NOT_APPLIED ->
           new Outcome.NotApplied<>(
-              cause instanceof KvAnswer.ConditionFailed ? Outcome.Reason.CONDITION : Outcome.Reason.INVALID,
+              cause instanceof KvAnswer.ConditionFailed
+                  ? Outcome.Reason.CONDITION
+                  : Outcome.Reason.INVALID,
               Refusals.reason(cause));
     };
   }

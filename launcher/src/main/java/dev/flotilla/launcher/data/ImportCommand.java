@@ -73,7 +73,7 @@ public final class ImportCommand implements Callable<Integer> {
 
   private int readFile() throws IOException {
     try (FlotillaClient client = options.connect();
- ExchangeConnection exchange = options.exchange()) {
+        ExchangeConnection exchange = options.exchange()) {
       terminal.whenInterrupted("Some keys may be written. The same command may run again.");
       FileImport.Counts keys =
           new FileImport(client::executeAll, exchange::send, ifAbsent)

@@ -191,7 +191,8 @@ final class KvApi {
             .map(KvApi::consistency)
             .orElse(Consistency.LINEARIZABLE);
     Preconditions conditions = Preconditions.ofRead(request);
-    KvRequest.Read get = KvRequest.Read.ofValue(key, head ? 0 : KvRequest.INLINE_BYTES, consistency);
+    KvRequest.Read get =
+        KvRequest.Read.ofValue(key, head ? 0 : KvRequest.INLINE_BYTES, consistency);
     CallOptions options = CallHeaders.parse(request);
     return (head ? request.permit().execute(get, options) : request.permit().read(get, options))
         .thenCompose(answer -> {

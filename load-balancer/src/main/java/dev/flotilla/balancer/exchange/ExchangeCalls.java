@@ -100,7 +100,10 @@ record ExchangeCalls(
           withPage(
               permit,
               CallDeadline.startNow(options),
-              left -> permit.list(lists, scan, left).thenApply(page -> AnswerFormat.ofScan(call.getScan(), page)));
+              left ->
+                  permit
+                      .list(lists, scan, left)
+                      .thenApply(page -> AnswerFormat.ofScan(call.getScan(), page)));
       case KvRequest.Write write
           when write.message().getPut().getRestoredRevision() > MAX_RESTORED_REVISION
               && !permit.permissions().mayWrite(KeyInterval.ALL) ->

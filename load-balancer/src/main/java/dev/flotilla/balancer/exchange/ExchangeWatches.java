@@ -146,7 +146,9 @@ record ExchangeWatches(KeyFeeds feeds) {
     public void changed(List<Event> changes, WatchPosition position) {
       for (Event change : changes) {
         if (!knowsTypes && change.getValueType() != 0 && change.getType() == Event.EventType.PUT) {
-          lost(AnswerFormat.unknownType(change.getKv().getKey(), ValueTypes.of(change.getValueType())));
+          lost(
+              AnswerFormat.unknownType(
+                  change.getKv().getKey(), ValueTypes.of(change.getValueType())));
           return;
         }
       }

@@ -224,7 +224,8 @@ public final class Permit implements AutoCloseable {
    */
   public CompletableFuture<KvAnswer> readExpiry(KvRequest.OnKey request, CallOptions options) {
     return gate.access().rules().isOpen() || permissions().mayRead(KeyInterval.ofKey(request.key()))
-        ? gate.service.execute(KvRequest.Read.withoutValue(request.key(), KvRequest.Consistency.LEASE), options)
+        ? gate.service.execute(
+            KvRequest.Read.withoutValue(request.key(), KvRequest.Consistency.LEASE), options)
         : CompletableFuture.completedFuture(
             Gate.refused(FailureCode.FORBIDDEN, "permission denied"));
   }

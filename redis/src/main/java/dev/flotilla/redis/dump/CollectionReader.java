@@ -7,7 +7,6 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.redis.stream.StreamHeader;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.Slice;
-import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeList;
 import dev.flotilla.redis.tree.TreeMembers;
@@ -16,7 +15,6 @@ import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -149,13 +147,14 @@ public final class CollectionReader {
   }
 
   private static <T> Step of(Slice<T> slice, Function<T, Element> element) {
-    return new Step(slice.items().stream().map(element).toList(), slice.cursor(), slice.cursor() != 0);
+    return new Step(
+        slice.items().stream().map(element).toList(), slice.cursor(), slice.cursor() != 0);
   }
 
   private Step ofList() {
     TreeList list = TreeList.open(view, key);
     long end = Math.min(firstSize, list.size());
-    List<ByteString> values = some(list, cursor, end);
+    List<ByteString> values = list.piece(cursor, Math.min(end, cursor + Element.MAX_IN_PIECE));
     long next = cursor + values.size();
     return new Step(values.stream().map(Element.Value::new).toList(), next, next < end);
   }
@@ -163,13 +162,15 @@ public final class CollectionReader {
   private Step ofStream(Id endId) {
     TreeStream stream = TreeStream.open(view, key);
     long from = lastId.equals(Id.MIN) ? 0 : stream.countBelow(lastId, true);
-    List<TreeStream.Item> items = stream.incomplete() ? List.of() : some(stream, from, stream.size());
+    List<TreeStream.Item> items =
+        stream.incomplete() ? List.of() : stream.piece(from, from + Element.MAX_IN_PIECE);
     List<Element.Entry> entries =
         items.stream()
             .filter(item -> item.id().compareTo(endId) <= 0)
             .map(item -> new Element.Entry(item.id(), fields(item.payload())))
             .toList();
-    return new Step(entries, 0, entries.size() == items.size() && from + items.size() < stream.size());
+    return new Step(
+        entries, 0, entries.size() == items.size() && from + items.size() < stream.size());
   }
 
   private static List<Element.Field> fields(ByteString payload) {
@@ -179,19 +180,5 @@ public final class CollectionReader {
       fields.add(new Element.Field(words.get(i), words.get(i + 1)));
     }
     return fields;
-  }
-
-  /** The first elements of a range: about a piece, if they have the usual size. */
-  private static <T> List<T> some(StoredCollection<T> collection, long from, long to) {
-    long usualBytes = 1 + collection.bytes() / Math.max(1, collection.size());
-    long count = Math.clamp(Element.MAX_PIECE_BYTES / usualBytes, 1, Element.MAX_IN_PIECE);
-    for (; count > 1; count /= 2) {
-      try {
-        return collection.range(from, Math.min(to, from + count));
-      } catch (LimitExceeded tooLarge) {
-        // These elements are larger than the others.
-      }
-    }
-    return collection.range(from, Math.min(to, from + 1));
   }
 }

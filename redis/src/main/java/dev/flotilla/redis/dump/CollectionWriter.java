@@ -72,7 +72,8 @@ public final class CollectionWriter {
     }
     Put.Builder put = put(elements, header);
     return put.getEditsCount() == 0
-        ? Optional.of(new KvRequest.Write(Command.newBuilder().setPut(put.setRestoredRevision(revision))))
+        ? Optional.of(
+            new KvRequest.Write(Command.newBuilder().setPut(put.setRestoredRevision(revision))))
         : Optional.of(transaction(put)).filter(txn -> txn.refusal() == null).map(txn -> txn);
   }
 
@@ -136,15 +137,16 @@ public final class CollectionWriter {
   }
 
   private Put.Builder put(List<Element> elements, @Nullable StreamHeader header) {
-    return view.run(() -> {
-          // A piece that only repeats elements changes nothing, and then this root is written.
-          Item before = view.get(key);
-          if (before != null) {
-            view.update(key, type, before.value());
-          }
-          add(elements, header, before == null);
-          return view.written();
-        })
+    return view.run(
+            () -> {
+              // A piece that only repeats elements changes nothing, and then this root is written.
+              Item before = view.get(key);
+              if (before != null) {
+                view.update(key, type, before.value());
+              }
+              add(elements, header, before == null);
+              return view.written();
+            })
         .setExpiresAtMillis(expiresAtMillis)
         .setCondition(condition);
   }
@@ -173,7 +175,10 @@ public final class CollectionWriter {
         set.save();
       }
       case STREAM ->
-          addEntries(isNew ? TreeStream.replacing(view, key) : TreeStream.open(view, key), elements, header);
+          addEntries(
+              isNew ? TreeStream.replacing(view, key) : TreeStream.open(view, key),
+              elements,
+              header);
     }
   }
 
@@ -202,7 +207,8 @@ public final class CollectionWriter {
     StreamHeader after =
         given == null
             ? new StreamHeader(last, added, before.maxDeletedId())
-            : new StreamHeader(given.lastId(), Math.max(added, given.entriesAdded()), given.maxDeletedId());
+            : new StreamHeader(
+                given.lastId(), Math.max(added, given.entriesAdded()), given.maxDeletedId());
     stream.header(after.encode());
     stream.save();
   }

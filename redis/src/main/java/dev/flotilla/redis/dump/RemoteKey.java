@@ -109,9 +109,9 @@ final class RemoteKey implements KeyView {
     int rootsBefore = newRoots;
     while (newRoots - rootsBefore < MAX_NEW_ROOTS_IN_STEP) {
       missingStamps.clear();
-used.clear();
-ahead.clear();
-writtenParts.clear();
+      used.clear();
+      ahead.clear();
+      writtenParts.clear();
       write = Put.newBuilder().setKey(key).setKeepParts(true);
       T result;
       try {
@@ -182,10 +182,10 @@ writtenParts.clear();
   public @Nullable ByteString part(ByteString key, long number, long stamp) {
     ByteString part = known(number, stamp);
     if (part == null) {
-missingStamps.put(number, stamp);
-} else {
-used.add(number);
-}
+      missingStamps.put(number, stamp);
+    } else {
+      used.add(number);
+    }
     return part;
   }
 
