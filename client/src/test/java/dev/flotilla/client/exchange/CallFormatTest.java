@@ -31,7 +31,14 @@ final class CallFormatTest {
           .build();
 
   private static final Set<String> OF_LEVEL_5 =
-      Set.of("Put.keep_ttl", "Put.type", "Put.expires_at_millis", "Put.keep_parts", "Touch.expires_at_millis", "Add.condition", "Condition.change_revision_is");
+      Set.of(
+          "Put.keep_ttl",
+          "Put.type",
+          "Put.expires_at_millis",
+          "Put.keep_parts",
+          "Touch.expires_at_millis",
+          "Add.condition",
+          "Condition.change_revision_is");
 
   /**
    * Two commands of each operation on a key: with a value in every field, and in those that release

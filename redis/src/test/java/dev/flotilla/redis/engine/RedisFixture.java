@@ -1,6 +1,7 @@
 package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
@@ -124,7 +125,8 @@ public final class RedisFixture {
               groups,
               environment,
               RouterOptions.defaults(),
-              RouterEvents.NONE);
+              RouterEvents.NONE,
+              Coordinator::new);
       engine =
           new RedisEngine(
               router,
