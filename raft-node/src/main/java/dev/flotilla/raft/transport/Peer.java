@@ -73,6 +73,8 @@ final class Peer {
       dialers.forEach(dialer -> dialer.readdress(address));
       return;
     }
+    messages.allowDials();
+    bulk.allowDials();
     boolean dialsFirst = self < node;
     dialers =
         List.of(

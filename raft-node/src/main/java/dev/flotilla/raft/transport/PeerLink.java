@@ -53,6 +53,7 @@ final class PeerLink<M extends MessageLite> {
   private @Nullable Incoming awaitingAnswer;
   private int open;
   private boolean closed;
+  private boolean dialsEnded;
   private String lastProblem = "";
 
   PeerLink(
@@ -112,6 +113,9 @@ final class PeerLink<M extends MessageLite> {
     if (closed) {
       return Optional.of(Status.UNAVAILABLE.withDescription("closing"));
     }
+    if (stream.dialed && dialsEnded) {
+      return Optional.of(Status.CANCELLED.withDescription("no longer needed"));
+    }
     Incoming rival = established == null ? awaitingAnswer : established;
     return rival != null && rival.dialedByLowerId() && !stream.dialedByLowerId()
         ? Optional.of(Status.ALREADY_EXISTS.withDescription("connected already"))
@@ -123,7 +127,7 @@ final class PeerLink<M extends MessageLite> {
    * Once it has greeted, the peer may establish it at any time, so it counts in {@link #refusalOf}.
    */
   private synchronized boolean beginGreeting(Incoming stream) {
-    if (closed || established != null || !stream.counted) {
+    if (closed || dialsEnded || established != null || !stream.counted) {
       return false;
     }
     awaitingAnswer = stream;
@@ -180,8 +184,17 @@ final class PeerLink<M extends MessageLite> {
     }
   }
 
-  /** Completes the established stream, if this node dialed it. */
+  /** Undoes {@link #endDialed} for the dials to come. */
+  synchronized void allowDials() {
+    dialsEnded = false;
+  }
+
+  /**
+   * Completes the established stream, if this node dialed it. Dials that are under way are refused,
+   * because nothing would end their streams later.
+   */
   synchronized void endDialed() {
+    dialsEnded = true;
     if (established != null && established.dialed) {
       finishCurrent();
     }

@@ -59,6 +59,27 @@ final class PeerLinkTest {
   }
 
   @Test
+  void aDialThatIsAnsweredAfterDialingHasEndedLeavesNoStream() {
+    FakeCall own = open(true);
+    own.incoming.greet();
+    link.endDialed();
+    own.receiveGreeting();
+
+    assertThat(events).isEmpty();
+    assertThat(link.isUnused()).isTrue();
+  }
+
+  @Test
+  void aDialThatConnectsAfterDialingHasEndedDoesNotGreet() {
+    link.endDialed();
+    FakeCall own = open(true);
+    own.incoming.greet();
+
+    assertThat(own.sent).isEmpty();
+    assertThat(link.isUnused()).isTrue();
+  }
+
+  @Test
   void aRestartedPeerReplacesItsHalfOpenStream() {
     open(false).receiveGreeting();
     open(false).receiveGreeting();
