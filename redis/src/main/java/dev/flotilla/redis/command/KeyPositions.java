@@ -88,8 +88,7 @@ public sealed interface KeyPositions {
     public List<ByteString> keys(List<ByteString> arguments) {
       for (int i = 1; i < arguments.size(); i++) {
         if (Arguments.is(arguments.get(i), "STREAMS")) {
-          int rest = arguments.size() - i - 1;
-          return rest % 2 == 0 ? arguments.subList(i + 1, i + 1 + rest / 2) : List.of();
+          return arguments.subList(i + 1, i + 1 + (arguments.size() - i - 1) / 2);
         }
       }
       return List.of();
