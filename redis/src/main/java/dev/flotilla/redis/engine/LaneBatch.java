@@ -254,7 +254,7 @@ final class LaneBatch {
 
   private void afterRun(LaneRun run) {
     if (run.stale) {
-      onConflict(!run.writes.hasWritten());
+      onConflict(false);
     } else if (run.isTooLarge() && jobs.size() > 1) {
       keepOnly(Math.max(1, run.ran - 1));
       reads = null;
@@ -366,7 +366,7 @@ final class LaneBatch {
     Reply error = EngineErrors.of(failed);
     if (failed.outcome().isUnknown()) {
       for (Job job : jobs) {
-        if (!job.result.independent) {
+        if (!committing || !job.result.independent) {
           job.answer(error);
         }
       }

@@ -1,0 +1,112 @@
+package dev.flotilla.redis.engine;
+
+import static dev.flotilla.redis.engine.ScriptedCommands.textOf;
+import static dev.flotilla.redis.resp.Reply.OK;
+import static dev.flotilla.redis.resp.Reply.QUEUED;
+import static dev.flotilla.redis.resp.Reply.array;
+import static dev.flotilla.redis.resp.Reply.bulk;
+import static dev.flotilla.redis.resp.Reply.integer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.redis.resp.Reply;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class EngineLimitsTest {
+  private static final String LARGEST = "x".repeat(RedisFixture.MAX_VALUE_BYTES);
+
+  private final RedisFixture redis = ScriptedCommands.fixture();
+
+  @AfterEach
+  void nothingIsLeftInALane() {
+    assertThat(redis.balancer().engine.isIdle()).isTrue();
+  }
+
+  /** The command is refused without effect, and its neighbours in the batch take effect once. */
+  private void assertRefused(String line, String limit) {
+    List<Reply> replies = redis.pipeline("INCR n", line, "INCR n");
+    assertThat(textOf(replies.get(1))).startsWith("ERR").contains(limit);
+    assertThat(List.of(replies.get(0), replies.get(2))).containsExactly(integer(1), integer(2));
+    assertThat(redis.run("KEYS k*")).isEqualTo(Reply.EMPTY_ARRAY);
+  }
+
+  @Test
+  void aKeyHasAtMostFourKibibytesWithItsPrefix() {
+    String longest = "l".repeat(4096 - "redis/0/".length());
+    assertThat(redis.call("SET", longest, "1")).isEqualTo(OK);
+    assertThat(textOf(redis.call("SET", longest + "l", "1"))).contains("4096 bytes");
+    assertRefused("MSET k 1 " + longest + "l 1", "4096 bytes");
+  }
+
+  @Test
+  void aStringIsAtMostAsLargeAsAValue() {
+    assertThat(textOf(redis.call("SET", "k", LARGEST + "x"))).contains("limits.value-bytes");
+    assertRefused("FILL k 1 " + (RedisFixture.MAX_VALUE_BYTES + 1), "limits.value-bytes");
+  }
+
+  @Test
+  void aScriptWritesAtMostFourMebibytes() {
+    assertRefused("FILL k 5 1000000", "4 MiB");
+  }
+
+  @Test
+  void aScriptIsStoppedWhileItWritesFarMore() {
+    assertRefused("FILL k 10000 1000000", "32 MiB");
+  }
+
+  @Test
+  void aScriptUsesAtMost16384Keys() {
+    assertRefused("FILL k 16385 0", "16384 keys");
+  }
+
+  @Test
+  void commandsThatAreTooLargeOnlyTogetherAllSucceed() {
+    assertThat(redis.pipeline("FILL a 3 1000000", "FILL b 3 1000000")).containsExactly(OK, OK);
+    Reply values = redis.run("MGET a0 a1 a2 b0 b1 b2");
+    assertThat(((Reply.Array) values).items())
+        .hasSize(6)
+        .allMatch(value -> ((Reply.Bulk) value).value().size() == 1_000_000);
+  }
+
+  @Test
+  void aLimitUndoesTheWholeMulti() {
+    Reply reply = redis.pipeline("MULTI", "SET k 1", "FILL k 1 2000000", "EXEC").getLast();
+    assertThat(textOf(reply)).contains("limits.value-bytes");
+    assertThat(redis.run("DBSIZE")).isEqualTo(integer(0));
+  }
+
+  @Test
+  void aLimitUndoesAllChangesOfACollectionButNotThoseOfEarlierCommands() {
+    String element = "x".repeat(500);
+    redis.run("RPUSH list " + String.join(" ", Collections.nCopies(20, element)));
+    String changes = "'LSET list 5 b' 'LSET list 5 c' 'LPOP list 9' 'DEL list' 'RPUSH list d'";
+    List<Reply> replies =
+        redis.pipeline(
+            "LSET list 5 a",
+            "CALLS " + changes + " 'GET " + "k".repeat(5000) + "'",
+            "LSET list 4 e");
+    assertThat(textOf(replies.get(1))).contains("4096 bytes");
+    assertThat(redis.addBalancer().connect().pipeline("LRANGE list 4 6", "LLEN list"))
+        .containsExactly(array(bulk("e"), bulk("a"), bulk(element)), integer(20));
+  }
+
+  @Test
+  void aMultiQueuesAtMostSixteenMebibytes() {
+    redis.run("MULTI");
+    for (int i = 0; i < 15; i++) {
+      assertThat(redis.call("SET", "k", LARGEST)).isEqualTo(QUEUED);
+    }
+    assertThat(textOf(redis.call("SET", "k", LARGEST))).contains("16 MiB");
+    assertThat(textOf(redis.run("EXEC"))).startsWith("EXECABORT");
+  }
+
+  @Test
+  void aConnectionWatchesAtMost16384Keys() {
+    String[] watch = new String[16_386];
+    Arrays.setAll(watch, i -> i == 0 ? "WATCH" : "k" + i);
+    assertThat(textOf(redis.call(watch))).contains("16384 keys");
+  }
+}

@@ -1,0 +1,103 @@
+package dev.flotilla.redis.engine;
+
+import static dev.flotilla.redis.engine.ScriptedCommands.textOf;
+import static dev.flotilla.redis.resp.Reply.NULL;
+import static dev.flotilla.redis.resp.Reply.bulk;
+import static dev.flotilla.redis.resp.Reply.integer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.engine.MemoryGroups.Trouble;
+import dev.flotilla.redis.engine.RedisFixture.Client;
+import dev.flotilla.redis.resp.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class FailingGroupsTest {
+  private final RedisFixture redis = ScriptedCommands.fixture();
+  private final MemoryGroups groups = redis.groups;
+  private final String a = groups.keyIn(1, "a");
+  private final String b = groups.keyIn(2, "b");
+
+  @AfterEach
+  void nothingIsLeftInALane() {
+    assertThat(redis.balancer().engine.isIdle()).isTrue();
+  }
+
+  private void heal(int group) {
+    groups.set(group, Trouble.NONE);
+    redis.advance(Duration.ofSeconds(5));
+  }
+
+  @Test
+  void withoutALeaderCommandsGetTryAgainAndHaveNoEffect() {
+    groups.set(1, Trouble.DOWN);
+    for (String line : List.of("GET " + a, "SET " + a + " 1", "INCR " + a, "DBSIZE")) {
+      long start = redis.now();
+      assertThat(textOf(redis.run(line))).startsWith("TRYAGAIN");
+      assertThat(redis.now() - start).isLessThan(4_500);
+    }
+    heal(1);
+    assertThat(redis.run("GET " + a)).isEqualTo(NULL);
+  }
+
+  @Test
+  void aShortOutageIsNotNoticed() {
+    groups.set(1, Trouble.DOWN);
+    redis.loop.after(TimeUnit.SECONDS.toNanos(1), () -> groups.set(1, Trouble.NONE));
+    assertThat(redis.run("INCR " + a)).isEqualTo(integer(1));
+  }
+
+  @Test
+  void anUnknownOutcomeIsATimeoutAndIsNeverRepeated() {
+    redis.run("SET " + b + " read");
+    groups.set(1, Trouble.ANSWERS_LOST);
+    List<Reply> replies = redis.pipeline("GET " + b, "INCR " + a, "GET " + a);
+    assertThat(replies.getFirst()).isEqualTo(bulk("read"));
+    assertThat(textOf(replies.get(1))).startsWith("TIMEOUT");
+    assertThat(textOf(replies.get(2))).startsWith("TIMEOUT");
+    assertThat(textOf(redis.run("SET {" + "redis/0/" + a + "} 1"))).startsWith("TIMEOUT");
+    heal(1);
+    assertThat(redis.run("GET " + a)).isEqualTo(bulk("1"));
+  }
+
+  @Test
+  void aConnectionThatNeedsADeadGroupDoesNotFailTheOthersOfItsBatch() {
+    groups.set(2, Trouble.DOWN);
+    Client unlucky = redis.connect();
+    Client other = redis.connect();
+    unlucky.send("MSET " + a + " 100 " + b + " 100");
+    other.send("INCR " + a);
+    assertThat(other.await()).containsExactly(integer(1));
+    assertThat(textOf(unlucky.await().getFirst())).startsWith("TRYAGAIN");
+    assertThat(redis.balancer().splits).isOne();
+  }
+
+  @Test
+  void aFullDiskRefusesOnlyTheCommandsThatNeedSpaceThere() {
+    String old = groups.keyIn(1, "old");
+    redis.run("SET " + old + " 1");
+    groups.set(1, Trouble.DISK_FULL);
+    long start = redis.now();
+    assertThat(textOf(redis.run("SET " + a + " 1"))).startsWith("OOM").contains("disk");
+    Client other = redis.connect();
+    other.send("EXISTS " + a);
+    List<Reply> replies = redis.pipeline("INCR " + b, "INCR " + a, "DEL " + old, "INCR " + b);
+    assertThat(textOf(replies.get(1))).startsWith("OOM");
+    assertThat(List.of(replies.get(0), replies.get(2), replies.get(3)))
+        .containsExactly(integer(1), integer(1), integer(2));
+    assertThat(other.await()).containsExactly(integer(0));
+    assertThat(redis.now() - start).isLessThan(100);
+  }
+
+  @Test
+  void aClusterThatIsNotFinalizedSaysSoAtOnce() {
+    long start = redis.now();
+    Client client = redis.addBalancerAtLevel(Levels.V0_3).connect();
+    assertThat(textOf(client.run("INCR a"))).contains("upgrade finalize");
+    assertThat(redis.now()).isEqualTo(start);
+  }
+}
