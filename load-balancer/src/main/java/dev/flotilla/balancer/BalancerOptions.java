@@ -6,6 +6,7 @@ import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.operator.LocalNodes;
+import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.net.Network;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param cluster one current member per group is enough; the balancer discovers the others
  * @param http its credentials are also used for connections to nodes, and closed with the balancer
  * @param etcd the ports for etcd's clients, one for each namespace
+ * @param redis the port for Redis's clients; null = none
  * @param access users and roles; null = those in the cluster
  * @param jwt the trusted issuer of JSON Web Tokens; null = none
  * @param auditSink where lines of the audit log go
@@ -30,6 +32,7 @@ public record BalancerOptions(
     Layout cluster,
     HttpOptions http,
     List<EtcdOptions> etcd,
+    @Nullable RedisOptions redis,
     String version,
     GateLimits limits,
     RouterOptions routing,

@@ -13,6 +13,8 @@ import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.operator.OperatorServices;
+import dev.flotilla.balancer.redis.RedisHost;
+import dev.flotilla.balancer.redis.RedisPort;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.TrafficMeter;
 import dev.flotilla.balancer.watch.KeyFeeds;
@@ -223,6 +225,10 @@ public final class BalancerServer implements AutoCloseable {
           EtcdServer.start(etcd.http(), services, services.definitions(), gate, network, registry);
       closers.push(server::close);
       closers.push(services::close); // before the server, because watches do not end by themselves
+    }
+    if (options.redis() != null) {
+      RedisHost host = new RedisHost(router, environment, gate, options.version(), watch::keys);
+      closers.push(RedisPort.start(options.redis(), host, network, registry)::close);
     }
     // Closed before the server, which would otherwise wait for their open streams.
     closers.push(watch::close);

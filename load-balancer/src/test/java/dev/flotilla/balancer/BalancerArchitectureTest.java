@@ -68,7 +68,7 @@ final class BalancerArchitectureTest {
   @Test
   void noProtocolKnowsAnother() {
     slices()
-        .matching("dev.flotilla.balancer.(api|compat|exchange|etcd)..")
+        .matching("dev.flotilla.balancer.(api|compat|exchange|etcd|redis)..")
         .should()
         .notDependOnEachOther()
         .check(CLASSES);
@@ -81,7 +81,7 @@ final class BalancerArchitectureTest {
         .resideInAPackage("dev.flotilla.balancer.[access|calls|gate|http|lease|watch]..")
         .should()
         .dependOnClassesThat()
-        .resideInAPackage("dev.flotilla.balancer.[api|compat|exchange|etcd]..")
+        .resideInAPackage("dev.flotilla.balancer.[api|compat|exchange|etcd|redis]..")
         .check(CLASSES);
   }
 

@@ -309,6 +309,7 @@ final class BalancerServerTest {
                 List.of(new GroupView(1, "g1", GroupKind.KV, members))),
             HttpOptions.of("127.0.0.1", port, Duration.ofSeconds(3)),
             List.of(),
+            null,
             "test",
             TestGates.LIMITS,
             RouterOptions.defaults(),

@@ -10,6 +10,7 @@ public final class FreePorts {
   private static final int NODES = 9;
   private static final int GRPC_BELOW_BASE = 1_079;
   private static final int ETCD_BELOW_BASE = 5_701;
+  private static final int REDIS_BELOW_BASE = 1_701;
 
   private FreePorts() {}
 
@@ -17,7 +18,7 @@ public final class FreePorts {
   public static int base() {
     for (int attempt = 0; attempt < 100; attempt++) {
       int base = ThreadLocalRandom.current().nextInt(12_000, 32_000);
-      boolean free = isFree(base) && isFree(base - ETCD_BELOW_BASE);
+      boolean free = isFree(base) && isFree(base - ETCD_BELOW_BASE) && isFree(base - REDIS_BELOW_BASE);
       for (int i = 0; free && i < NODES; i++) {
         free = isFree(base + 1 + i) && isFree(base - GRPC_BELOW_BASE + i);
       }

@@ -28,7 +28,7 @@ public final class Preflight {
 
   private Preflight() {}
 
-  /** All listen addresses except the etcd ports, keyed by purpose. */
+  /** All listen addresses except those for etcd's and Redis's clients, keyed by purpose. */
   static Map<String, HostPort> addresses(ClusterConfig config) {
     Map<String, HostPort> all = new LinkedHashMap<>();
     all.put("balancer http", config.balancer().listen());
@@ -39,11 +39,20 @@ public final class Preflight {
     return all;
   }
 
-  /** Checks the addresses of all processes. */
-  public static void requireProtected(ClusterConfig config) {
+  /** All listen addresses, keyed by purpose. */
+  public static Map<String, HostPort> allAddresses(ClusterConfig config) {
     Map<String, HostPort> all = addresses(config);
     config.etcdPorts().forEach((key, port) -> all.put(key, port.etcd().listen()));
-    requireProtected(config, all);
+    ClusterConfig.Endpoint redis = config.balancer().redis();
+    if (redis != null) {
+      all.put("balancer.redis", redis.listen());
+    }
+    return all;
+  }
+
+  /** Checks the addresses of all processes. */
+  public static void requireProtected(ClusterConfig config) {
+    requireProtected(config, allAddresses(config));
   }
 
   /**

@@ -72,12 +72,24 @@ public record ProcessFile(
    * @param http host:port
    * @param etcd host:port of the etcd API; null = none
    * @param etcdProblem why the etcd port could not be opened; null = no problem
+   * @param redis host:port for Redis's clients; null = none
+   * @param redisProblem why that port could not be opened; null = no problem
    */
   public record BalancerEntry(
-      long pid, String http, @Nullable String etcd, @Nullable String etcdProblem) {
+      long pid,
+      String http,
+      @Nullable String etcd,
+      @Nullable String etcdProblem,
+      @Nullable String redis,
+      @Nullable String redisProblem) {
     public BalancerEntry {
       requireAll(http);
     }
+  }
+
+  /** Why the ports for etcd's and Redis's clients could not be opened; null = no problem. */
+  public record PortProblems(@Nullable String etcd, @Nullable String redis) {
+    public static final PortProblems NONE = new PortProblems(null, null);
   }
 
   /** Rejects missing fields, as in a file from another program or version. */
@@ -99,8 +111,9 @@ public record ProcessFile(
       long startedMillis,
       ToLongFunction<String> pids,
       @Nullable List<String> childArguments,
-      @Nullable String etcdProblem) {
+      PortProblems problems) {
     ClusterConfig.Endpoint etcd = config.balancer().etcd();
+    ClusterConfig.Endpoint redis = config.balancer().redis();
     ClusterConfig.Tls tls = config.security().tls();
     return new ProcessFile(
         config.clusterId(),
@@ -115,7 +128,9 @@ public record ProcessFile(
             pids.applyAsLong(Supervisor.BALANCER),
             config.balancer().advertise().toString(),
             etcd == null ? null : etcd.advertise().toString(),
-            etcdProblem),
+            problems.etcd(),
+            redis == null ? null : redis.advertise().toString(),
+            problems.redis()),
         childArguments == null ? List.of() : childArguments,
         tls == null ? null : tls.directory().toString());
   }

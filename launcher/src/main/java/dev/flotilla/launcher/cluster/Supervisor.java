@@ -48,7 +48,7 @@ public final class Supervisor implements AutoCloseable {
   private final DataDirectory directory;
   private final Terminal terminal;
   private final StopSignals signals;
-  private final @Nullable String etcdProblem;
+  private final ProcessFile.PortProblems problems;
   private final Inbox inbox;
   private final long startedMillis = System.currentTimeMillis();
   private final Map<String, SupervisedProcess> processes = new ConcurrentHashMap<>();
@@ -88,20 +88,17 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
-  /**
-   * @param etcdProblem why the etcd port could not be opened; null = no problem
-   */
   public Supervisor(
       DataDirectory directory,
       ClusterConfig config,
       Terminal terminal,
       StopSignals signals,
-      @Nullable String etcdProblem) {
+      ProcessFile.PortProblems problems) {
     this.directory = directory;
     this.config = config;
     this.terminal = terminal;
     this.signals = signals;
-    this.etcdProblem = etcdProblem;
+    this.problems = problems;
     this.inbox = new Inbox(directory.path(), ProcessHandle.current().pid());
   }
 
@@ -252,7 +249,7 @@ public final class Supervisor implements AutoCloseable {
         startedMillis,
         this::pidOf,
         childArguments,
-        etcdProblem);
+        problems);
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.chaos.LocalCluster;
+import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
@@ -87,6 +88,7 @@ public final class BalancerCommand implements Callable<Integer> {
               + "=HOST:PORT"
               + (key.equals("balancer.etcd") ? ", or none with --set balancer.etcd=" : "."));
     }
+    cluster = withRedis(cluster, overrides);
     // Several balancers may share a log directory. Add the port to the log's name if the address
     // differs from the cluster file's.
     boolean hasConfiguredAddress =
@@ -101,9 +103,28 @@ public final class BalancerCommand implements Callable<Integer> {
       terminal.line(
           "balancer of %s serves http on %s, pid %d"
               .formatted(cluster.clusterId(), listen, ProcessHandle.current().pid()));
+      LocalRedis.address(cluster)
+          .values()
+          .forEach(address -> terminal.line("It serves Redis's clients on " + address + "."));
       terminal.line(signals.await() + ": the balancer finishes requests in flight and stops.");
     }
     return ExitCode.DONE;
+  }
+
+  /** Only the balancers of {@code flotilla up}'s cluster open a Redis port without being asked. */
+  private ClusterConfig withRedis(ClusterConfig cluster, Overrides overrides)
+      throws InterruptedException {
+    Preflight.requireProtected(cluster, LocalRedis.address(cluster));
+    Preflight.awaitAddresses(LocalRedis.address(cluster), Poller.SYSTEM, terminal::problem);
+    if (!DataDirectory.maintains(clusterOption.configFile())) {
+      LocalRedis.requireFree(cluster);
+      return cluster;
+    }
+    LocalRedis redis = LocalRedis.choose(cluster, overrides);
+    if (redis.problem() != null) {
+      terminal.problem("warning: the Redis port: " + redis.problem());
+    }
+    return redis.config();
   }
 
   private BalancerInstance.Operator operator() {

@@ -6,6 +6,7 @@ import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.status.ClusterTable;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.json.Json;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,6 +52,21 @@ final class ReadyScreen {
     if (use != null) {
       terminal.line("etcd:      " + use);
     }
+    String redis = file.balancer().redis();
+    String redisUse = redis == null ? file.balancer().redisProblem() : redisCall(redis);
+    if (redisUse != null) {
+      terminal.line("Redis:     " + redisUse);
+    }
+  }
+
+  private String redisCall(String address) {
+    HostPort port = HostPort.parse(address).orElseThrow();
+    return "redis-cli"
+        + (port.host().equals("127.0.0.1") ? "" : " -h " + port.host())
+        + " -p "
+        + port.port()
+        + (file.adminFiles().isPresent() ? " --tls" + certificates() : "")
+        + " set greeting hello";
   }
 
   /** An example command for the etcd API. Uses curl if etcdctl is not installed. */
@@ -72,7 +88,7 @@ final class ReadyScreen {
     return "curl" + certificates();
   }
 
-  /** The TLS options, which are the same for curl and etcdctl. */
+  /** The TLS options, which are the same for curl, etcdctl and redis-cli. */
   private String certificates() {
     return file.adminFiles()
         .map(files ->
@@ -145,6 +161,8 @@ final class ReadyScreen {
         "pid", file.launcherPid(),
         "balancer", balancer(),
         "etcd", file.balancer().etcd(),
+        "redis", file.balancer().redis(),
+        "redisProblem", file.balancer().redisProblem(),
         "rootToken", file.rootToken().map(Path::toString).orElse(null),
         "dataDirectory", directory.toString(),
         "nodes", file.nodes().stream().map(ReadyScreen::document).toList());

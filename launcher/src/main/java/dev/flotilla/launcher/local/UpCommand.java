@@ -9,6 +9,7 @@ import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.Rehearsal;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.cluster.Supervisor;
@@ -112,7 +113,8 @@ public final class UpCommand implements Callable<Integer> {
     }
     ClusterConfig wanted = directory.prepare(layout, options.secure, overrides);
     String etcdProblem = etcdProblem(wanted);
-    ClusterConfig config = checked(wanted, etcdProblem);
+    LocalRedis redis = LocalRedis.choose(checked(wanted, etcdProblem), overrides);
+    ClusterConfig config = redis.config();
     CertificateFolder.createLocal(config, () -> CertificateNames.all(config));
     Preflight.requireDiskSpace(directory.path());
     StopSignals signals =
@@ -136,8 +138,8 @@ public final class UpCommand implements Callable<Integer> {
     if (backup == null) {
       warnOfLostData(current);
     }
-    try (Supervisor supervisor =
-        new Supervisor(directory, config, terminal, signals, etcdProblem)) {
+    ProcessFile.PortProblems problems = new ProcessFile.PortProblems(etcdProblem, redis.problem());
+    try (Supervisor supervisor = new Supervisor(directory, config, terminal, signals, problems)) {
       start(supervisor, config, directory);
       if (backup != null
           && !options.restore.run(
@@ -229,7 +231,7 @@ public final class UpCommand implements Callable<Integer> {
   /** Like {@link #clear}, but first checks the options of the new cluster. */
   static boolean clearFor(UpOptions options, DataDirectory directory) throws IOException {
     ClusterConfig next = directory.preview(options.layout(), options.secure, options.overrides());
-    checked(next, etcdProblem(next));
+    LocalRedis.requireFree(checked(next, etcdProblem(next)));
     return clear(directory);
   }
 
@@ -248,6 +250,9 @@ public final class UpCommand implements Callable<Integer> {
     List<String> arguments = new ArrayList<>();
     if (config.balancer().etcd() == null) {
       arguments.addAll(List.of("--set", "balancer.etcd="));
+    }
+    if (config.balancer().redis() == null) {
+      arguments.addAll(List.of("--set", LocalRedis.KEY + "="));
     }
     if (options.grafana != null) {
       arguments.addAll(List.of("--grafana", options.grafana));

@@ -28,7 +28,7 @@ class ProcessFileTest {
         "/d/flotilla.yaml",
         List.of("g1"),
         List.of(new NodeEntry(1, "n1", "g1", pid, "127.0.0.1:7001", "127.0.0.1:8081", "/d/n1")),
-        new BalancerEntry(99, "127.0.0.1:8080", "127.0.0.1:2379", null),
+        new BalancerEntry(99, "127.0.0.1:8080", "127.0.0.1:2379", null, "127.0.0.1:6379", null),
         List.of("--set", "a=b"),
         null);
   }

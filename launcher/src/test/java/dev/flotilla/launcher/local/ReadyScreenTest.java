@@ -22,7 +22,7 @@ class ReadyScreenTest {
 
   @Test
   void etcdsPortIsShownWithACommandToTry() {
-    assertThat(shown(new BalancerEntry(1, "h:8080", "h:2379", null)))
+    assertThat(shown(new BalancerEntry(1, "h:8080", "h:2379", null, null, null)))
         .containsPattern(
             "etcd: {6}(etcdctl --endpoints h:2379 put|curl -d .* http://h:2379/v3/kv/put)");
   }
@@ -37,8 +37,18 @@ class ReadyScreenTest {
 
   @Test
   void aMissingPortIsExplainedUnlessNobodyWantedIt() {
-    assertThat(shown(new BalancerEntry(1, "h:8080", null, "none, because")))
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, "none, because", null, null)))
         .contains("etcd:      none, because");
-    assertThat(shown(new BalancerEntry(1, "h:8080", null, null))).doesNotContain("etcd");
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, null))).doesNotContain("etcd").doesNotContain("Redis");
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, "none, because")))
+        .contains("Redis:     none, because");
+  }
+
+  @Test
+  void theRedisPortIsShownWithACommandToTry() {
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, "127.0.0.1:6379", null)))
+        .contains("Redis:     redis-cli -p 6379 set greeting hello");
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, "[::1]:7000", null)))
+        .contains("redis-cli -h ::1 -p 7000 set");
   }
 }

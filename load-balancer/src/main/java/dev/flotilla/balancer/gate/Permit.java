@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.gate;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvAnswer;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,7 +69,8 @@ public final class Permit implements AutoCloseable {
     return true;
   }
 
-  private void stopCounting() {
+  /** Gives up its place among the requests in flight, and keeps its memory. */
+  public void stopCounting() {
     if (counted != null) {
       gate.requests.release(caller.usage, counted);
       counted = null;
@@ -96,6 +99,11 @@ public final class Permit implements AutoCloseable {
     long needed = receivedBytes <= Gate.SMALL_BYTES ? 0 : COPIES * receivedBytes;
     long missing = needed - bodies.heldBytes();
     return missing <= 0 || bodies.tryAdd(missing);
+  }
+
+  /** The memory of requests and answers, for a connection that has many of them at a time. */
+  public Reservation bodies() {
+    return bodies;
   }
 
   /** The memory of this call's watches. */
@@ -298,6 +306,21 @@ public final class Permit implements AutoCloseable {
    */
   public KvAnswer.@Nullable Failed decideSnapshot() {
     return authorise(RequiredAccess.snapshot(), true, true);
+  }
+
+  /**
+   * Counts a command against the caller's rate, and logs it. Its rights are checked as it runs,
+   * because a script does not name its keys. Returns the refusal, or null if allowed.
+   */
+  public KvAnswer.@Nullable Failed countCommand(
+      String name, boolean writes, Supplier<List<ByteString>> keys) {
+    KvAnswer.Failed tooFast = caller.count(permissions(), 1);
+    if (tooFast != null) {
+      return tooFast;
+    }
+    return !audit().wants(writes) || audit().operation(caller, name, keys.get())
+        ? null
+        : Gate.unaudited();
   }
 
   private boolean needsNoCheck(boolean audited) {

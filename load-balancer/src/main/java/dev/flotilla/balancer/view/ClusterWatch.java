@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.view;
 
 import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
 import dev.flotilla.control.cluster.ClusterEvent;
@@ -12,10 +13,12 @@ import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -134,6 +137,20 @@ public final class ClusterWatch implements AutoCloseable {
   /** The diagnosis from the last poll; empty before the first. */
   public synchronized Optional<Diagnosis> diagnosis() {
     return Optional.ofNullable(last).map(Snapshot::diagnosis);
+  }
+
+  /** The number of sharded keys at the last poll, from the most up-to-date replica of each group. */
+  public synchronized long keys() {
+    return Optional.ofNullable(last).stream()
+        .flatMap(snapshot -> snapshot.cluster().groups().stream())
+        .filter(group -> group.kind() == GroupKind.KV)
+        .flatMap(group ->
+            group.members().stream()
+                .map(ClusterView.Member::replica)
+                .max(Comparator.comparingLong(ReplicaStatus::getAppliedIndex))
+                .stream())
+        .mapToLong(ReplicaStatus::getKeys)
+        .sum();
   }
 
   /** Whether the disk of a group's leader was full at the last poll. */

@@ -83,11 +83,6 @@ public final class RespDecoder {
     return state != State.BETWEEN_COMMANDS && state != State.BROKEN;
   }
 
-  /** Whether the rest of a refused command is being skipped. */
-  public boolean isSkipping() {
-    return words == null && wordsLeft > 0;
-  }
-
   /** The memory of the command that is arriving. */
   public int heapBytes() {
     return wordsHeapBytes + piece.length;

@@ -53,6 +53,11 @@ public final class RespEncoder {
     return bytes;
   }
 
+  /** Takes back the reply that has just been added. */
+  public void removeLast() {
+    heapBytes -= waiting.removeLast().heapBytes;
+  }
+
   public boolean isEmpty() {
     return heapBytes == 0;
   }

@@ -141,6 +141,7 @@ public record ClusterConfig(
   /**
    * @param etcd the etcd API port, which serves the {@link #etcdGroup}; null = none
    * @param namespaces additional etcd API ports, for other groups
+   * @param redis the port for Redis's clients; null = none
    * @param hostNames the balancer's public host names; private names are always accepted
    * @param proxies IP addresses of reverse proxies that are trusted to report the client's address
    * @param access file with users and roles; null = they are in the cluster
@@ -152,6 +153,7 @@ public record ClusterConfig(
       @Setting("127.0.0.1:8080") Endpoint http,
       @Nullable Endpoint etcd,
       @Setting List<Namespace> namespaces,
+      @Nullable Endpoint redis,
       @Setting List<String> hostNames,
       @Setting List<String> proxies,
       @Nullable Path access,
@@ -163,17 +165,22 @@ public record ClusterConfig(
     }
 
     public static Balancer of(Endpoint http) {
-      return new Balancer(http, null, List.of(), List.of(), List.of(), null, null, null, false);
+      return new Balancer(http, null, List.of(), null, List.of(), List.of(), null, null, null, false);
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {
       return at(http, address);
     }
 
+    public Balancer withRedis(@Nullable Endpoint address) {
+      return new Balancer(
+          http, etcd, namespaces, address, hostNames, proxies, access, jwt, audit, auditRequired);
+    }
+
     /** These settings with other addresses. */
     Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd) {
       return new Balancer(
-          newHttp, newEtcd, namespaces, hostNames, proxies, access, jwt, audit, auditRequired);
+          newHttp, newEtcd, namespaces, redis, hostNames, proxies, access, jwt, audit, auditRequired);
     }
 
     public @Nullable JwtOptions jwtOptions() {

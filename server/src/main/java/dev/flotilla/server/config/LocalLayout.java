@@ -10,6 +10,7 @@ import dev.flotilla.server.config.ClusterConfig.Node;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -26,6 +27,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   public static final int HTTP_PORT = 8081;
   public static final int GRPC_PORT = 7001;
   public static final int ETCD_PORT = 2379;
+  public static final int REDIS_PORT = 6379;
 
   public static final String ETCD = "etcd";
 
@@ -194,6 +196,16 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
       all.add(new Group(id, "g" + id, GroupKind.KV, 1, members));
     }
     return all;
+  }
+
+  /**
+   * Where a local balancer with this HTTP port serves Redis's clients, unless it is told otherwise;
+   * empty if that is a privileged port. The cluster file does not record it: further balancers read
+   * the same file, and earlier releases refuse the key.
+   */
+  public static Optional<Endpoint> redisBeside(int httpPort) {
+    int port = REDIS_PORT + httpPort - BALANCER_PORT;
+    return port < 1_024 ? Optional.empty() : Optional.of(loopback(port));
   }
 
   private Endpoint shifted(int defaultPort) {

@@ -79,6 +79,11 @@ public final class Overrides {
     return new Overrides(flags, ours);
   }
 
+  /** Whether a flag or a variable sets this key, perhaps to nothing. */
+  public boolean sets(String path) {
+    return at(path) != null;
+  }
+
   /** The override for a path; null = none. */
   @Nullable Value at(String path) {
     String flag = flags.get(path);

@@ -72,7 +72,8 @@ public record Tuning(
       @Setting(value = "64MiB", min = "0", max = "1024GiB") long diskReserveBytes,
       @Setting(value = "64MiB", min = "0", max = "1024GiB") long snapshotBytesPerSecond,
       @Setting(min = "1", max = "2147483647") @Nullable Integer historyRevisions,
-      @Setting(min = "1MiB", max = "4GiB") @Nullable Long peerBytes) {
+      @Setting(min = "1MiB", max = "4GiB") @Nullable Long peerBytes,
+      @Setting(min = "4", max = "1000000") @Nullable Integer redisConnections) {
 
     public Limits {
       InvalidSetting.unless(

@@ -6,6 +6,7 @@ import dev.flotilla.balancer.EtcdOptions;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.operator.LocalNodes;
+import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.net.Network;
 import dev.flotilla.server.Version;
@@ -85,6 +86,7 @@ public final class BalancerInstance implements AutoCloseable {
         FileLayout.of(config),
         http(config, config.balancer().listen(), credentials),
         etcd(config, credentials),
+        redis(config, credentials),
         Version.text(),
         GateLimits.of(
             (int) config.tuning().limits().keyBytes(),
@@ -123,6 +125,17 @@ public final class BalancerInstance implements AutoCloseable {
                 config.groupNamed(port.group()).id(),
                 config.scheme() + port.etcd().advertise()))
         .toList();
+  }
+
+  private static @Nullable RedisOptions redis(
+      ClusterConfig config, @Nullable Credentials credentials) {
+    ClusterConfig.Endpoint address = config.balancer().redis();
+    Integer connections = config.tuning().limits().redisConnections();
+    return address == null
+        ? null
+        : new RedisOptions(
+            http(config, address.listen(), credentials),
+            connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections);
   }
 
   @Override

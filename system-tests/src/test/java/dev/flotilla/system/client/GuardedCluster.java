@@ -57,6 +57,7 @@ final class GuardedCluster implements AutoCloseable {
         FileLayout.of(cluster.config),
         HttpOptions.of("127.0.0.1", 0, Duration.ZERO),
         List.of(),
+        null,
         "test",
         GateLimits.of(4_096, 1 << 20, TIMEOUT),
         RouterOptions.defaults(),

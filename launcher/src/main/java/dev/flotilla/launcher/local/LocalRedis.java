@@ -1,0 +1,59 @@
+package dev.flotilla.launcher.local;
+
+import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig.Endpoint;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The Redis port of a balancer of a local cluster. One that was asked for must be free. Otherwise
+ * it follows the HTTP port, and stays closed if it is taken, because many machines run Redis.
+ *
+ * @param config the cluster with the port that was chosen, or with none
+ * @param problem why the port stays closed; null if it is open or not wanted
+ */
+record LocalRedis(ClusterConfig config, @Nullable String problem) {
+  static final String KEY = "balancer.redis";
+
+  /**
+   * @throws dev.flotilla.launcher.exit.CommandFailure when a port that was asked for is taken
+   */
+  static LocalRedis choose(ClusterConfig config, Overrides overrides) {
+    Optional<Endpoint> usual = LocalLayout.redisBeside(config.balancer().listen().port());
+    if (config.balancer().redis() != null || overrides.sets(KEY) || usual.isEmpty()) {
+      requireFree(config);
+      return new LocalRedis(config, null);
+    }
+    HostPort address = usual.get().listen();
+    Optional<String> holder =
+        Preflight.allAddresses(config).entrySet().stream()
+            .filter(use -> use.getValue().port() == address.port())
+            .map(use -> "used for " + use.getKey())
+            .findFirst()
+            .or(() -> Preflight.holder(address));
+    return holder.isEmpty()
+        ? new LocalRedis(config.with(config.balancer().withRedis(usual.get())), null)
+        : new LocalRedis(
+            config,
+            "none, because port %d is %s; choose another with --set %s=HOST:PORT"
+                .formatted(address.port(), holder.get(), KEY));
+  }
+
+  /** The address to bind, by its key; empty without a port. */
+  static Map<String, HostPort> address(ClusterConfig config) {
+    Endpoint redis = config.balancer().redis();
+    return redis == null ? Map.of() : Map.of(KEY, redis.listen());
+  }
+
+  static void requireFree(ClusterConfig config) {
+    Preflight.requireProtected(config, address(config));
+    Preflight.requireFreePorts(
+        address(config),
+        "Choose another address with --set %s=HOST:PORT, or none with --set %s=".formatted(KEY, KEY));
+  }
+}

@@ -1,0 +1,267 @@
+package dev.flotilla.balancer.redis;
+
+import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandError;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * CLIENT and its subcommands, for the connections of this balancer. A user sees and closes its own
+ * connections. Seeing the others takes the level {@code OBSERVE}, and closing them {@code OPERATE}.
+ */
+final class ClientCommands {
+  private static final int MAX_NAME_BYTES = 1 << 10;
+  private static final CommandFlag[] PLAIN = {NOSCRIPT, LOADING, STALE};
+  private static final CommandFlag[] OF_OTHERS = {ADMIN, NOSCRIPT, LOADING, STALE};
+
+  private final RedisClients clients;
+
+  ClientCommands(RedisClients clients) {
+    this.clients = clients;
+  }
+
+  void register(LocalCommands local) {
+    local.table().group(CommandGroup.CONNECTION).container("CLIENT", "Manages connections.");
+    local.add(
+        "CLIENT|ID",
+        2,
+        "Returns the connection's id.",
+        (client, _) -> Reply.integer(client.id),
+        PLAIN);
+    local.add(
+        "CLIENT|GETNAME",
+        2,
+        "Returns the connection's name.",
+        (client, _) -> client.name.isEmpty() ? Reply.NULL : Reply.bulk(client.name),
+        PLAIN);
+    local.add(
+        "CLIENT|SETNAME connection-name",
+        3,
+        "Names the connection.",
+        ClientCommands::setName,
+        PLAIN);
+    local.add(
+        "CLIENT|SETINFO (LIB-NAME libname | LIB-VER libver)",
+        4,
+        "Names the client's library or its version.",
+        ClientCommands::setInfo,
+        PLAIN);
+    local.add(
+        "CLIENT|REPLY (ON | OFF | SKIP)",
+        3,
+        "Turns the connection's replies on or off, or leaves out the next one.",
+        ClientCommands::setReplies,
+        PLAIN);
+    local.add(
+        "CLIENT|INFO",
+        2,
+        "Describes the connection.",
+        (client, _) -> Reply.text(describe(client)),
+        PLAIN);
+    local.add(
+        "CLIENT|LIST [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)] [ID client-id [client-id ...]]",
+        -2,
+        "Describes the connections of this balancer.",
+        this::list,
+        OF_OTHERS);
+    local.add(
+        "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
+            + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)]",
+        -3,
+        "Closes connections of this balancer.",
+        this::kill,
+        OF_OTHERS);
+  }
+
+  static String clientName(ByteString word) {
+    return printable(word, "Client names");
+  }
+
+  /** Such text is a field of a line of CLIENT LIST. */
+  private static String printable(ByteString word, String what) {
+    if (word.size() > MAX_NAME_BYTES) {
+      throw new CommandError("ERR " + what + " cannot have more than " + MAX_NAME_BYTES + " bytes.");
+    }
+    for (int i = 0; i < word.size(); i++) {
+      if (word.byteAt(i) < '!' || word.byteAt(i) > '~') {
+        throw new CommandError(
+            "ERR " + what + " cannot contain spaces, newlines or special characters.");
+      }
+    }
+    return word.toStringUtf8();
+  }
+
+  private static Reply setName(RedisClient client, List<ByteString> words) {
+    client.name = clientName(words.get(2));
+    return Reply.OK;
+  }
+
+  private static Reply setInfo(RedisClient client, List<ByteString> words) {
+    switch (Arguments.keyword(words.get(2))) {
+      case "LIB-NAME" -> client.library = printable(words.get(3), "lib-name");
+      case "LIB-VER" -> client.libraryVersion = printable(words.get(3), "lib-ver");
+      default -> throw Errors.quoting("ERR Unrecognized option '", words.get(2), "'");
+    }
+    return Reply.OK;
+  }
+
+  private static Reply setReplies(RedisClient client, List<ByteString> words) {
+    switch (Arguments.keyword(words.get(2))) {
+      case "ON" -> client.setReplies(true);
+      case "OFF" -> client.setReplies(false);
+      case "SKIP" -> client.skipNextReply();
+      default -> throw Errors.syntax();
+    }
+    return Reply.OK;
+  }
+
+  private String describe(RedisClient client) {
+    long now = clients.host().nanoTime();
+    RedisConnection connection = client.connection();
+    int queued = client.session().queuedInMulti();
+    String flags = (queued >= 0 ? "x" : "") + (connection.isBlocked() ? "b" : "");
+    PortCommand last = client.lastCommand;
+    // Libraries parse these fields by name, and some fail if one of Redis's is missing.
+    return new StringJoiner(" ", "", "\n")
+        .add("id=" + client.id)
+        .add("addr=" + client.address())
+        .add("laddr=" + client.localAddress())
+        .add("fd=-1")
+        .add("name=" + client.name)
+        .add("age=" + TimeUnit.NANOSECONDS.toSeconds(now - client.connectedNanos))
+        .add("idle=" + TimeUnit.NANOSECONDS.toSeconds(now - client.usedNanos))
+        .add("flags=" + (flags.isEmpty() ? "N" : flags))
+        .add("db=" + client.session().database())
+        .add("sub=0 psub=0 ssub=0")
+        .add("multi=" + queued)
+        .add("qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0")
+        .add("omem=" + connection.unsentBytes())
+        .add("tot-mem=" + connection.memoryBytes())
+        .add("events=r")
+        .add("cmd=" + (last == null ? "NULL" : last.spec.name()))
+        .add("user=" + client.identity().user().replaceAll("\\s", "_"))
+        .add("redir=-1")
+        .add("resp=" + client.version().number())
+        .add("lib-name=" + client.library)
+        .add("lib-ver=" + client.libraryVersion)
+        .toString();
+  }
+
+  private Reply list(RedisClient caller, List<ByteString> words) {
+    Predicate<RedisClient> wanted = _ -> true;
+    if (words.size() == 4 && Arguments.is(words.get(2), "TYPE")) {
+      wanted = ofType(words.get(3));
+    } else if (words.size() > 3 && Arguments.is(words.get(2), "ID")) {
+      Set<Long> ids = new HashSet<>();
+      for (ByteString id : words.subList(3, words.size())) {
+        ids.add(Arguments.integer(id, "ERR Invalid client ID"));
+      }
+      wanted = client -> ids.contains(client.id);
+    } else if (words.size() > 2) {
+      throw Errors.syntax();
+    }
+    return Reply.text(
+        reachable(caller, Level.OBSERVE)
+            .filter(wanted)
+            .map(this::describe)
+            .collect(Collectors.joining()));
+  }
+
+  private Stream<RedisClient> reachable(RedisClient caller, Level forOthers) {
+    boolean all = caller.identity().has(forOthers);
+    return clients.list().stream()
+        .filter(client -> all || client.identity().isSameUser(caller.identity()));
+  }
+
+  private static Predicate<RedisClient> ofType(ByteString type) {
+    return switch (Arguments.keyword(type)) {
+      case "NORMAL" -> _ -> true;
+      case "MASTER", "SLAVE", "REPLICA", "PUBSUB" -> _ -> false;
+      default -> throw Errors.quoting("ERR Unknown client type '", type, "'");
+    };
+  }
+
+  private Reply kill(RedisClient caller, List<ByteString> words) {
+    if (words.size() > 3) {
+      return Reply.integer(kill(caller, filter(caller, words)));
+    }
+    String address = words.get(2).toStringUtf8();
+    return kill(caller, client -> client.address().equals(address)) == 0
+        ? Reply.error("ERR No such client")
+        : Reply.OK;
+  }
+
+  private static Predicate<RedisClient> filter(RedisClient caller, List<ByteString> words) {
+    if (words.size() % 2 != 0) {
+      throw Errors.syntax();
+    }
+    // As in Redis, the last of two equal options counts.
+    Map<String, Predicate<RedisClient>> filters = new HashMap<>();
+    filters.put("SKIPME", client -> client != caller);
+    for (int i = 2; i < words.size(); i += 2) {
+      String option = Arguments.keyword(words.get(i));
+      filters.put(option, filter(caller, option, words.get(i + 1)));
+    }
+    return client -> filters.values().stream().allMatch(filter -> filter.test(client));
+  }
+
+  private static Predicate<RedisClient> filter(RedisClient caller, String option, ByteString value) {
+    String text = value.toStringUtf8();
+    return switch (option) {
+      case "ID" -> {
+        long id =
+            Arguments.integer(value, 1, Long.MAX_VALUE, "ERR client-id should be greater than 0");
+        yield client -> client.id == id;
+      }
+      case "TYPE" -> ofType(value);
+      case "ADDR" -> client -> client.address().equals(text);
+      case "LADDR" -> client -> client.localAddress().equals(text);
+      case "USER" -> client -> client.identity().user().equals(text);
+      case "SKIPME" ->
+          switch (Arguments.keyword(value)) {
+            case "YES" -> client -> client != caller;
+            case "NO" -> _ -> true;
+            default -> throw Errors.syntax();
+          };
+      default -> throw Errors.syntax();
+    };
+  }
+
+  private int kill(RedisClient caller, Predicate<RedisClient> wanted) {
+    Permit permit = caller.identity().permit();
+    if (permit.audit().refuses()) {
+      throw new CommandError("TRYAGAIN the audit log cannot be written");
+    }
+    List<RedisClient> found = reachable(caller, Level.OPERATE).filter(wanted).toList();
+    for (RedisClient client : found) {
+      if (client == caller) {
+        client.quitAfterReply();
+      } else {
+        client.connection().close();
+      }
+    }
+    if (!found.isEmpty()) {
+      permit.audit().admin(permit.caller(), "redis client kill", "closed " + found.size());
+    }
+    return found.size();
+  }
+}

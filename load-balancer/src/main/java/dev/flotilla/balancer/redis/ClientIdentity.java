@@ -1,0 +1,171 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.http.CertificateCheck;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.engine.KeyRights;
+import dev.flotilla.redis.resp.Reply;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who a connection is: its certificate, or the token that it has sent. As on the other ports, a token
+ * counts only while authentication is enabled, and until then a port with TLS demands a certificate.
+ * Rights are looked up for each command, so a token that is revoked or expires ends at once.
+ */
+final class ClientIdentity {
+  static final String DEFAULT_USER = "default";
+
+  private static final Reply NO_AUTH = Reply.error("NOAUTH Authentication required.");
+  private static final Reply NO_CERTIFICATE =
+      Reply.error("NOAUTH show a client certificate; flotilla cert create makes one");
+  private static final Reply NO_RULES =
+      Reply.error("LOADING the balancer has not loaded the access rules yet");
+  private static final Reply WRONG_PASSWORD =
+      Reply.error("WRONGPASS invalid username-password pair or user is disabled.");
+  private static final Reply NO_PASSWORD =
+      Reply.error(
+          "ERR AUTH <password> called without any password configured for the default user. Are you"
+              + " sure your configuration is correct?");
+
+  private record GrantedKeys(Permissions granted) implements KeyRights {
+    @Override
+    public boolean mayRead(ByteString key) {
+      return granted.mayRead(key);
+    }
+
+    @Override
+    public boolean mayRead(KeyInterval keys) {
+      return granted.mayRead(keys);
+    }
+
+    @Override
+    public boolean mayWrite(ByteString key) {
+      return granted.mayWrite(key);
+    }
+
+    @Override
+    public boolean mayWrite(KeyInterval keys) {
+      return granted.mayWrite(keys);
+    }
+  }
+
+  private final Gate gate;
+  private final GateShare share;
+  private boolean lacksCertificate;
+  private @Nullable Principal certificate;
+  private @Nullable Principal token;
+
+  ClientIdentity(Gate gate, GateShare share, boolean tls) {
+    this.gate = gate;
+    this.share = share;
+    this.lacksCertificate = tls;
+  }
+
+  /** Takes the certificate, once the handshake is over. */
+  void inspect(@Nullable SSLSession session) {
+    lacksCertificate = !CertificateCheck.isCaller(session);
+    certificate = CertificateCheck.principal(session);
+  }
+
+  /** The permit of whoever the connection is under the present rules. */
+  @SuppressWarnings("ReferenceEquality") // the same login, not an equal one
+  Permit permit() {
+    Principal current = token == null || rules().isOpen() ? certificate : token;
+    if (current != share.permit().caller().principal()) {
+      share.handTo(current);
+    }
+    return share.permit();
+  }
+
+  private AccessRules rules() {
+    return gate.access().rules();
+  }
+
+  boolean isAuthenticated() {
+    return has(Level.USER);
+  }
+
+  boolean has(Level level) {
+    return !(lacksCertificate && rules().isOpen()) && permit().permissions().includes(level);
+  }
+
+  /** The answer to a command while it is not authenticated. */
+  Reply refusal() {
+    AccessRules rules = rules();
+    return !rules.isKnown() ? NO_RULES : rules.isOpen() ? NO_CERTIFICATE : NO_AUTH;
+  }
+
+  /** Whether a token is all that it lacks. */
+  boolean lacksToken() {
+    return !isAuthenticated() && refusal().equals(NO_AUTH);
+  }
+
+  KeyRights rights() {
+    Permissions granted = permit().permissions();
+    return granted == Permissions.ALL || granted == Permissions.NON_ADMIN
+        ? KeyRights.ALL
+        : new GrantedKeys(granted);
+  }
+
+  String user() {
+    Principal principal = permit().caller().principal();
+    return principal == null ? DEFAULT_USER : principal.user();
+  }
+
+  /** A connection that has not logged in is not the same as a user who is named like it. */
+  boolean isSameUser(ClientIdentity other) {
+    boolean anonymous = permit().caller().principal() == null;
+    return anonymous == (other.permit().caller().principal() == null)
+        && user().equals(other.user());
+  }
+
+  /** Completes when {@link #logIn} can decide; null = it can now. */
+  @Nullable CompletableFuture<Void> awaitKeys(ByteString password) {
+    return gate.access().awaitKeys(bearer(password));
+  }
+
+  /**
+   * Logs in with a token as the password. After a failure the connection is who it was.
+   *
+   * @param user the token's owner or {@code default}; null if the client has named none
+   * @return OK or an error
+   */
+  Reply logIn(@Nullable String user, ByteString password) {
+    AccessRules rules = rules();
+    if (!rules.isKnown() || (rules.isOpen() && lacksCertificate)) {
+      return refusal();
+    }
+    boolean anyOwner = user == null || user.equals(DEFAULT_USER);
+    Optional<Principal> owner =
+        gate.access()
+            .identify(rules, bearer(password))
+            .filter(principal -> anyOwner || principal.user().equals(user));
+    if (owner.isPresent()) {
+      token = owner.get(); // also while it does not count, so that enabling it interrupts nobody
+      return Reply.OK;
+    }
+    if (rules.isOpen() && anyOwner) {
+      return user == null ? NO_PASSWORD : Reply.OK; // as in a Redis without a password
+    }
+    gate.audit().logInRefused(permit().caller(), "unknown token");
+    return WRONG_PASSWORD;
+  }
+
+  private static String bearer(ByteString token) {
+    return "Bearer " + token.toStringUtf8();
+  }
+
+  /** Forgets the token. The certificate stays. */
+  void logOut() {
+    token = null;
+  }
+}

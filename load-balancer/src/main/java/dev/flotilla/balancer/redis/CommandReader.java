@@ -1,0 +1,108 @@
+package dev.flotilla.balancer.redis;
+
+import dev.flotilla.redis.resp.Decoded;
+import dev.flotilla.redis.resp.RespDecoder;
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The bytes that a connection has received and not yet turned into commands. */
+final class CommandReader {
+  /** More than a connection reads ahead, unless its client has hung up: Netty then reads all. */
+  private static final int READ_AHEAD_BYTES = 64 << 10;
+
+  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long NANOS_PER_BYTE = TimeUnit.SECONDS.toNanos(1) / (16 << 10);
+
+  private final RespDecoder decoder = new RespDecoder();
+  private final Queue<ByteBuf> buffers = new ArrayDeque<>(1);
+
+  /** What remains of the first buffer; null before its first byte. */
+  private @Nullable ByteBuffer unread;
+
+  private long bufferedBytes;
+
+  /** What has been decoded and not yet taken. */
+  private @Nullable Decoded next;
+
+  /** When the command that is arriving becomes too slow. */
+  private long deadlineNanos;
+
+  void add(ByteBuf bytes) {
+    bufferedBytes += bytes.readableBytes();
+    buffers.add(bytes);
+  }
+
+  /** Whether it needs more bytes to get any further. */
+  boolean isEmpty() {
+    return next == null && buffers.isEmpty();
+  }
+
+  boolean isInsideCommand() {
+    return decoder.isInsideCommand();
+  }
+
+  /** The memory of the command that is arriving, or has not been taken yet. */
+  long commandBytes() {
+    return next instanceof Decoded.Words words ? words.heapBytes() : decoder.heapBytes();
+  }
+
+  long backlogBytes() {
+    return Math.max(0, bufferedBytes - READ_AHEAD_BYTES);
+  }
+
+  @Nullable Decoded peek() {
+    return next;
+  }
+
+  void take() {
+    next = null;
+  }
+
+  /** Decodes up to the end of a command or of one buffer. It must not be empty. */
+  void decode(boolean authenticated, long nowNanos) {
+    ByteBuffer bytes = unread == null ? buffers.element().nioBuffer() : unread;
+    int before = bytes.remaining();
+    if (!decoder.isInsideCommand()) {
+      excuse(nowNanos);
+    }
+    decoder.setAuthenticated(authenticated);
+    next = decoder.next(bytes);
+    int taken = before - bytes.remaining();
+    bufferedBytes -= taken;
+    deadlineNanos += Math.min(taken * NANOS_PER_BYTE, nowNanos + GRACE_NANOS - deadlineNanos);
+    unread = bytes.hasRemaining() ? bytes : null;
+    if (unread == null) {
+      buffers.remove().release();
+    }
+  }
+
+  /** Drops the command that is arriving or has not been taken; false if that is impossible. */
+  boolean dropCommand() {
+    boolean whole = next != null;
+    next = null;
+    return whole || decoder.skipCommand();
+  }
+
+  /** Whether the command that is arriving has fallen ten seconds behind 16 KiB a second. */
+  boolean isTooSlow(long nowNanos) {
+    return decoder.isInsideCommand() && nowNanos - deadlineNanos > 0;
+  }
+
+  /** The time until now was not the client's fault. */
+  void excuse(long nowNanos) {
+    deadlineNanos = nowNanos + GRACE_NANOS;
+  }
+
+  void clear() {
+    buffers.forEach(ByteBuf::release);
+    buffers.clear();
+    unread = null;
+    bufferedBytes = 0;
+    next = null;
+    var _ = decoder.skipCommand();
+  }
+}

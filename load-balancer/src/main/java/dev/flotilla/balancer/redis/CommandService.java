@@ -1,0 +1,63 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.RedisCommands;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.engine.EngineEnvironment;
+import dev.flotilla.redis.engine.RedisEngine;
+import dev.flotilla.redis.engine.RedisSession;
+import dev.flotilla.redis.engine.SessionPeer;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** What runs the commands of all connections of a port. */
+final class CommandService {
+  private final RedisHost host;
+  private final CommandTable table;
+  private final RedisEngine engine;
+  private final Map<CommandSpec, PortCommand> commands = new IdentityHashMap<>();
+
+  CommandService(RedisHost host, RedisClients clients, Executor loop, Executor scripts, int port) {
+    this.host = host;
+    LocalCommands local = new LocalCommands(RedisCommands.builder());
+    ConnectionCommands.register(local);
+    new ClientCommands(clients).register(local);
+    new ServerSettings(host, clients, port).register(local);
+    new ServerInfo(host, clients, commands.values(), port).register(local);
+    table = local.table().build();
+    for (CommandSpec spec : table.all()) {
+      commands.put(spec, new PortCommand(spec, local.find(spec)));
+    }
+    engine =
+        new RedisEngine(
+            host.router(),
+            table,
+            new EngineEnvironment(host.environment(), System::currentTimeMillis, loop, scripts),
+            host.gate().limits().maxValueBytes(),
+            clients.metrics());
+  }
+
+  RedisHost host() {
+    return host;
+  }
+
+  RedisSession open(SessionPeer peer) {
+    return engine.open(peer);
+  }
+
+  /** Null for an unknown command. */
+  @Nullable PortCommand find(List<ByteString> words) {
+    CommandSpec spec = table.find(words);
+    return spec == null ? null : commands.get(spec);
+  }
+
+  /** For a command that the session has already found. */
+  PortCommand get(List<ByteString> words) {
+    return Objects.requireNonNull(find(words));
+  }
+}

@@ -1,0 +1,183 @@
+package dev.flotilla.balancer.redis;
+
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.NO_AUTH;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The commands with which a client opens, tests and ends its connection. */
+final class ConnectionCommands {
+  private static final Reply PONG = Reply.status("PONG");
+  private static final CommandFlag[] OPENING = {NOSCRIPT, LOADING, STALE, FAST, NO_AUTH};
+
+  private record Login(@Nullable String user, ByteString password) {}
+
+  private ConnectionCommands() {}
+
+  static void register(LocalCommands local) {
+    CommandTable.Builder table = local.table().group(CommandGroup.CONNECTION);
+    // The engine runs PING, ECHO and TIME, because scripts call them.
+    table.add(
+        "PING [message]",
+        -1,
+        KeyPositions.NONE,
+        "Returns PONG, or the message.",
+        (_, words) -> ping(words),
+        FAST);
+    table.add(
+        "ECHO message",
+        2,
+        KeyPositions.NONE,
+        "Returns the message.",
+        (_, words) -> Reply.bulk(words.get(1)),
+        LOADING,
+        STALE,
+        FAST);
+    local.addWaiting(
+        "AUTH [username] password",
+        -2,
+        "Authenticates the connection, with a token as the password.",
+        ConnectionCommands::auth,
+        OPENING);
+    local.addWaiting(
+        "HELLO [protover [AUTH username password] [SETNAME clientname]]",
+        -1,
+        "Chooses RESP2 or RESP3, and describes the server.",
+        ConnectionCommands::hello,
+        OPENING);
+    local.add("QUIT", -1, "Closes the connection.", (client, _) -> quit(client), OPENING);
+    local.add("RESET", 1, "Makes the connection like new.", (client, _) -> reset(client), OPENING);
+    table.group(CommandGroup.SERVER);
+    table.add(
+        "TIME",
+        1,
+        KeyPositions.NONE,
+        "Returns the time in seconds and microseconds.",
+        (context, _) -> time(context.now()),
+        LOADING,
+        STALE,
+        FAST);
+    table.container("ACL", "Tells who a connection is.");
+    local.add(
+        "ACL|WHOAMI",
+        2,
+        "Returns the connection's user.",
+        (client, _) -> Reply.bulk(client.identity().user()),
+        NOSCRIPT,
+        LOADING,
+        STALE);
+  }
+
+  private static Reply ping(List<ByteString> words) {
+    if (words.size() > 2) {
+      throw Errors.arity("ping");
+    }
+    return words.size() == 1 ? PONG : Reply.bulk(words.get(1));
+  }
+
+  private static Reply time(long millis) {
+    return Reply.array(
+        Reply.bulk(Integers.format(millis / 1_000)),
+        Reply.bulk(Integers.format(millis % 1_000 * 1_000)));
+  }
+
+  private static Reply quit(RedisClient client) {
+    client.quitAfterReply();
+    return Reply.OK;
+  }
+
+  private static Reply reset(RedisClient client) {
+    client.reset();
+    return Reply.status("RESET");
+  }
+
+  private static CompletableFuture<Reply> auth(RedisClient client, List<ByteString> words) {
+    if (words.size() > 3) {
+      throw Errors.syntax();
+    }
+    String user = words.size() == 3 ? words.get(1).toStringUtf8() : null;
+    return logIn(client, new Login(user, words.getLast()));
+  }
+
+  private static CompletableFuture<Reply> logIn(RedisClient client, Login login) {
+    ClientIdentity identity = client.identity();
+    CompletableFuture<Void> keys = identity.awaitKeys(login.password);
+    return keys == null
+        ? CompletableFuture.completedFuture(identity.logIn(login.user, login.password))
+        : keys.thenApplyAsync(
+            _ -> identity.logIn(login.user, login.password),
+            client.connection().channel().eventLoop());
+  }
+
+  private static CompletableFuture<Reply> hello(RedisClient client, List<ByteString> words) {
+    RespVersion version = words.size() == 1 ? client.version() : version(words.get(1));
+    Login login = null;
+    String name = client.name;
+    for (int i = 2; i < words.size(); ) {
+      if (Arguments.is(words.get(i), "AUTH") && i + 2 < words.size()) {
+        login = new Login(words.get(i + 1).toStringUtf8(), words.get(i + 2));
+        i += 3;
+      } else if (Arguments.is(words.get(i), "SETNAME") && i + 1 < words.size()) {
+        name = ClientCommands.clientName(words.get(i + 1));
+        i += 2;
+      } else {
+        throw Errors.quoting("ERR Syntax error in HELLO option '", words.get(i), "'");
+      }
+    }
+    String newName = name;
+    return (login == null ? CompletableFuture.completedFuture(Reply.OK) : logIn(client, login))
+        .thenApply(reply -> reply.equals(Reply.OK) ? greet(client, version, newName) : reply);
+  }
+
+  private static RespVersion version(ByteString word) {
+    long number = Arguments.integer(word, "ERR Protocol version is not an integer or out of range");
+    if (number != 2 && number != 3) {
+      throw new CommandError("NOPROTO unsupported protocol version");
+    }
+    return number == 2 ? RespVersion.RESP2 : RespVersion.RESP3;
+  }
+
+  private static Reply greet(RedisClient client, RespVersion version, String name) {
+    if (!client.identity().isAuthenticated()) {
+      return client.identity().lacksToken()
+          ? Reply.error(
+              "NOAUTH HELLO must be called with the client already authenticated, otherwise the"
+                  + " HELLO AUTH <user> <pass> option can be used to authenticate the client and"
+                  + " select the RESP protocol version at the same time")
+          : client.identity().refusal();
+    }
+    client.speak(version);
+    client.name = name;
+    return Reply.map(
+        List.of(
+            Reply.bulk("server"),
+            Reply.bulk("redis"),
+            Reply.bulk("version"),
+            Reply.bulk(ServerInfo.REDIS_VERSION),
+            Reply.bulk("proto"),
+            Reply.integer(version.number()),
+            Reply.bulk("id"),
+            Reply.integer(client.id),
+            Reply.bulk("mode"),
+            Reply.bulk("standalone"),
+            Reply.bulk("role"),
+            Reply.bulk("master"),
+            Reply.bulk("modules"),
+            Reply.EMPTY_ARRAY));
+  }
+}

@@ -1,0 +1,84 @@
+package dev.flotilla.balancer.redis;
+
+import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.gate.Caller;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.gate.RequestKind;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one connection holds in the gate: memory, and one place among the requests in flight. Like a
+ * small HTTP request, the first {@link Gate#SMALL_BYTES} need no reservation.
+ */
+final class GateShare {
+  /** Reservations change in steps of this size, so that most commands leave the gate's lock alone. */
+  private static final int STEP_BYTES = 16 << 10;
+
+  private final Gate gate;
+  private Permit permit;
+  private long reservedBytes;
+  private @Nullable RequestKind counted;
+  private boolean closed;
+
+  GateShare(Gate gate, String address) {
+    this.gate = gate;
+    this.permit = gate.uncounted(gate.connect(address));
+  }
+
+  Permit permit() {
+    return permit;
+  }
+
+  /** Becomes another caller's. That one holds nothing yet. */
+  void handTo(@Nullable Principal principal) {
+    if (!closed) {
+      Caller next = gate.connect(permit.caller().address(), principal);
+      release();
+      permit = gate.uncounted(next);
+    }
+  }
+
+  /** Reserves or releases, so that it holds so much; false without a change if there is no room. */
+  boolean tryHold(long bytes) {
+    long steps = Math.ceilDiv(Math.max(0, bytes - Gate.SMALL_BYTES), STEP_BYTES);
+    long missing = steps * STEP_BYTES - reservedBytes;
+    if (missing > 0 && !permit.bodies().tryAdd(missing)) {
+      return false;
+    }
+    if (missing < 0) {
+      permit.bodies().release(-missing);
+    }
+    reservedBytes += missing;
+    return true;
+  }
+
+  long heldBytes() {
+    return Gate.SMALL_BYTES + reservedBytes;
+  }
+
+  /** Returns false when too many of this kind are in flight. */
+  boolean countAs(RequestKind kind) {
+    if (counted != kind && permit.countAs(kind)) {
+      counted = kind;
+    }
+    return counted == kind;
+  }
+
+  void stopCounting() {
+    permit.stopCounting();
+    counted = null;
+  }
+
+  void close() {
+    closed = true;
+    release();
+  }
+
+  private void release() {
+    permit.close();
+    gate.disconnect(permit.caller());
+    reservedBytes = 0;
+    counted = null;
+  }
+}

@@ -1,0 +1,206 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.engine.KeyRights;
+import dev.flotilla.redis.engine.RedisSession;
+import dev.flotilla.redis.engine.SessionPeer;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.view.CommandError;
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One client as the engine and the connection's commands see it. Confined to the loop. */
+final class RedisClient implements SessionPeer {
+  private static final Logger log = LoggerFactory.getLogger(RedisClient.class);
+
+  final long id;
+  final long connectedNanos;
+
+  // What the client has said of itself; empty = nothing.
+  String name = "";
+  String library = "";
+  String libraryVersion = "";
+
+  long usedNanos;
+  @Nullable PortCommand lastCommand;
+
+  private final RedisConnection connection;
+  private final CommandService service;
+  private final ClientIdentity identity;
+  private final RedisSession session;
+  private RespVersion version = RespVersion.RESP2;
+  private boolean repliesOff;
+  private int repliesToSkip;
+  private boolean quitting;
+  private boolean sessionClosed;
+
+  RedisClient(
+      long id,
+      RedisConnection connection,
+      CommandService service,
+      ClientIdentity identity,
+      long nowNanos) {
+    this.id = id;
+    this.connection = connection;
+    this.service = service;
+    this.identity = identity;
+    this.connectedNanos = nowNanos;
+    this.usedNanos = nowNanos;
+    this.session = service.open(this);
+  }
+
+  RedisConnection connection() {
+    return connection;
+  }
+
+  ClientIdentity identity() {
+    return identity;
+  }
+
+  RedisSession session() {
+    return session;
+  }
+
+  RespVersion version() {
+    return version;
+  }
+
+  void speak(RespVersion next) {
+    version = next;
+  }
+
+  /** As in {@code 127.0.0.1:50312}. */
+  String address() {
+    return text(connection.channel().remoteAddress());
+  }
+
+  String localAddress() {
+    return text(connection.channel().localAddress());
+  }
+
+  private static String text(@Nullable SocketAddress address) {
+    return address instanceof InetSocketAddress socket ? NetUtil.toSocketAddressString(socket) : "?";
+  }
+
+  void used(@Nullable PortCommand command, long nowNanos) {
+    lastCommand = command;
+    usedNanos = nowNanos;
+  }
+
+  void setReplies(boolean on) {
+    repliesOff = !on;
+    repliesToSkip = 0;
+  }
+
+  /** Leaves out the replies to this command and to the next. */
+  void skipNextReply() {
+    repliesToSkip = 2;
+  }
+
+  /** The next reply is the last. */
+  void quitAfterReply() {
+    quitting = true;
+  }
+
+  /** Makes it like a new connection. */
+  void reset() {
+    session.reset();
+    identity.logOut();
+    version = RespVersion.RESP2;
+    name = "";
+    setReplies(true);
+  }
+
+  void closeSession() {
+    if (!sessionClosed) {
+      sessionClosed = true;
+      session.close();
+    }
+  }
+
+  // ---- the engine's side ----
+
+  @Override
+  public @Nullable Reply admit(List<ByteString> words) {
+    PortCommand command = service.get(words);
+    if (!identity.isAuthenticated()) {
+      return command.spec.has(CommandFlag.NO_AUTH) ? null : identity.refusal();
+    }
+    if (command.needsCluster && !service.host().hasLevel()) {
+      return service.host().levelError();
+    }
+    KvAnswer.Failed refused =
+        command.isOperation
+            ? identity
+                .permit()
+                .countCommand(command.auditName, command.writes, () -> storedKeys(command, words))
+            : null;
+    return refused == null ? null : Reply.error("TRYAGAIN " + refused.message());
+  }
+
+  /** The keys as roles and the other ports name them. */
+  private List<ByteString> storedKeys(PortCommand command, List<ByteString> words) {
+    ByteString prefix = ByteString.copyFromUtf8("redis/" + session.database() + "/");
+    return command.spec.keys(words).stream().map(prefix::concat).toList();
+  }
+
+  @Override
+  public KeyRights rights() {
+    return identity.rights();
+  }
+
+  @Override
+  public void denied(ByteString key, boolean write) {
+    Permit permit = identity.permit();
+    permit.audit().denied(permit.caller(), write ? "redis write" : "redis read", List.of(key));
+  }
+
+  @Override
+  public boolean isLocal(List<ByteString> words) {
+    return service.get(words).local != null;
+  }
+
+  @Override
+  public CompletableFuture<Reply> runLocal(List<ByteString> words) {
+    try {
+      return Objects.requireNonNull(service.get(words).local)
+          .run(this, words)
+          .exceptionally(failure -> error(Objects.requireNonNullElse(failure.getCause(), failure)));
+    } catch (RuntimeException e) {
+      return CompletableFuture.completedFuture(error(e));
+    }
+  }
+
+  private static Reply error(Throwable failure) {
+    if (failure instanceof CommandError error) {
+      return error.reply();
+    }
+    log.error("a Redis command failed unexpectedly", failure);
+    return Reply.error("ERR an unexpected error happened");
+  }
+
+  @Override
+  public void reply(Reply reply) {
+    boolean wanted = !repliesOff && repliesToSkip == 0;
+    repliesToSkip = Math.max(0, repliesToSkip - 1);
+    connection.answer(reply, wanted);
+    if (quitting) {
+      connection.quit();
+    }
+  }
+
+  /** Each reply has already asked for a write at the end of the loop's turn. */
+  @Override
+  public void flush() {}
+}

@@ -1,0 +1,37 @@
+package dev.flotilla.balancer.redis;
+
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.resp.Reply;
+import java.util.function.LongSupplier;
+
+/**
+ * What the port needs of its balancer.
+ *
+ * @param version Flotilla's
+ * @param keys the number of sharded keys in the cluster, as last seen; it must not wait
+ */
+public record RedisHost(
+    KvService router, RouterEnvironment environment, Gate gate, String version, LongSupplier keys) {
+
+  long nanoTime() {
+    return environment.ticker().nanoTime();
+  }
+
+  /** Whether the cluster stores what Redis's commands need. */
+  boolean hasLevel() {
+    return router.layout().level() >= Levels.V0_4;
+  }
+
+  /** Why commands cannot run without {@link #hasLevel}. */
+  Reply levelError() {
+    return router.groups().stream().allMatch(group -> group.leader() == null)
+        ? Reply.error("TRYAGAIN the balancer has not reached the cluster yet")
+        : Reply.error(
+            ("ERR the Redis port needs level %d, and the cluster is at level %d; once all processes"
+                    + " run release %s, run `flotilla upgrade finalize`")
+                .formatted(Levels.V0_4, router.layout().level(), Levels.release(Levels.V0_4)));
+  }
+}

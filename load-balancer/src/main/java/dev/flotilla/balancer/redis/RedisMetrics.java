@@ -1,0 +1,184 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.engine.EngineEvents;
+import dev.flotilla.redis.resp.Reply;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.DoubleStream;
+import org.jspecify.annotations.Nullable;
+
+/** The port's metrics. Commands are counted by their family, because there are some two hundred. */
+final class RedisMetrics implements EngineEvents {
+  private static final Duration[] BUCKETS =
+      DoubleStream.of(0.25, 0.5, 1, 2, 5, 10, 25, 50, 100, 250, 1_000, 5_000)
+          .mapToObj(millis -> Duration.ofNanos(Math.round(millis * 1e6)))
+          .toArray(Duration[]::new);
+
+  /** Scripts can invent the codes of errors. */
+  private static final int MAX_ERROR_CODES = 128;
+
+  private static final int MAX_CODE_LENGTH = 32;
+
+  /** Why the port has closed a connection. */
+  enum Dropped {
+    TOO_MANY,
+    PROTOCOL,
+    SLOW,
+    MEMORY,
+    UNAUTHENTICATED
+  }
+
+  private record Outcomes(Counter ok, Counter error) {}
+
+  final AtomicInteger connections = new AtomicInteger();
+  final Counter accepted;
+  final Counter hits;
+  final Counter misses;
+  final Counter conflicts;
+  final Counter batches;
+
+  /** For INFO, and confined to the loop. */
+  final SortedMap<String, Long> errors = new TreeMap<>();
+
+  int blocked;
+  long answered;
+  long failed;
+  long receivedBytes;
+  long sentBytes;
+
+  private final MeterRegistry registry;
+  private final Map<CommandGroup, Outcomes> families = new EnumMap<>(CommandGroup.class);
+  private final Outcomes unknown;
+  private final Map<Dropped, Counter> dropped = new EnumMap<>(Dropped.class);
+  private final Timer durations;
+  private final Counter runs;
+  private final Counter yields;
+  private final Counter splits;
+
+  RedisMetrics(MeterRegistry registry) {
+    this.registry = registry;
+    for (CommandGroup group : CommandGroup.values()) {
+      families.put(group, outcomes(group.redisName()));
+    }
+    unknown = outcomes("unknown");
+    for (Dropped reason : Dropped.values()) {
+      String text = reason.name().toLowerCase(Locale.ROOT);
+      dropped.put(
+          reason,
+          counter("dropped_connections", "Connections that the Redis port closed.", "reason", text));
+    }
+    Gauge.builder("flotilla_redis_connections", connections, AtomicInteger::get)
+        .description("Open connections of the Redis port.")
+        .register(registry);
+    durations =
+        Timer.builder("flotilla_redis_command_duration")
+            .description("From taking a Redis command to its reply, unless the command may block.")
+            .serviceLevelObjectives(BUCKETS)
+            .register(registry);
+    accepted = counter("accepted_connections", "Connections that the Redis port accepted.");
+    hits = counter("keyspace_hits", "Keys that reading Redis commands found.");
+    misses = counter("keyspace_misses", "Keys that reading Redis commands did not find.");
+    batches = counter("batches", "Batches of Redis commands that were answered.");
+    runs = counter("runs", "Runs of batches; one that finds an unread key is repeated.");
+    conflicts = counter("conflicts", "Batches that began again because a key had changed.");
+    yields = counter("yields", "Times that a batch waited for the claim of an older one.");
+    splits = counter("splits", "Batches that a group refused, and that were tried in pieces.");
+  }
+
+  private Outcomes outcomes(String family) {
+    String description = "Redis commands answered.";
+    return new Outcomes(
+        counter("commands", description, "family", family, "outcome", "ok"),
+        counter("commands", description, "family", family, "outcome", "error"));
+  }
+
+  private Counter counter(String name, String description, String... tags) {
+    return Counter.builder("flotilla_redis_" + name)
+        .description(description)
+        .tags(tags)
+        .register(registry);
+  }
+
+  /**
+   * @param command null if it is unknown, or was refused unread
+   */
+  void answered(@Nullable PortCommand command, Reply reply, long nanos) {
+    Outcomes outcomes =
+        command == null ? unknown : families.getOrDefault(command.spec.group(), unknown);
+    answered++;
+    if (reply instanceof Reply.Failure failure) {
+      outcomes.error.increment();
+      countError(failure.text());
+    } else {
+      outcomes.ok.increment();
+    }
+    if (command != null) {
+      command.calls++;
+      command.failedCalls += reply instanceof Reply.Failure ? 1 : 0;
+      if (!command.spec.has(CommandFlag.BLOCKING)) {
+        command.nanos += nanos;
+        durations.record(nanos, TimeUnit.NANOSECONDS);
+      }
+    }
+  }
+
+  private void countError(ByteString text) {
+    failed++;
+    int end = 0;
+    while (end < Math.min(text.size(), MAX_CODE_LENGTH) && isCapital(text.byteAt(end))) {
+      end++;
+    }
+    String code = text.substring(0, end).toStringUtf8();
+    boolean known = errors.size() < MAX_ERROR_CODES || errors.containsKey(code);
+    errors.merge(end > 0 && known ? code : "ERR", 1L, Long::sum);
+  }
+
+  private static boolean isCapital(byte letter) {
+    return letter >= 'A' && letter <= 'Z';
+  }
+
+  Counter dropped(Dropped reason) {
+    return Objects.requireNonNull(dropped.get(reason));
+  }
+
+  @Override
+  public void batchEnded(int commands, int batchRuns) {
+    batches.increment();
+    runs.increment(batchRuns);
+  }
+
+  @Override
+  public void conflict() {
+    conflicts.increment();
+  }
+
+  @Override
+  public void yielded() {
+    yields.increment();
+  }
+
+  @Override
+  public void batchSplit() {
+    splits.increment();
+  }
+
+  @Override
+  public void lookedUp(int found, int missed) {
+    hits.increment(found);
+    misses.increment(missed);
+  }
+}

@@ -1,0 +1,221 @@
+package dev.flotilla.balancer.redis;
+
+import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.tls.Credentials;
+import dev.flotilla.tls.TlsDetector;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Listens for Redis's clients. What runs their commands is loaded when the first one connects. */
+public final class RedisPort implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(RedisPort.class);
+
+  /** A connection that has stopped reading keeps one such buffer. */
+  private static final int MAX_READ_BYTES = 16 << 10;
+
+  /** With the system's default, finding a dead peer takes two hours. */
+  private static final int KEEP_ALIVE_SECONDS = 60;
+
+  private static final Duration CHECK_PAUSE = Duration.ofSeconds(1);
+
+  private final RedisOptions options;
+  private final RedisHost host;
+  private final EventLoop loop;
+  private final RedisClients clients;
+  private final @Nullable SslContext tls;
+  private final ExecutorService scripts = scriptThreads();
+  private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private final PeriodicTask checks = Tasks.PROCESS.named("redis-connections");
+  private final Channel listener;
+  private final ScheduledFuture<?> checking;
+
+  /** Null until the first connection. Confined to the loop. */
+  private @Nullable CommandService service;
+
+  private RedisPort(RedisOptions options, RedisHost host, EventLoop loop, MeterRegistry registry)
+      throws IOException {
+    this.options = options;
+    this.host = host;
+    this.loop = loop;
+    this.clients = new RedisClients(options, host, loop, new RedisMetrics(registry));
+    Credentials credentials = options.listen().credentials();
+    this.tls = credentials == null ? null : credentials.forPublicServer("redis");
+    this.listener = bind();
+    if (credentials != null) {
+      credentials.onCheck(() -> channels.forEach(credentials::closeIfInvalid));
+    }
+    long pause = CHECK_PAUSE.toNanos();
+    this.checking =
+        loop.scheduleWithFixedDelay(
+            () -> checks.run(clients::check), pause, pause, TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Binds and serves.
+   *
+   * @throws IOException when the address cannot be bound; the message names it
+   */
+  public static RedisPort start(
+      RedisOptions options, RedisHost host, Network network, MeterRegistry registry)
+      throws IOException {
+    return new RedisPort(options, host, network.nextLoop(), registry);
+  }
+
+  private Channel bind() throws IOException {
+    HttpOptions listen = options.listen();
+    ChannelFuture bound =
+        new ServerBootstrap()
+            .group(loop)
+            .channel(
+                Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .option(ChannelOption.SO_BACKLOG, 1_024)
+            .handler(new AwaitCommands())
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.SO_KEEPALIVE, true)
+            // A client may end its side after its commands, as nc does, and still read the replies.
+            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+            .childOption(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new AdaptiveRecvByteBufAllocator(64, 1_024, MAX_READ_BYTES))
+            .childHandler(
+                new ChannelInitializer<>() {
+                  @Override
+                  protected void initChannel(Channel channel) {
+                    accept(channel);
+                  }
+                })
+            .bind(new InetSocketAddress(listen.host(), listen.port()))
+            .awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      throw new IOException(
+          "cannot listen on " + listen.host() + ":" + listen.port(), bound.cause());
+    }
+    return bound.channel();
+  }
+
+  /**
+   * Holds back the first connections until the commands are loaded. That happens on another thread,
+   * because other ports and nodes may share the loop.
+   */
+  private final class AwaitCommands extends ChannelInboundHandlerAdapter {
+    private @Nullable CompletableFuture<CommandService> loading;
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object accepted) {
+      if (service != null) {
+        context.fireChannelRead(accepted);
+        return;
+      }
+      context.channel().config().setAutoRead(false);
+      if (loading == null) {
+        int port = ((InetSocketAddress) context.channel().localAddress()).getPort();
+        loading =
+            CompletableFuture.supplyAsync(
+                () -> new CommandService(host, clients, loop, scripts, port), scripts);
+      }
+      var _ =
+          loading.whenCompleteAsync(
+              (loaded, failure) -> {
+                if (failure != null) {
+                  log.error("event=redis-failed the commands cannot be loaded", failure);
+                }
+                service = loaded;
+                pass(context, (Channel) accepted);
+              },
+              loop);
+    }
+
+    private void pass(ChannelHandlerContext context, Channel accepted) {
+      if (context.channel().isOpen()) {
+        context.fireChannelRead(accepted);
+        context.channel().config().setAutoRead(true);
+      } else {
+        accepted.unsafe().closeForcibly(); // it has no loop yet
+      }
+    }
+  }
+
+  private void accept(Channel channel) {
+    CommandService loaded = service;
+    if (loaded == null || clients.isStopping()) {
+      channel.close();
+    } else if (clients.admit(channel)) {
+      channels.add(channel);
+      channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
+      if (tls != null) {
+        channel.pipeline().addLast(new TlsDetector(tls));
+      }
+      channel.pipeline().addLast(new RedisConnection(channel, clients, loaded, tls != null));
+    }
+  }
+
+  /** Two at least, so that one long script delays no other. A thread ends when it is idle. */
+  private static ExecutorService scriptThreads() {
+    int threads = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 2, 4);
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(4_096),
+            Thread.ofPlatform().name("redis-script-", 1).daemon().stackSize(4 << 20).factory());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  public int port() {
+    return ((InetSocketAddress) listener.localAddress()).getPort();
+  }
+
+  /** Applies the limits on time now, and waits until it has. */
+  void check() {
+    loop.submit(clients::check).syncUninterruptibly();
+  }
+
+  /** Takes no more commands, answers those that it has taken, and closes the connections. */
+  @Override
+  public void close() {
+    listener.close().awaitUninterruptibly();
+    var _ = Network.execute(loop, clients::stop);
+    channels
+        .newCloseFuture()
+        .awaitUninterruptibly(options.listen().drain().toNanos(), TimeUnit.NANOSECONDS);
+    channels.close();
+    checking.cancel(false);
+    checks.close();
+    scripts.shutdownNow();
+  }
+}

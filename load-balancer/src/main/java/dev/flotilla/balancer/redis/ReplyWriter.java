@@ -1,0 +1,114 @@
+package dev.flotilla.balancer.redis;
+
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespEncoder;
+import dev.flotilla.redis.resp.RespVersion;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import java.nio.ByteBuffer;
+
+/** Sends a connection's replies. The socket gets one chunk at a time, so the rest is not copied. */
+final class ReplyWriter implements ChannelFutureListener {
+  private static final int CHUNK_BYTES = 64 << 10;
+
+  /** Then other connections get a turn. */
+  private static final int CHUNKS_PER_TURN = 16;
+
+  private final Channel channel;
+  private final RedisClients clients;
+  private final Runnable whenReady;
+  private final RespEncoder encoder = new RespEncoder();
+
+  /** The size of the chunk that the socket has not taken yet. */
+  private int sendingBytes;
+
+  private boolean writing;
+  private long progressNanos;
+
+  /**
+   * @param whenReady asks for another {@link #write}
+   */
+  ReplyWriter(Channel channel, RedisClients clients, Runnable whenReady) {
+    this.channel = channel;
+    this.clients = clients;
+    this.whenReady = whenReady;
+  }
+
+  /** Returns the reply's size in memory. One that would never fit is replaced by an error. */
+  long add(RespVersion version, Reply reply, long nowNanos) {
+    if (isEmpty()) {
+      excuse(nowNanos);
+    }
+    long maxBytes = clients.spare().maxBytes();
+    long bytes = encoder.add(version, reply);
+    if (bytes > maxBytes) {
+      encoder.removeLast();
+      encoder.add(version, tooLarge(maxBytes));
+    }
+    return bytes;
+  }
+
+  private static Reply tooLarge(long maxBytes) {
+    return Reply.error(
+        "ERR the command has run, but its reply takes more than "
+            + maxBytes
+            + " bytes; ask for less at a time");
+  }
+
+  boolean isEmpty() {
+    return sendingBytes == 0 && encoder.isEmpty();
+  }
+
+  long heapBytes() {
+    return encoder.heapBytes() + sendingBytes;
+  }
+
+  void write() {
+    writing = true;
+    for (int i = 0; i < CHUNKS_PER_TURN && canWrite(); i++) {
+      int size = (int) Math.min(CHUNK_BYTES, encoder.heapBytes() + RespEncoder.MIN_ROOM_BYTES);
+      ByteBuf chunk = channel.alloc().ioBuffer(size);
+      ByteBuffer view = chunk.internalNioBuffer(0, size);
+      encoder.fill(view);
+      sendingBytes = size - view.remaining();
+      clients.metrics().sentBytes += sendingBytes;
+      channel.writeAndFlush(chunk.writerIndex(sendingBytes)).addListener(this);
+    }
+    writing = false;
+    if (canWrite()) {
+      whenReady.run();
+    }
+  }
+
+  private boolean canWrite() {
+    return sendingBytes == 0 && !encoder.isEmpty();
+  }
+
+  @Override
+  public void operationComplete(ChannelFuture sent) {
+    sendingBytes = 0;
+    if (!sent.isSuccess()) {
+      clear();
+      channel.close();
+    } else if (!writing) {
+      excuse(clients.host().nanoTime());
+      whenReady.run();
+    }
+  }
+
+  /** For how long the client has left its replies unread. */
+  long stalledNanos(long nowNanos) {
+    return isEmpty() ? 0 : nowNanos - progressNanos;
+  }
+
+  /** The client is still busy with its side of the exchange. */
+  void excuse(long nowNanos) {
+    progressNanos = nowNanos;
+  }
+
+  void clear() {
+    encoder.clear();
+  }
+}

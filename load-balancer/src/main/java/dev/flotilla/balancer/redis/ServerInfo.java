@@ -1,0 +1,194 @@
+package dev.flotilla.balancer.redis;
+
+import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.resp.Reply;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/**
+ * INFO. It answers from memory, because some libraries wait for it at each connection. Its figures
+ * are this balancer's, except for the number of keys.
+ */
+final class ServerInfo {
+  /** The release of Redis whose commands these are. Libraries choose their features by it. */
+  static final String REDIS_VERSION = "7.0.15";
+
+  private static final String UNITS = "BKMGT";
+
+  private record Section(String title, boolean isDefault, BiConsumer<RedisClient, Lines> fields) {}
+
+  private static final class Lines {
+    final StringBuilder text = new StringBuilder();
+
+    Lines add(String field, Object value) {
+      text.append(field).append(':').append(value).append("\r\n");
+      return this;
+    }
+  }
+
+  private final RedisHost host;
+  private final RedisClients clients;
+  private final RedisMetrics metrics;
+  private final Collection<PortCommand> commands;
+  private final int port;
+  private final String runId;
+  private final List<Section> sections =
+      List.of(
+          new Section("Server", true, (_, out) -> server(out)),
+          new Section("Clients", true, (_, out) -> clients(out)),
+          new Section("Memory", true, (_, out) -> memory(out)),
+          new Section("Persistence", true, (_, out) -> persistence(out)),
+          new Section("Stats", true, (_, out) -> stats(out)),
+          new Section("Replication", true, (_, out) -> replication(out)),
+          new Section("CPU", true, (_, _) -> {}),
+          new Section("Modules", true, (_, _) -> {}),
+          new Section("Commandstats", false, (_, out) -> commandStats(out)),
+          new Section("Errorstats", true, (_, out) -> errorStats(out)),
+          new Section("Cluster", true, (_, out) -> out.add("cluster_enabled", 0)),
+          new Section("Keyspace", true, this::keyspace));
+
+  /** The most that INFO has seen. */
+  private long peakBytes;
+
+  ServerInfo(RedisHost host, RedisClients clients, Collection<PortCommand> commands, int port) {
+    this.host = host;
+    this.clients = clients;
+    this.metrics = clients.metrics();
+    this.commands = commands;
+    this.port = port;
+    byte[] id = new byte[20];
+    host.environment().random().nextBytes(id);
+    this.runId = HexFormat.of().formatHex(id);
+  }
+
+  void register(LocalCommands local) {
+    local.table().group(CommandGroup.SERVER);
+    local.add(
+        "INFO [section [section ...]]", -1, "Describes this balancer.", this::info, LOADING, STALE);
+  }
+
+  private Reply info(RedisClient client, List<ByteString> words) {
+    Set<String> asked = words.stream().skip(1).map(Arguments::keyword).collect(Collectors.toSet());
+    boolean all = asked.contains("ALL") || asked.contains("EVERYTHING");
+    boolean defaults = asked.isEmpty() || asked.contains("DEFAULT");
+    Lines out = new Lines();
+    for (Section section : sections) {
+      if (all
+          || (defaults && section.isDefault)
+          || asked.contains(section.title.toUpperCase(Locale.ROOT))) {
+        out.text.append(out.text.isEmpty() ? "# " : "\r\n# ").append(section.title).append("\r\n");
+        section.fields.accept(client, out);
+      }
+    }
+    return Reply.text(out.text.toString());
+  }
+
+  private void server(Lines out) {
+    Duration uptime = Duration.ofNanos(clients.uptimeNanos());
+    out.add("redis_version", REDIS_VERSION)
+        .add("flotilla_version", host.version())
+        .add("redis_mode", "standalone")
+        .add("os", System.getProperty("os.name") + " " + System.getProperty("os.arch"))
+        .add("arch_bits", 64)
+        .add("process_id", ProcessHandle.current().pid())
+        .add("run_id", runId)
+        .add("tcp_port", port)
+        .add("server_time_usec", System.currentTimeMillis() * 1_000)
+        .add("uptime_in_seconds", uptime.toSeconds())
+        .add("uptime_in_days", uptime.toDays());
+  }
+
+  private void clients(Lines out) {
+    out.add("connected_clients", metrics.connections.get())
+        .add("maxclients", clients.maxConnections())
+        .add("blocked_clients", metrics.blocked);
+  }
+
+  private void memory(Lines out) {
+    long used = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+    peakBytes = Math.max(peakBytes, used);
+    out.add("used_memory", used)
+        .add("used_memory_human", human(used))
+        .add("used_memory_peak", peakBytes)
+        .add("used_memory_peak_human", human(peakBytes))
+        .add("maxmemory", 0)
+        .add("maxmemory_human", human(0))
+        .add("maxmemory_policy", "noeviction");
+  }
+
+  /** As in {@code 1.50M}. */
+  private static String human(long bytes) {
+    int unit = Math.min(UNITS.length() - 1, (63 - Long.numberOfLeadingZeros(bytes | 1)) / 10);
+    return unit == 0
+        ? bytes + "B"
+        : String.format(
+            Locale.ROOT, "%.2f%c", bytes / (double) (1L << (10 * unit)), UNITS.charAt(unit));
+  }
+
+  private static void persistence(Lines out) {
+    out.add("loading", 0)
+        .add("async_loading", 0)
+        .add("rdb_bgsave_in_progress", 0)
+        .add("aof_enabled", 1)
+        .add("aof_rewrite_in_progress", 0);
+  }
+
+  private void stats(Lines out) {
+    out.add("total_connections_received", (long) metrics.accepted.count())
+        .add("total_commands_processed", metrics.answered)
+        .add("total_net_input_bytes", metrics.receivedBytes)
+        .add("total_net_output_bytes", metrics.sentBytes)
+        .add("rejected_connections", (long) metrics.dropped(RedisMetrics.Dropped.TOO_MANY).count())
+        .add("evicted_keys", 0)
+        .add("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count())
+        .add("keyspace_hits", (long) metrics.hits.count())
+        .add("keyspace_misses", (long) metrics.misses.count())
+        .add("total_error_replies", metrics.failed)
+        .add("flotilla_batches", (long) metrics.batches.count())
+        .add("flotilla_conflicts", (long) metrics.conflicts.count());
+  }
+
+  private static void replication(Lines out) {
+    out.add("role", "master").add("connected_slaves", 0).add("master_repl_offset", 0);
+  }
+
+  private void commandStats(Lines out) {
+    commands.stream()
+        .filter(command -> command.calls > 0)
+        .sorted(Comparator.comparing(command -> command.spec.name()))
+        .forEach(command ->
+            out.add(
+                "cmdstat_" + command.spec.name(),
+                String.format(
+                    Locale.ROOT,
+                    "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=0,failed_calls=%d",
+                    command.calls,
+                    command.nanos / 1_000,
+                    command.nanos / 1e3 / command.calls,
+                    command.failedCalls)));
+  }
+
+  private void errorStats(Lines out) {
+    metrics.errors.forEach((code, count) -> out.add("errorstat_" + code, "count=" + count));
+  }
+
+  /** The number includes the keys of other users, so it takes the level of the cluster's status. */
+  private void keyspace(RedisClient client, Lines out) {
+    long keys = client.identity().has(Level.OBSERVE) ? host.keys().getAsLong() : 0;
+    if (keys > 0) {
+      out.add("db0", "keys=" + keys + ",expires=0,avg_ttl=0");
+    }
+  }
+}

@@ -1,0 +1,91 @@
+package dev.flotilla.balancer.redis;
+
+import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** CONFIG GET and WAIT, which describe in Redis's terms how the cluster keeps its data. */
+final class ServerSettings {
+  private final RedisHost host;
+  private final SortedMap<String, String> settings = new TreeMap<>();
+
+  ServerSettings(RedisHost host, RedisClients clients, int port) {
+    this.host = host;
+    settings.put("appendfsync", "always");
+    settings.put("appendonly", "yes");
+    settings.put("cluster-enabled", "no");
+    settings.put("databases", Integer.toString(CommandContext.DATABASES));
+    settings.put("maxclients", Integer.toString(clients.maxConnections()));
+    settings.put("maxmemory", "0");
+    settings.put("maxmemory-policy", "noeviction");
+    settings.put("notify-keyspace-events", "Egx");
+    settings.put("port", Integer.toString(port));
+    settings.put("proto-max-bulk-len", Integer.toString(host.gate().limits().maxValueBytes()));
+    settings.put("save", "");
+    settings.put("timeout", "0");
+  }
+
+  void register(LocalCommands local) {
+    local.table().group(CommandGroup.SERVER).container("CONFIG", "Reads settings.");
+    local.add(
+        "CONFIG|GET parameter [parameter ...]",
+        -3,
+        "Returns the settings that libraries ask for.",
+        (_, words) -> get(words.subList(2, words.size())),
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE);
+    local.table().group(CommandGroup.GENERIC);
+    local.add(
+        "WAIT numreplicas timeout",
+        3,
+        "Returns at once how many followers have each answered write, at least.",
+        (_, words) -> replicas(words),
+        NOSCRIPT);
+  }
+
+  private Reply get(List<ByteString> patterns) {
+    SortedMap<String, String> found = new TreeMap<>();
+    for (ByteString pattern : patterns) {
+      Glob glob = Glob.of(ByteString.copyFromUtf8(pattern.toStringUtf8().toLowerCase(Locale.ROOT)));
+      settings.forEach((name, value) -> {
+        if (glob.matches(ByteString.copyFromUtf8(name))) {
+          found.put(name, value);
+        }
+      });
+    }
+    List<Reply> items = new ArrayList<>();
+    found.forEach((name, value) -> items.addAll(List.of(Reply.bulk(name), Reply.bulk(value))));
+    return Reply.map(items);
+  }
+
+  /** A write is answered once a majority has it, and nothing is known of the other voters. */
+  private Reply replicas(List<ByteString> words) {
+    var _ = Arguments.integer(words.get(1));
+    if (Arguments.integer(words.get(2), "ERR timeout is not an integer or out of range") < 0) {
+      throw new CommandError("ERR timeout is negative");
+    }
+    return Reply.integer(
+        host.router().groups().stream()
+            .filter(group -> group.kind() == GroupKind.KV)
+            .mapToLong(group -> group.members().stream().filter(GroupView.Member::voter).count() / 2)
+            .min()
+            .orElse(0));
+  }
+}

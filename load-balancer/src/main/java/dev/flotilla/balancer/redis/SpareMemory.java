@@ -1,0 +1,67 @@
+package dev.flotilla.balancer.redis;
+
+import dev.flotilla.balancer.gate.GateLimits;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the memory that connections use beyond what the gate has granted them. Confined to the
+ * loop. There are two such uses:
+ *
+ * <ul>
+ *   <li>A reply has arrived, and cannot be dropped. When these exceed the limit, the connections
+ *       with the most are closed.
+ *   <li>Many large commands have each arrived in part, and wait for each other's memory. One at a
+ *       time may then finish without the gate.
+ * </ul>
+ */
+final class SpareMemory {
+  /** Fits the largest command after the largest MULTI. */
+  private static final long MIN_BYTES = 32 << 20;
+
+  private final long maxBytes;
+  private final Map<RedisConnection, Long> overdrafts = new LinkedHashMap<>();
+  private long usedBytes;
+  private @Nullable RedisConnection borrower;
+
+  SpareMemory(GateLimits limits) {
+    this.maxBytes = Math.max(MIN_BYTES, limits.maxMemoryBytes() / 2);
+  }
+
+  long maxBytes() {
+    return maxBytes;
+  }
+
+  /** Records what a connection uses beyond its reservation. This may close it, or others. */
+  void setOverdraft(RedisConnection connection, long bytes) {
+    Long before = bytes > 0 ? overdrafts.put(connection, bytes) : overdrafts.remove(connection);
+    usedBytes += bytes - (before == null ? 0 : before);
+    while (usedBytes > maxBytes) {
+      RedisConnection largest =
+          Collections.max(overdrafts.entrySet(), Map.Entry.comparingByValue()).getKey();
+      usedBytes -= Objects.requireNonNull(overdrafts.remove(largest));
+      largest.drop(RedisMetrics.Dropped.MEMORY);
+    }
+  }
+
+  /** Makes this the connection that may finish its command, unless another one is. */
+  boolean tryBorrow(RedisConnection connection) {
+    if (borrower == null) {
+      borrower = connection;
+    }
+    return isBorrower(connection);
+  }
+
+  boolean isBorrower(RedisConnection connection) {
+    return borrower == connection;
+  }
+
+  void stopBorrowing(RedisConnection connection) {
+    if (isBorrower(connection)) {
+      borrower = null;
+    }
+  }
+}
