@@ -200,6 +200,10 @@ public final class RedisPort implements AutoCloseable {
     return ((InetSocketAddress) listener.localAddress()).getPort();
   }
 
+  RedisClients clients() {
+    return clients;
+  }
+
   /** Applies the limits on time now, and waits until it has. */
   void check() {
     loop.submit(clients::check).syncUninterruptibly();

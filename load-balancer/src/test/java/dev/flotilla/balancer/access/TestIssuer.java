@@ -58,9 +58,13 @@ public final class TestIssuer implements AutoCloseable {
 
   /** With the roles of {@link TestAccess}, named by the claim {@code scope}. */
   public AccessControl access(int operationsPerSecond) {
+    return access(operationsPerSecond, InstantSource.system());
+  }
+
+  public AccessControl access(int operationsPerSecond, InstantSource clock) {
     JwtOptions options = new JwtOptions(NAME, "db", uri, "scope", operationsPerSecond);
     return new AccessControl(
-        new TestAccess(), new JwtVerifier(options, keys, InstantSource.system()));
+        new TestAccess(), new JwtVerifier(options, keys, clock));
   }
 
   public void rotate() {

@@ -1,0 +1,154 @@
+package dev.flotilla.balancer.redis;
+
+import static dev.flotilla.testing.RespSocket.CLOSED;
+import static org.assertj.core.api.Assertions.assertThat;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.testing.RespSocket;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class ConnectionCommandsTest {
+  private final TestRedisPort port = new TestRedisPort();
+  private RespSocket client;
+
+  @BeforeEach
+  void connect() throws IOException {
+    client = port.connect();
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    port.close();
+  }
+
+  @Test
+  void simpleCommandsNeedNoGroup() throws IOException {
+    assertThat(client.write("ping\r\n").read()).isEqualTo("+PONG");
+    assertThat(client.call("PING a")).isEqualTo("$1 a");
+    assertThat(client.call("PING a b")).isEqualTo("-ERR wrong number of arguments for 'ping' command");
+    assertThat(client.call("ECHO ab")).isEqualTo("$2 ab");
+    assertThat(client.call("TIME")).matches("\\*2 \\$10 \\d+ \\$\\d \\d+");
+    assertThat(client.call("ACL WHOAMI")).isEqualTo("$7 default");
+    assertThat(client.call("WAIT 4 0")).as("a majority of five, less the leader").isEqualTo(":2");
+    assertThat(client.call("WAIT 1 -1")).isEqualTo("-ERR timeout is negative");
+    assertThat(client.call("MONITOR")).startsWith("-ERR unknown command 'MONITOR'");
+    assertThat(port.requests).isEmpty();
+  }
+
+  @Test
+  void helloChangesTheProtocolBetweenTwoRepliesOfAPipeline() throws IOException {
+    client.write("client getname\r\nhello 3\r\nclient getname\r\nhello 2 setname me\r\nhello\r\n");
+    assertThat(client.read()).isEqualTo("$-1");
+    assertThat(client.read())
+        .isEqualTo(
+            "%7 $6 server $5 redis $7 version $6 7.0.15 $5 proto :3 $2 id :1 $4 mode $10 standalone"
+                + " $4 role $6 master $7 modules *0");
+    assertThat(client.read()).isEqualTo("_");
+    assertThat(client.read()).startsWith("*14 ").isEqualTo(client.read());
+    assertThat(client.call("CLIENT GETNAME")).isEqualTo("$2 me");
+  }
+
+  @Test
+  void aFailedHelloChangesNothing() throws IOException {
+    assertThat(client.call("HELLO 4")).isEqualTo("-NOPROTO unsupported protocol version");
+    assertThat(client.call("HELLO x")).startsWith("-ERR Protocol version is not an integer");
+    assertThat(client.call("HELLO 3 SETNAME a AUTH b"))
+        .isEqualTo("-ERR Syntax error in HELLO option 'AUTH'");
+    assertThat(client.call("HELLO 3 SETNAME a AUTH b c")).startsWith("-WRONGPASS");
+    assertThat(client.call("CLIENT GETNAME")).isEqualTo("$-1");
+  }
+
+  @Test
+  void resetMakesTheConnectionLikeNew() throws IOException {
+    client.call("HELLO 3 SETNAME me");
+    client.call("SELECT 3");
+    client.call("MULTI");
+    assertThat(client.call("RESET")).isEqualTo("+RESET");
+    assertThat(client.call("CLIENT INFO"))
+        .startsWith("$")
+        .contains(" name= ", " flags=N db=0 ", " multi=-1 ", " cmd=client|info ", " resp=2 ");
+  }
+
+  @Test
+  void nothingRunsAfterQuit() throws IOException {
+    assertThat(client.write("ping\r\nquit\r\nset a b\r\n").readAll()).containsExactly("+PONG", "+OK");
+    assertThat(port.requests).isEmpty();
+  }
+
+  @Test
+  void theConnectionsCommandsRunInAMulti() throws IOException {
+    client.write("multi\r\nclient setname a\r\nping\r\nclient getname\r\nexec\r\nquit\r\n");
+    assertThat(client.readAll())
+        .containsExactly("+OK", "+QUEUED", "+QUEUED", "+QUEUED", "*3 +OK +PONG $1 a", "+OK");
+  }
+
+  @Test
+  void repliesCanBeTurnedOffOrSkipped() throws IOException {
+    client.write("client reply off\necho a\nclient reply on\nclient reply skip\necho b\necho c\n");
+    assertThat(client.write("quit\n").readAll()).containsExactly("+OK", "$1 c", "+OK");
+  }
+
+  @Test
+  void clientsAreListedAndKilled() throws IOException {
+    RespSocket other = port.connect();
+    String id = other.call("CLIENT ID").substring(1);
+    assertThat(other.call("CLIENT SETNAME a\nb")).contains("cannot contain spaces");
+    assertThat(other.call("CLIENT SETNAME " + "a".repeat(2_000))).contains("more than 1024 bytes");
+    assertThat(other.call("CLIENT SETNAME worker")).isEqualTo("+OK");
+    assertThat(other.call("CLIENT SETINFO lib-name redis-py")).isEqualTo("+OK");
+    port.pass(3);
+    assertThat(client.call("CLIENT LIST TYPE normal").lines()).hasSize(2);
+    assertThat(client.call("CLIENT LIST ID " + id))
+        .contains(" name=worker age=3 idle=3 ", " lib-name=redis-py ")
+        .containsOnlyOnce("\n");
+    assertThat(client.call("CLIENT KILL 127.0.0.1:1")).isEqualTo("-ERR No such client");
+    assertThat(client.call("CLIENT KILL ID 0")).contains("greater than 0");
+    assertThat(client.call("CLIENT KILL TYPE normal")).isEqualTo(":1");
+    assertThat(other.read()).isEqualTo(CLOSED);
+    assertThat(client.call("CLIENT KILL 127.0.0.1:" + client.socket().getLocalPort()))
+        .isEqualTo("+OK");
+    assertThat(client.read()).isEqualTo(CLOSED);
+  }
+
+  @Test
+  void settingsAreReadButNeverPretendedToBeSet() throws IOException {
+    assertThat(client.call("CONFIG GET SAVE maxmemory* save"))
+        .isEqualTo("*6 $9 maxmemory $1 0 $16 maxmemory-policy $10 noeviction $4 save $0 ");
+    assertThat(client.call("CONFIG GET dir")).isEqualTo("*0");
+    assertThat(client.call("CONFIG SET maxmemory 1")).startsWith("-ERR unknown subcommand 'SET'");
+  }
+
+  @Test
+  void infoAndMetricsCountCommands() throws IOException {
+    client.call("GET a");
+    client.call("GET");
+    assertThat(client.call("INFO"))
+        .contains("redis_version:7.0.15\r\n", "maxmemory_policy:noeviction\r\n", "loading:0\r\n")
+        .contains("connected_clients:1\r\n", "total_commands_processed:2\r\n", "role:master\r\n")
+        .contains("keyspace_misses:1\r\n", "errorstat_ERR:count=1\r\n", "db0:keys=42,")
+        .containsPattern("used_memory_human:\\d+\\.\\d\\d[MG]\r\n")
+        .doesNotContain("cmdstat_");
+    assertThat(client.call("INFO all")).containsPattern("cmdstat_get:calls=2,.*failed_calls=1");
+    assertThat(client.call("INFO Cluster nothing")).isEqualTo("$30 # Cluster\r\ncluster_enabled:0\r\n");
+    for (String outcome : List.of("ok", "error")) {
+      String[] tags = {"family", "string", "outcome", outcome};
+      assertThat(port.registry.counter("flotilla_redis_commands", tags).count()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void belowLevelFiveCommandsSayWhatToDo() throws IOException {
+    port.level = Levels.V0_4 - 1;
+    port.pass(5); // until then the balancer may yet learn of a higher level
+    assertThat(client.call("PING")).isEqualTo("+PONG");
+    assertThat(client.call("SET a b"))
+        .startsWith("-ERR the Redis port needs level 5, and the cluster is at level 4")
+        .contains("flotilla upgrade finalize");
+    assertThat(port.requests).isEmpty();
+    port.level = Levels.V0_4;
+    assertThat(client.call("SET a b")).isEqualTo("+OK");
+  }
+}

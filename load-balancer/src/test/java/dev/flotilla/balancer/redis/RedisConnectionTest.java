@@ -1,0 +1,297 @@
+package dev.flotilla.balancer.redis;
+
+import static dev.flotilla.balancer.redis.TestRedisPort.await;
+import static dev.flotilla.testing.RespSocket.CLOSED;
+import static dev.flotilla.testing.RespSocket.command;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.testing.RespSocket;
+import java.io.IOException;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Clients that send too much, too slowly or nonsense, that do not read, and that leave. */
+final class RedisConnectionTest {
+  private static final String MEBIBYTE = "v".repeat(1 << 20);
+
+  private final TestRedisPort port = new TestRedisPort();
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+  @AfterEach
+  void allIsGivenBack() throws Exception {
+    port.close();
+    threads.close();
+    assertThat(port.gate().memoryBytes()).isZero();
+    assertThat(port.gauge("flotilla_balancer_in_flight")).isZero();
+    assertThat(port.gauge("flotilla_balancer_waiting")).isZero();
+    assertThat(port.gauge("flotilla_redis_connections")).isZero();
+  }
+
+  /** A client whose socket takes few unread bytes. */
+  private RespSocket narrow() throws IOException {
+    Socket socket = new Socket();
+    socket.setReceiveBufferSize(32 << 10);
+    return port.connect(socket);
+  }
+
+  /** Returns once the port has read all that was sent before. */
+  private void awaitReceived(RespSocket asking, long bytes) {
+    Pattern field = Pattern.compile("total_net_input_bytes:(\\d+)");
+    AtomicLong asked = new AtomicLong();
+    await(() -> {
+      Matcher found = field.matcher(asking.call("INFO stats"));
+      long own = asked.addAndGet(command("INFO", "stats").length());
+      return found.find() && Long.parseLong(found.group(1)) - own >= bytes;
+    });
+  }
+
+  /** Takes the gate's memory, as the caller's other requests would. */
+  private Permit fillTheGate() throws IOException {
+    port.port();
+    Permit permit = port.gate().uncounted(port.gate().connect("127.0.0.1"));
+    assertThat(permit.bodies().tryAdd(32 << 20)).isTrue();
+    return permit;
+  }
+
+  @Test
+  void aClientThatEndsItsSideStillGetsItsReplies() throws IOException {
+    RespSocket client = port.connect().write("ping\r\nget a\r\nunfinished");
+    client.socket().shutdownOutput();
+    assertThat(client.readAll()).containsExactly("+PONG", "$-1");
+  }
+
+  @Test
+  void aProtocolErrorComesAfterTheEarlierReplies() throws IOException {
+    RespSocket client = port.connect().write("get slow\r\n*1\r\nx" + "y".repeat(100_000));
+    await(() -> port.dropped("protocol") == 1);
+    port.slow.complete(new KvAnswer.Absent(1, 1));
+    assertThat(client.readAll()).containsExactly("$-1", "-ERR Protocol error: expected '$', got 'x'");
+  }
+
+  @Test
+  void aBrowserCannotSendCommands() throws IOException {
+    assertThat(port.connect().write("POST / HTTP/1.1\r\nHost: a\r\n\r\nset a b\r\n").readAll())
+        .isEmpty();
+    assertThat(port.requests).isEmpty();
+  }
+
+  @Test
+  void anOversizedCommandIsRefusedBeforeItArrivesAndSpoilsAMulti() throws IOException {
+    RespSocket client = port.connect();
+    client.call("MULTI");
+    assertThat(client.write("*2\r\n$4\r\necho\r\n$" + (9 << 20) + "\r\n").read())
+        .isEqualTo("-ERR a command may have at most 8388608 bytes");
+    client.write(MEBIBYTE.repeat(9) + "\r\n");
+    assertThat(client.call("EXEC")).startsWith("-EXECABORT");
+  }
+
+  @Test
+  void aSlowCommandIsEndedAndAnIdleConnectionIsNot() throws IOException {
+    RespSocket idle = port.connect();
+    String beginning = "*2\r\n$4\r\necho\r\n$1000000\r\nabc";
+    RespSocket slow = port.connect().write(beginning);
+    awaitReceived(idle, beginning.length());
+    assertThat(port.gate().memoryBytes()).as("for the announced length").isZero();
+    port.pass(9);
+    assertThat(port.dropped("slow")).isZero();
+    slow.write("d");
+    port.pass(2);
+    assertThat(slow.readAll()).containsExactly("-ERR Protocol error: the command arrived too slowly");
+    port.pass(100);
+    assertThat(idle.call("PING")).isEqualTo("+PONG");
+  }
+
+  @Test
+  void aWholePipelineMayBeWrittenBeforeAnyReplyIsRead() throws IOException {
+    String value = "v".repeat(10_000);
+    RespSocket client = narrow();
+    for (int i = 0; i < 2_000; i++) {
+      client.write(command("ECHO", i + value));
+    }
+    for (int i = 0; i < 2_000; i++) {
+      assertThat(client.read()).endsWith(" " + i + value);
+    }
+  }
+
+  @Test
+  void aClientThatNeverReadsIsStoppedAndThenDroppedWhileOthersGoOn() throws IOException {
+    RespSocket deaf = narrow();
+    Future<?> writing =
+        threads.submit(() -> {
+          for (int i = 0; i < 2_000; i++) {
+            deaf.write(command("ECHO", "v".repeat(100_000)));
+          }
+          return null;
+        });
+    await(() -> port.gate().memoryBytes() > 31 << 20);
+    assertThat(port.connect().call("SET a b")).isEqualTo("+OK");
+    await(() -> {
+      port.pass(1);
+      return port.dropped("slow") == 1;
+    });
+    assertThatThrownBy(writing::get).hasCauseInstanceOf(IOException.class);
+    assertThat(port.dropped("memory")).isZero();
+    assertThat(port.gate().memoryBytes()).isZero();
+  }
+
+  @Test
+  void repliesBeyondAllMemoryCloseTheConnectionThatHasThem() throws IOException {
+    RespSocket deaf = narrow();
+    deaf.call("PING");
+    RespSocket other = port.connect();
+    Reply message = Reply.bulk(MEBIBYTE);
+    port.onConnection(connection -> IntStream.range(0, 80).forEach(_ -> connection.push(message)));
+    await(() -> port.dropped("memory") == 1);
+    assertThat(other.call("PING")).isEqualTo("+PONG");
+  }
+
+  @Test
+  void aReplyThatCouldNeverFitBecomesAnError() throws IOException {
+    RespSocket client = port.connect();
+    client.call("HELLO 3");
+    port.onConnection(connection -> {
+      connection.push(Reply.array(Collections.nCopies(40, Reply.bulk(MEBIBYTE))));
+      connection.push(new Reply.Push(List.of(Reply.ONE)));
+    });
+    assertThat(client.read()).startsWith("-ERR the command has run, but its reply takes more than");
+    assertThat(client.read()).isEqualTo(">1 :1");
+  }
+
+  @Test
+  void largeCommandsThatHaveEachArrivedInPartAllFinish() throws Exception {
+    String whole = command("CLIENT", "SETNAME", MEBIBYTE);
+    int cut = whole.length() / 2;
+    List<RespSocket> clients = new ArrayList<>();
+    try (Permit others = fillTheGate()) {
+      others.bodies().release(4 << 20);
+      List<Future<RespSocket>> halves = new ArrayList<>();
+      for (int i = 0; i < 12; i++) {
+        RespSocket client = port.connect();
+        halves.add(threads.submit(() -> client.write(whole.substring(0, cut))));
+        clients.add(client);
+      }
+      await(() -> port.gate().memoryBytes() > 31 << 20);
+      List<Future<String>> replies = new ArrayList<>();
+      for (Future<RespSocket> half : halves) {
+        replies.add(threads.submit(() -> half.get().write(whole.substring(cut)).read()));
+      }
+      for (Future<String> reply : replies) {
+        assertThat(reply.get()).startsWith("-ERR Client names");
+      }
+    }
+    assertThat(clients.getFirst().call("PING")).isEqualTo("+PONG");
+  }
+
+  @Test
+  void aCommandThatGetsNoMemoryInTimeIsRefusedAndTheNextOneServed() throws Exception {
+    try (Permit _ = fillTheGate()) {
+      // A MULTI that keeps what it has borrowed.
+      RespSocket borrower = port.connect();
+      borrower.call("MULTI");
+      assertThat(borrower.call("ECHO " + "v".repeat(100_000))).isEqualTo("+QUEUED");
+      RespSocket client = port.connect();
+      Future<String> reply = threads.submit(() -> client.call("ECHO " + "v".repeat(100_000)));
+      await(() -> {
+        port.pass(1);
+        return reply.isDone();
+      });
+      assertThat(reply.get()).isEqualTo("-TRYAGAIN the balancer has no memory for the command");
+      assertThat(client.call("PING")).isEqualTo("+PONG");
+    }
+  }
+
+  @Test
+  void theQueueOfAMultiIsCountedUntilItEnds() throws IOException {
+    RespSocket client = port.connect();
+    client.call("MULTI");
+    client.call("ECHO " + MEBIBYTE);
+    client.call("ECHO " + MEBIBYTE);
+    client.call("PING");
+    assertThat(port.gate().memoryBytes()).isGreaterThan(2_000_000);
+    client.call("DISCARD");
+    await(() -> port.gate().memoryBytes() == 0);
+  }
+
+  @Test
+  void beyondTheOperationsInFlightACommandWaitsAndIsThenRefused() throws Exception {
+    port.maxOperations = 4;
+    RespSocket first = port.connect().write("get slow\r\n");
+    await(() -> port.gauge("flotilla_balancer_in_flight") == 1);
+    RespSocket second = port.connect();
+    assertThat(second.call("PING")).isEqualTo("+PONG");
+    Future<String> refused = threads.submit(() -> second.call("GET a"));
+    await(() -> {
+      port.pass(1);
+      return refused.isDone();
+    });
+    assertThat(refused.get()).isEqualTo("-TRYAGAIN too many operations are in flight");
+    second.write("get a\r\n");
+    port.slow.complete(new KvAnswer.Absent(1, 1));
+    assertThat(List.of(first.read(), second.read())).containsExactly("$-1", "$-1");
+  }
+
+  @Test
+  void anAddressHasAQuarterOfTheConnections() throws IOException {
+    port.maxConnections = 4;
+    RespSocket first = port.connect();
+    first.call("PING");
+    assertThat(port.connect().readAll()).containsExactly("-ERR max number of clients reached");
+    first.close();
+    await(() -> port.gauge("flotilla_redis_connections") == 0);
+    assertThat(port.connect().call("PING")).isEqualTo("+PONG");
+  }
+
+  @Test
+  void aTrustedProxyMayHaveAll() throws IOException {
+    port.maxConnections = 4;
+    port.proxies = Set.of("127.0.0.1");
+    for (int i = 0; i < 4; i++) {
+      assertThat(port.connect().call("PING")).isEqualTo("+PONG");
+    }
+    assertThat(port.connect().readAll()).containsExactly("-ERR max number of clients reached");
+  }
+
+  @Test
+  void aStopAnswersWhatItHasTakenAndTakesNoMore() throws Exception {
+    RespSocket idle = port.connect();
+    RespSocket busy = port.connect().write("get slow\r\n");
+    await(() -> port.requests.size() == 1);
+    Future<?> stop = threads.submit(port.port()::close);
+    assertThat(idle.read()).isEqualTo(CLOSED);
+    port.pass(1); // the stop has reached every connection
+    busy.write("set a b\r\n");
+    port.slow.complete(new KvAnswer.Absent(1, 1));
+    assertThat(busy.readAll()).containsExactly("$-1");
+    busy.close();
+    stop.get();
+    assertThat(port.requests).hasSize(1);
+  }
+
+  @Test
+  void aBlockedCommandCountsAsWaitingAndEndsWithItsClient() throws IOException {
+    RespSocket client = port.connect().write("get slow\r\n");
+    await(() -> port.requests.size() == 1);
+    port.onConnection(connection -> connection.setBlocked(true));
+    assertThat(port.gauge("flotilla_balancer_waiting")).isEqualTo(1);
+    assertThat(port.gauge("flotilla_balancer_in_flight")).isZero();
+    RespSocket other = port.connect();
+    assertThat(other.call("INFO clients")).contains("blocked_clients:1");
+    client.close();
+    await(() -> other.call("INFO clients").contains("blocked_clients:0"));
+  }
+}

@@ -1,0 +1,171 @@
+package dev.flotilla.balancer.redis;
+
+import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.testing.RespSocket;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+
+/**
+ * A Redis port on loopback, whose clock the test moves. Behind it is no cluster: every key is
+ * absent, and a read of {@code slow} waits for the test.
+ */
+final class TestRedisPort implements AutoCloseable {
+  final MeterRegistry registry = new SimpleMeterRegistry();
+  final List<String> audit = new CopyOnWriteArrayList<>();
+  final List<KvRequest> requests = new CopyOnWriteArrayList<>();
+  final CompletableFuture<KvAnswer> slow = new CompletableFuture<>();
+
+  // Settings, which count until the first connection.
+  AccessControl access = new AccessControl(AccessSource.OPEN, null);
+  AuditTrail.Options auditing = AuditTrail.Options.DEFAULT;
+  int maxOperations = 64;
+  int maxConnections = 400;
+  Set<String> proxies = Set.of();
+
+  volatile int level = Levels.NEWEST;
+
+  private final AtomicLong nanos = new AtomicLong();
+  private final Network network = new Network(1);
+  private final Deque<AutoCloseable> open = new ArrayDeque<>();
+  private Gate gate;
+  private RedisPort port;
+
+  private final class Cluster extends NoGroups {
+    @Override
+    public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+      requests.add(request);
+      if (request instanceof KvRequest.Read read) {
+        return read.key().toStringUtf8().endsWith("/slow")
+            ? slow
+            : CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));
+      }
+      return CompletableFuture.completedFuture(new KvAnswer.Written(1, 1, 1, false));
+    }
+
+    @Override
+    public List<GroupView> groups() {
+      List<GroupView.Member> members =
+          IntStream.rangeClosed(1, 5).mapToObj(id -> new GroupView.Member(id, "n:" + id)).toList();
+      return List.of(
+          new GroupView(1, "g1", GroupKind.KV, new GroupView.Leader(1, 1), 1, 1, members));
+    }
+
+    @Override
+    public Layout layout() {
+      return new Layout("test", layout.slots(), layout.groups(), level, true);
+    }
+
+    private final Layout layout = super.layout();
+  }
+
+  RedisPort port() throws IOException {
+    if (port == null) {
+      AuditTrail trail = new AuditTrail(auditing, audit::add, registry);
+      ThreadTimer timer = new ThreadTimer("test-timer");
+      open.push(trail);
+      open.push(timer::close);
+      // The least memory: 32 MiB in the gate, and as much to spare.
+      GateLimits limits = new GateLimits(4_096, 1 << 20, maxOperations, 1, Duration.ofSeconds(5));
+      Cluster cluster = new Cluster();
+      gate = new Gate(cluster, limits, access, trail, registry);
+      RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));
+      HttpOptions listen =
+          new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), null);
+      port =
+          RedisPort.start(
+              new RedisOptions(listen, maxConnections),
+              new RedisHost(cluster, environment, gate, "test", () -> 42),
+              network,
+              registry);
+      open.push(port);
+    }
+    return port;
+  }
+
+  Gate gate() {
+    return gate;
+  }
+
+  RespSocket connect() throws IOException {
+    return connect(new Socket());
+  }
+
+  RespSocket connect(Socket socket) throws IOException {
+    RespSocket client = new RespSocket(socket, port().port());
+    open.push(client);
+    return client;
+  }
+
+  /** Moves the clock, with a check of the connections after each second. */
+  void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+      port.check();
+    }
+  }
+
+  /** Acts on the oldest connection, as the engine would. */
+  void onConnection(Consumer<RedisConnection> action) {
+    network
+        .nextLoop()
+        .submit(() -> action.accept(port.clients().list().getFirst().connection()))
+        .syncUninterruptibly();
+  }
+
+  double dropped(String reason) {
+    return registry.counter("flotilla_redis_dropped_connections", "reason", reason).count();
+  }
+
+  double gauge(String name) {
+    return registry.get(name).gauge().value();
+  }
+
+  static void await(Callable<Boolean> condition) {
+    Awaitility.await()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(2))
+        .atMost(Duration.ofSeconds(30))
+        .until(condition);
+  }
+
+  @Override
+  public void close() throws Exception {
+    slow.complete(new KvAnswer.Absent(1, 1));
+    for (AutoCloseable each : open) {
+      each.close();
+    }
+    network.close();
+  }
+}
