@@ -45,7 +45,6 @@ final class PortCommand {
     this.needsCluster =
         local == null
             && spec.group() != CommandGroup.CONNECTION
-            && !name.equals("time")
             && !name.startsWith("command");
     this.isOperation = needsCluster && (watches || spec.group() != CommandGroup.TRANSACTIONS);
     this.writes =

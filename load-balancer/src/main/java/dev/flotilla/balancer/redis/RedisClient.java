@@ -5,6 +5,7 @@ import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.engine.KeyRights;
+import dev.flotilla.redis.engine.RedisKeys;
 import dev.flotilla.redis.engine.RedisSession;
 import dev.flotilla.redis.engine.SessionPeer;
 import dev.flotilla.redis.resp.Reply;
@@ -151,8 +152,8 @@ final class RedisClient implements SessionPeer {
 
   /** The keys as roles and the other ports name them. */
   private List<ByteString> storedKeys(PortCommand command, List<ByteString> words) {
-    ByteString prefix = ByteString.copyFromUtf8("redis/" + session.database() + "/");
-    return command.spec.keys(words).stream().map(prefix::concat).toList();
+    int database = session.database();
+    return command.spec.keys(words).stream().map(key -> RedisKeys.of(database, key)).toList();
   }
 
   @Override

@@ -117,7 +117,7 @@ final class RedisAccessTest {
       issuer.rotate();
       RespSocket client = port.connect();
       client.write("auth " + issuer.token("bob", "reader") + "\r\nacl whoami\r\n");
-      assertThat(List.of(client.read(), client.read())).containsExactly("+OK", "$3 bob");
+      assertThat(List.of(client.read(), client.read())).containsExactly("+OK", "$7 jwt:bob");
       now.set(now.get().plus(Duration.ofHours(2)));
       assertThat(client.call("PING")).isEqualTo(NO_AUTH);
     }

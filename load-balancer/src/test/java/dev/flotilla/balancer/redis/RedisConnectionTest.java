@@ -70,9 +70,9 @@ final class RedisConnectionTest {
 
   @Test
   void aClientThatEndsItsSideStillGetsItsReplies() throws IOException {
-    RespSocket client = port.connect().write("ping\r\nget a\r\nunfinished");
+    RespSocket client = port.connect().write("client id\r\nget a\r\nunfinished");
     client.socket().shutdownOutput();
-    assertThat(client.readAll()).containsExactly("+PONG", "$-1");
+    assertThat(client.readAll()).containsExactly(":1", "$-1");
   }
 
   @Test

@@ -150,6 +150,7 @@ public final class RespDecoder {
     }
     int bytes = end - in.position();
     if (bytes > MAX_LINE_BYTES - pieceBytes) {
+      in.position(end);
       return malformed("too big inline request");
     }
     append(in, bytes, MAX_LINE_BYTES);

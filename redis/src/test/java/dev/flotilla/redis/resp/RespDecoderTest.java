@@ -94,7 +94,8 @@ final class RespDecoderTest {
   @Test
   void anEndlessLineIsRefused() {
     assertThat(decode("a".repeat(RespDecoder.MAX_LINE_BYTES))).isEmpty();
-    assertThat(decode("a")).containsExactly("closes: ERR Protocol error: too big inline request");
+    assertThat(describe(decoder.next(ByteBuffer.wrap(new byte[1]))))
+        .isEqualTo("closes: ERR Protocol error: too big inline request");
     assertThat(decoder.heapBytes()).isZero();
   }
 

@@ -78,6 +78,7 @@ final class SecureRedisPortTest {
       Awaitility.await().atMost(PATIENCE).until(() -> shop.call("GET a"), "$-1"::equals);
       String large = "v".repeat(1 << 20);
       assertThat(shop.call("SET a " + large)).isEqualTo("+OK");
+      assertThat(shop.call("TIME")).matches("\\*2 \\$10 \\d+ \\$\\d \\d+");
       assertThat(shop.call("ACL WHOAMI")).isEqualTo("$4 shop");
 
       assertThat(RootToken.createMissing(config)).isEmpty();
