@@ -18,7 +18,8 @@ public final class FreePorts {
   public static int base() {
     for (int attempt = 0; attempt < 100; attempt++) {
       int base = ThreadLocalRandom.current().nextInt(12_000, 32_000);
-      boolean free = isFree(base) && isFree(base - ETCD_BELOW_BASE) && isFree(base - REDIS_BELOW_BASE);
+      boolean free =
+          isFree(base) && isFree(base - ETCD_BELOW_BASE) && isFree(base - REDIS_BELOW_BASE);
       for (int i = 0; free && i < NODES; i++) {
         free = isFree(base + 1 + i) && isFree(base - GRPC_BELOW_BASE + i);
       }

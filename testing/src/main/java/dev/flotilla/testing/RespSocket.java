@@ -1,6 +1,7 @@
 package dev.flotilla.testing;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -11,7 +12,9 @@ import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A client of Redis's protocol that shows replies as they were sent, with a blank for each CRLF. */
+/**
+ * A client of Redis's protocol that shows replies as they were sent, with a blank for each CRLF.
+ */
 public final class RespSocket implements AutoCloseable {
   /** What {@link #read} returns once the server has closed the connection. */
   public static final String CLOSED = "(closed)";

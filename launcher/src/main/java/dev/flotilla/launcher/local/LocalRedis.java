@@ -54,6 +54,7 @@ record LocalRedis(ClusterConfig config, @Nullable String problem) {
     Preflight.requireProtected(config, address(config));
     Preflight.requireFreePorts(
         address(config),
-        "Choose another address with --set %s=HOST:PORT, or none with --set %s=".formatted(KEY, KEY));
+        "Choose another address with --set %s=HOST:PORT, or none with --set %s="
+            .formatted(KEY, KEY));
   }
 }

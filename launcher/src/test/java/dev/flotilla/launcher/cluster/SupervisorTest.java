@@ -24,7 +24,8 @@ class SupervisorTest {
     CommandRun run = new CommandRun();
     StopSignals signals = new StopSignals();
 
-    try (Supervisor supervisor = new Supervisor(directory, config, run.terminal, signals, ProcessFile.PortProblems.NONE)) {
+    try (Supervisor supervisor =
+        new Supervisor(directory, config, run.terminal, signals, ProcessFile.PortProblems.NONE)) {
       supervisor.start(new Supervisor.Commands("false", List.of(), List.of()));
       assertThat(signals.await()).isEqualTo(Supervisor.ALL_ENDED);
       assertThat(supervisor.hasChildEnded()).isTrue();

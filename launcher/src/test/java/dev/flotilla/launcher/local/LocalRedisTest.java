@@ -2,6 +2,7 @@ package dev.flotilla.launcher.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.HostPort;
@@ -66,8 +67,8 @@ final class LocalRedisTest {
 
   @Test
   void itLeavesLoopbackOnlyWithTls() {
-    assertThatThrownBy(() ->
-            choose("balancer.redis.listen=0.0.0.0:" + usual, "balancer.redis.advertise=h:1"))
+    assertThatThrownBy(
+            () -> choose("balancer.redis.listen=0.0.0.0:" + usual, "balancer.redis.advertise=h:1"))
         .hasMessageContaining("in plain text");
   }
 }

@@ -39,7 +39,9 @@ class ReadyScreenTest {
   void aMissingPortIsExplainedUnlessNobodyWantedIt() {
     assertThat(shown(new BalancerEntry(1, "h:8080", null, "none, because", null, null)))
         .contains("etcd:      none, because");
-    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, null))).doesNotContain("etcd").doesNotContain("Redis");
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, null)))
+        .doesNotContain("etcd")
+        .doesNotContain("Redis");
     assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, "none, because")))
         .contains("Redis:     none, because");
   }

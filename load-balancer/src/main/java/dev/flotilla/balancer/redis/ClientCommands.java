@@ -4,6 +4,7 @@ import static dev.flotilla.redis.command.CommandFlag.ADMIN;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Permit;
@@ -99,7 +100,8 @@ final class ClientCommands {
   /** Such text is a field of a line of CLIENT LIST. */
   private static String printable(ByteString word, String what) {
     if (word.size() > MAX_NAME_BYTES) {
-      throw new CommandError("ERR " + what + " cannot have more than " + MAX_NAME_BYTES + " bytes.");
+      throw new CommandError(
+          "ERR " + what + " cannot have more than " + MAX_NAME_BYTES + " bytes.");
     }
     for (int i = 0; i < word.size(); i++) {
       if (word.byteAt(i) < '!' || word.byteAt(i) > '~') {
@@ -224,7 +226,8 @@ final class ClientCommands {
     return client -> filters.values().stream().allMatch(filter -> filter.test(client));
   }
 
-  private static Predicate<RedisClient> filter(RedisClient caller, String option, ByteString value) {
+  private static Predicate<RedisClient> filter(
+      RedisClient caller, String option, ByteString value) {
     String text = value.toStringUtf8();
     return switch (option) {
       case "ID" -> {

@@ -17,9 +17,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a connection is: its certificate, or the token that it has sent. As on the other ports, a token
- * counts only while authentication is enabled, and until then a port with TLS demands a certificate.
- * Rights are looked up for each command, so a token that is revoked or expires ends at once.
+ * Who a connection is: its certificate, or the token that it has sent. As on the other ports, a
+ * token counts only while authentication is enabled, and until then a port with TLS demands a
+ * certificate. Rights are looked up for each command, so a token that is revoked or expires ends at
+ * once.
  */
 final class ClientIdentity {
   static final String DEFAULT_USER = "default";

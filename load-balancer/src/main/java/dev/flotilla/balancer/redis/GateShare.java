@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  * small HTTP request, the first {@link Gate#SMALL_BYTES} need no reservation.
  */
 final class GateShare {
-  /** Reservations change in steps of this size, so that most commands leave the gate's lock alone. */
+  /**
+   * Reservations change in steps of this size, so that most commands leave the gate's lock alone.
+   */
   private static final int STEP_BYTES = 16 << 10;
 
   private final Gate gate;

@@ -16,7 +16,9 @@ final class PortCommand {
   /** Whether it needs the cluster. Others are answered however busy or old the cluster is. */
   final boolean needsCluster;
 
-  /** Whether rate limits and the audit log count it. They count the commands of a MULTI, not EXEC. */
+  /**
+   * Whether rate limits and the audit log count it. They count the commands of a MULTI, not EXEC.
+   */
   final boolean isOperation;
 
   /** Whether the audit log takes it for a write. */
@@ -43,9 +45,7 @@ final class PortCommand {
     this.unwatches = name.equals("unwatch");
     this.endsTransaction = name.equals("exec") || name.equals("discard") || name.equals("reset");
     this.needsCluster =
-        local == null
-            && spec.group() != CommandGroup.CONNECTION
-            && !name.startsWith("command");
+        local == null && spec.group() != CommandGroup.CONNECTION && !name.startsWith("command");
     this.isOperation = needsCluster && (watches || spec.group() != CommandGroup.TRANSACTIONS);
     this.writes =
         spec.has(CommandFlag.WRITE)

@@ -91,7 +91,9 @@ final class RedisClient implements SessionPeer {
   }
 
   private static String text(@Nullable SocketAddress address) {
-    return address instanceof InetSocketAddress socket ? NetUtil.toSocketAddressString(socket) : "?";
+    return address instanceof InetSocketAddress socket
+        ? NetUtil.toSocketAddressString(socket)
+        : "?";
   }
 
   void used(@Nullable PortCommand command, long nowNanos) {

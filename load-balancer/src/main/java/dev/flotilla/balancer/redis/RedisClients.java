@@ -41,7 +41,9 @@ final class RedisClients {
   /** Those that wait for room in the gate, the oldest first. */
   private final Set<RedisConnection> waiting = new LinkedHashSet<>();
 
-  /** Those with work for the end of this turn of the loop, so that one write carries many replies. */
+  /**
+   * Those with work for the end of this turn of the loop, so that one write carries many replies.
+   */
   private List<RedisConnection> due = new ArrayList<>();
 
   private boolean polling;

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
 final class RedisConnection extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(RedisConnection.class);
 
-  // The unanswered commands. Their number grows with each small reply, and shrinks with a large one.
+  // The unanswered commands. Their number grows with each small reply, and shrinks with a large
+  // one.
   private static final int FIRST_WINDOW = 16;
   private static final int MAX_WINDOW = 512;
   private static final int WINDOW_BYTES = 4 << 20;

@@ -79,7 +79,8 @@ final class RedisMetrics implements EngineEvents {
       String text = reason.name().toLowerCase(Locale.ROOT);
       dropped.put(
           reason,
-          counter("dropped_connections", "Connections that the Redis port closed.", "reason", text));
+          counter(
+              "dropped_connections", "Connections that the Redis port closed.", "reason", text));
     }
     Gauge.builder("flotilla_redis_connections", connections, AtomicInteger::get)
         .description("Open connections of the Redis port.")

@@ -2,6 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.redis.command.Arguments;

@@ -4,6 +4,7 @@ import static dev.flotilla.redis.command.CommandFlag.ADMIN;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -84,7 +85,8 @@ final class ServerSettings {
     return Reply.integer(
         host.router().groups().stream()
             .filter(group -> group.kind() == GroupKind.KV)
-            .mapToLong(group -> group.members().stream().filter(GroupView.Member::voter).count() / 2)
+            .mapToLong(
+                group -> group.members().stream().filter(GroupView.Member::voter).count() / 2)
             .min()
             .orElse(0));
   }

@@ -139,7 +139,9 @@ public final class ClusterWatch implements AutoCloseable {
     return Optional.ofNullable(last).map(Snapshot::diagnosis);
   }
 
-  /** The number of sharded keys at the last poll, from the most up-to-date replica of each group. */
+  /**
+   * The number of sharded keys at the last poll, from the most up-to-date replica of each group.
+   */
   public synchronized long keys() {
     return Optional.ofNullable(last).stream()
         .flatMap(snapshot -> snapshot.cluster().groups().stream())

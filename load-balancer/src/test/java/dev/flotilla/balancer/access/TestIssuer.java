@@ -63,8 +63,7 @@ public final class TestIssuer implements AutoCloseable {
 
   public AccessControl access(int operationsPerSecond, InstantSource clock) {
     JwtOptions options = new JwtOptions(NAME, "db", uri, "scope", operationsPerSecond);
-    return new AccessControl(
-        new TestAccess(), new JwtVerifier(options, keys, clock));
+    return new AccessControl(new TestAccess(), new JwtVerifier(options, keys, clock));
   }
 
   public void rotate() {

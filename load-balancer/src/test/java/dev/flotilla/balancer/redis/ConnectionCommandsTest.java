@@ -2,6 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.testing.RespSocket.CLOSED;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -28,7 +29,8 @@ final class ConnectionCommandsTest {
   void simpleCommandsNeedNoGroup() throws IOException {
     assertThat(client.write("ping\r\n").read()).isEqualTo("+PONG");
     assertThat(client.call("PING a")).isEqualTo("$1 a");
-    assertThat(client.call("PING a b")).isEqualTo("-ERR wrong number of arguments for 'ping' command");
+    assertThat(client.call("PING a b"))
+        .isEqualTo("-ERR wrong number of arguments for 'ping' command");
     assertThat(client.call("ECHO ab")).isEqualTo("$2 ab");
     assertThat(client.call("ACL WHOAMI")).isEqualTo("$7 default");
     assertThat(client.call("WAIT 4 0")).as("a majority of five, less the leader").isEqualTo(":2");
@@ -73,7 +75,8 @@ final class ConnectionCommandsTest {
 
   @Test
   void nothingRunsAfterQuit() throws IOException {
-    assertThat(client.write("ping\r\nquit\r\nset a b\r\n").readAll()).containsExactly("+PONG", "+OK");
+    assertThat(client.write("ping\r\nquit\r\nset a b\r\n").readAll())
+        .containsExactly("+PONG", "+OK");
     assertThat(port.requests).isEmpty();
   }
 
@@ -131,7 +134,8 @@ final class ConnectionCommandsTest {
         .containsPattern("used_memory_human:\\d+\\.\\d\\d[MG]\r\n")
         .doesNotContain("cmdstat_");
     assertThat(client.call("INFO all")).containsPattern("cmdstat_get:calls=2,.*failed_calls=1");
-    assertThat(client.call("INFO Cluster nothing")).isEqualTo("$30 # Cluster\r\ncluster_enabled:0\r\n");
+    assertThat(client.call("INFO Cluster nothing"))
+        .isEqualTo("$30 # Cluster\r\ncluster_enabled:0\r\n");
     for (String outcome : List.of("ok", "error")) {
       String[] tags = {"family", "string", "outcome", outcome};
       assertThat(port.registry.counter("flotilla_redis_commands", tags).count()).isEqualTo(1);

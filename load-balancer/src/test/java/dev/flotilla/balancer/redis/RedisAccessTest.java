@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import static dev.flotilla.balancer.redis.TestRedisPort.await;
 import static dev.flotilla.testing.RespSocket.CLOSED;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.TestAccess;
@@ -68,7 +69,8 @@ final class RedisAccessTest {
     assertThat(client.call("RESET")).isEqualTo("+RESET");
     assertThat(client.call("PING")).isEqualTo(NO_AUTH);
     await(() -> port.audit.size() == 3);
-    assertThat(port.audit).allMatch(line -> line.contains("log-in-refused") && !line.contains("secret"));
+    assertThat(port.audit)
+        .allMatch(line -> line.contains("log-in-refused") && !line.contains("secret"));
   }
 
   @Test
@@ -128,7 +130,8 @@ final class RedisAccessTest {
     access.set(table(0).toBuilder().setEnabled(false).build());
     RespSocket anna = as("anna");
     RespSocket nobody = port.connect();
-    assertThat(nobody.call("AUTH x")).startsWith("-ERR AUTH <password> called without any password");
+    assertThat(nobody.call("AUTH x"))
+        .startsWith("-ERR AUTH <password> called without any password");
     assertThat(nobody.call("AUTH default x")).isEqualTo("+OK");
     access.set(table(0));
     assertThat(anna.call("GET shop:a")).isEqualTo("$-1");
@@ -156,7 +159,8 @@ final class RedisAccessTest {
       assertThat(reply).isIn("$-1", "-TRYAGAIN user anna may execute 1 operations a second");
       served += reply.equals("$-1") ? 1 : 0;
     }
-    assertThat(served).isBetween(1, 1 + (int) Duration.ofNanos(System.nanoTime() - start).toSeconds());
+    assertThat(served)
+        .isBetween(1, 1 + (int) Duration.ofNanos(System.nanoTime() - start).toSeconds());
     assertThat(one.call("PING")).isEqualTo("+PONG");
   }
 

@@ -5,6 +5,7 @@ import static dev.flotilla.testing.RespSocket.CLOSED;
 import static dev.flotilla.testing.RespSocket.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.redis.resp.Reply;
@@ -80,7 +81,8 @@ final class RedisConnectionTest {
     RespSocket client = port.connect().write("get slow\r\n*1\r\nx" + "y".repeat(100_000));
     await(() -> port.dropped("protocol") == 1);
     port.slow.complete(new KvAnswer.Absent(1, 1));
-    assertThat(client.readAll()).containsExactly("$-1", "-ERR Protocol error: expected '$', got 'x'");
+    assertThat(client.readAll())
+        .containsExactly("$-1", "-ERR Protocol error: expected '$', got 'x'");
   }
 
   @Test
@@ -111,7 +113,8 @@ final class RedisConnectionTest {
     assertThat(port.dropped("slow")).isZero();
     slow.write("d");
     port.pass(2);
-    assertThat(slow.readAll()).containsExactly("-ERR Protocol error: the command arrived too slowly");
+    assertThat(slow.readAll())
+        .containsExactly("-ERR Protocol error: the command arrived too slowly");
     port.pass(100);
     assertThat(idle.call("PING")).isEqualTo("+PONG");
   }

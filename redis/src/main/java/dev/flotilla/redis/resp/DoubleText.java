@@ -11,7 +11,9 @@ public final class DoubleText {
 
   private DoubleText() {}
 
-  /** Returns the text, such as {@code 3}, {@code 0.10000000000000001}, {@code 1e+20} or {@code inf}. */
+  /**
+   * Returns the text, such as {@code 3}, {@code 0.10000000000000001}, {@code 1e+20} or {@code inf}.
+   */
   public static String of(double value) {
     if (Double.isNaN(value)) {
       return "nan";

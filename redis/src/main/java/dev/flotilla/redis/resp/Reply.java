@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command answers, in the types of RESP3. A command does not know the version that its caller
- * speaks: {@link #in} gives the shape for each. A reply owns its lists and does not copy them.
+ * What a command answers, in the types of RESP3. A command does not know the version that its
+ * caller speaks: {@link #in} gives the shape for each. A reply owns its lists and does not copy
+ * them.
  */
 public sealed interface Reply {
   Reply OK = status("OK");
@@ -69,8 +70,8 @@ public sealed interface Reply {
 
   /**
    * Returns this reply as a caller of that version sees it; the items inside it are not converted.
-   * The result is never {@link Pairs} or {@link Versioned}. For RESP2 it is a {@link Status}, {@link
-   * Failure}, {@link Int}, {@link Bulk}, {@link Null} or {@link Array}.
+   * The result is never {@link Pairs} or {@link Versioned}. For RESP2 it is a {@link Status},
+   * {@link Failure}, {@link Int}, {@link Bulk}, {@link Null} or {@link Array}.
    */
   static Reply in(RespVersion version, Reply reply) {
     if (version == RespVersion.RESP3) {

@@ -103,7 +103,9 @@ public final class RespEncoder {
     return bytes;
   }
 
-  /** Encodes until no reply is left, or the buffer has less than {@link #MIN_ROOM_BYTES} of room. */
+  /**
+   * Encodes until no reply is left, or the buffer has less than {@link #MIN_ROOM_BYTES} of room.
+   */
   public void fill(ByteBuffer out) {
     while (!isEmpty()) {
       Waiting reply = current;

@@ -2,6 +2,7 @@ package dev.flotilla.redis.resp;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.testing.Fuzzer;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package dev.flotilla.redis.resp;
 import static dev.flotilla.redis.resp.RespVersion.RESP2;
 import static dev.flotilla.redis.resp.RespVersion.RESP3;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -15,15 +16,18 @@ final class RespEncoderTest {
   private static final ByteString DIGITS = ByteString.copyFromUtf8("123");
 
   private static void assertEncoded(Reply reply, String resp2, String resp3) {
-    assertThat(RespEncoder.bytes(RESP2, reply).toStringUtf8().replace("\r\n", "~")).isEqualTo(resp2);
-    assertThat(RespEncoder.bytes(RESP3, reply).toStringUtf8().replace("\r\n", "~")).isEqualTo(resp3);
+    assertThat(RespEncoder.bytes(RESP2, reply).toStringUtf8().replace("\r\n", "~"))
+        .isEqualTo(resp2);
+    assertThat(RespEncoder.bytes(RESP3, reply).toStringUtf8().replace("\r\n", "~"))
+        .isEqualTo(resp3);
   }
 
   @Test
   void eachTypeHasItsFormInBothVersions() {
     List<Reply> two = List.of(Reply.bulk("a"), Reply.real(1.5));
     assertEncoded(Reply.OK, "+OK~", "+OK~");
-    assertEncoded(Reply.integer(Long.MIN_VALUE), ":-9223372036854775808~", ":-9223372036854775808~");
+    assertEncoded(
+        Reply.integer(Long.MIN_VALUE), ":-9223372036854775808~", ":-9223372036854775808~");
     assertEncoded(Reply.integer(100), ":100~", ":100~");
     assertEncoded(Reply.EMPTY_BULK, "$0~~", "$0~~");
     assertEncoded(Reply.NULL, "$-1~", "_~");

@@ -165,7 +165,8 @@ public record ClusterConfig(
     }
 
     public static Balancer of(Endpoint http) {
-      return new Balancer(http, null, List.of(), null, List.of(), List.of(), null, null, null, false);
+      return new Balancer(
+          http, null, List.of(), null, List.of(), List.of(), null, null, null, false);
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {
@@ -180,7 +181,16 @@ public record ClusterConfig(
     /** These settings with other addresses. */
     Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd) {
       return new Balancer(
-          newHttp, newEtcd, namespaces, redis, hostNames, proxies, access, jwt, audit, auditRequired);
+          newHttp,
+          newEtcd,
+          namespaces,
+          redis,
+          hostNames,
+          proxies,
+          access,
+          jwt,
+          audit,
+          auditRequired);
     }
 
     public @Nullable JwtOptions jwtOptions() {

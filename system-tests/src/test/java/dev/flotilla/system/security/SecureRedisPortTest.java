@@ -1,6 +1,7 @@
 package dev.flotilla.system.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.launcher.certs.CertificateFolder;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
