@@ -7,6 +7,7 @@ import dev.flotilla.redis.hash.HashCommands;
 import dev.flotilla.redis.keys.ExpiryCommands;
 import dev.flotilla.redis.keys.KeyCommands;
 import dev.flotilla.redis.list.ListCommands;
+import dev.flotilla.redis.lua.ScriptCommands;
 import dev.flotilla.redis.set.SetCommands;
 import dev.flotilla.redis.stream.StreamCommands;
 import dev.flotilla.redis.string.BitCommands;
@@ -34,6 +35,7 @@ public final class RedisCommands {
     StreamCommands.register(table);
 
     // Scripts
+    ScriptCommands.register(table);
 
     // Sessions and messages
     SessionCommands.register(table);

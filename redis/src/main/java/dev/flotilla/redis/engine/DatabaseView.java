@@ -52,6 +52,7 @@ final class DatabaseView implements KeyView {
     Item item = look(open(key, false));
     if (caller != null) {
       caller.lookedUp(item != null);
+      caller.touched(item == null ? 0 : item.value().size());
     }
     return item;
   }
@@ -59,7 +60,7 @@ final class DatabaseView implements KeyView {
   @Override
   public void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis) {
     BatchKey target = open(key, true);
-    checkSize(value);
+    checkSize(touched(value));
     Item item = isPast(expiresAtMillis) ? null : new Item(type, value, bounded(expiresAtMillis));
     run.writes.replace(target, item, 0);
   }
@@ -71,7 +72,7 @@ final class DatabaseView implements KeyView {
   @Override
   public void update(ByteString key, KeyType type, ByteString value) {
     BatchKey target = open(key, true);
-    checkSize(value);
+    checkSize(touched(value));
     Item old = look(target);
     if (old != null && old.type() != type) {
       throw CommandError.wrongType();
@@ -131,7 +132,7 @@ final class DatabaseView implements KeyView {
     BatchKey owner = open(key, false);
     look(owner);
     ByteString part = known(owner, number);
-    return part == null ? lack(owner, number) : part;
+    return part == null ? lack(owner, number) : touched(part);
   }
 
   @Override
@@ -141,12 +142,19 @@ final class DatabaseView implements KeyView {
     ByteString part = known(owner, number);
     if (part == null) {
       part = run.engine.cache.get(owner.name, number, stamp);
-      return part == null ? lack(owner, number) : part;
+      return part == null ? lack(owner, number) : touched(part);
     }
     if (!PageCache.hasStamp(part, stamp)) {
       throw StaleRead.INSTANCE;
     }
-    return part;
+    return touched(part);
+  }
+
+  private ByteString touched(ByteString bytes) {
+    if (caller != null) {
+      caller.touched(bytes.size());
+    }
+    return bytes;
   }
 
   private @Nullable ByteString lack(BatchKey owner, long number) {
@@ -195,7 +203,7 @@ final class DatabaseView implements KeyView {
           "ERR an element may have at most " + TxnLimits.MAX_PART_BYTES + " bytes with its field");
     }
     look(owner);
-    run.writes.edit(owner, number, before, after);
+    run.writes.edit(owner, number, before, touched(after));
   }
 
   @Override

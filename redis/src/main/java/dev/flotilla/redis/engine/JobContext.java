@@ -32,6 +32,7 @@ final class JobContext implements CommandContext {
   private @Nullable RandomGenerator random;
   private boolean inScript;
   private boolean countsLookups;
+  private long bytesTouched;
 
   JobContext(LaneRun run, Job job) {
     this.run = run;
@@ -134,7 +135,32 @@ final class JobContext implements CommandContext {
     }
   }
 
+  @Override
+  public @Nullable Boolean permits(List<ByteString> arguments) {
+    CommandSpec spec = run.engine.table.find(arguments);
+    if (spec == null) {
+      return null;
+    }
+    return !spec.accepts(arguments.size())
+        || Invocation.of(spec, arguments, database(), rights, maxValueBytes()).forbiddenKey()
+            == null;
+  }
+
+  @Override
+  public void requireInternalWrite(ByteString key) {
+    require(RedisKeys.ROOT.concat(key), true);
+  }
+
+  @Override
+  public long bytesTouched() {
+    return bytesTouched;
+  }
+
   // ---- for the engine's own handlers and views ----
+
+  void touched(int bytes) {
+    bytesTouched += bytes;
+  }
 
   void select(int database) {
     result.database = database;

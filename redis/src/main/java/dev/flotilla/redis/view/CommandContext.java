@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** A command's surroundings. It is also the view of the selected database. */
 public interface CommandContext extends KeyView {
@@ -47,6 +48,19 @@ public interface CommandContext extends KeyView {
    * @throws RunAborted which the script must let pass
    */
   Reply call(List<ByteString> arguments, boolean readOnly);
+
+  /** Whether the caller has the rights for the keys that a command names; null if it is unknown. */
+  @Nullable Boolean permits(List<ByteString> arguments);
+
+  /**
+   * For a command whose effect on one of the port's own keys concerns all callers.
+   *
+   * @throws CommandError {@code NOPERM} unless the caller may write that key
+   */
+  void requireInternalWrite(ByteString key);
+
+  /** The bytes of values and parts that were handed out or written, as a measure of work. */
+  long bytesTouched();
 
   /** False in a MULTI or a script. */
   boolean mayBlock();

@@ -54,11 +54,16 @@ public final class RedisFixture {
 
   /** Another engine with a router of its own, on the same groups. */
   public Balancer addBalancer() {
-    return new Balancer(Levels.V0_4);
+    return addBalancer(table);
+  }
+
+  /** With commands of its own, so that it shares no compiled scripts. */
+  public Balancer addBalancer(CommandTable commands) {
+    return new Balancer(Levels.V0_4, commands);
   }
 
   Balancer addBalancerAtLevel(int level) {
-    return new Balancer(level);
+    return new Balancer(level, table);
   }
 
   /** The one that {@link #run} and {@link #connect} use. */
@@ -117,7 +122,7 @@ public final class RedisFixture {
     /** Runs the batches that have scripts. */
     public Executor scripts = loop;
 
-    private Balancer(int level) {
+    private Balancer(int level, CommandTable table) {
       RouterEnvironment environment = new RouterEnvironment(loop, loop, random);
       router =
           new Router(

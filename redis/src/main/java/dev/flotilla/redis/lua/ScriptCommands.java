@@ -1,0 +1,190 @@
+package dev.flotilla.redis.lua;
+
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_SCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** EVAL, EVALSHA and SCRIPT. */
+public final class ScriptCommands {
+  private static final long CACHE_BYTES = 32 << 20;
+  private static final int SHA_LENGTH = 40;
+  private static final String KEYS_AND_VALUES = " numkeys [key [key ...]] [arg [arg ...]]";
+  private static final Reply NO_SCRIPT =
+      Reply.error("NOSCRIPT No matching script. Please use EVAL.");
+
+  private final ScriptStore store = new ScriptStore(new ScriptCache(CACHE_BYTES));
+
+  private ScriptCommands() {}
+
+  /** Adds the commands, with a cache of their own. */
+  public static void register(CommandTable.Builder table) {
+    ScriptCommands scripts = new ScriptCommands();
+    KeyPositions keys = KeyPositions.counted(2);
+    table
+        .group(CommandGroup.SCRIPTING)
+        .add(
+            "EVAL script" + KEYS_AND_VALUES,
+            -3,
+            keys,
+            "Runs a Lua script atomically.",
+            (context, arguments) -> scripts.eval(context, arguments, false),
+            NOSCRIPT,
+            STALE,
+            RUNS_SCRIPT)
+        .add(
+            "EVAL_RO script" + KEYS_AND_VALUES,
+            -3,
+            keys,
+            "Runs a Lua script that may not write.",
+            (context, arguments) -> scripts.eval(context, arguments, true),
+            READONLY,
+            NOSCRIPT,
+            STALE,
+            RUNS_SCRIPT)
+        .add(
+            "EVALSHA sha1" + KEYS_AND_VALUES,
+            -3,
+            keys,
+            "Runs a stored script atomically.",
+            (context, arguments) -> scripts.evalSha(context, arguments, false),
+            NOSCRIPT,
+            STALE,
+            RUNS_SCRIPT)
+        .add(
+            "EVALSHA_RO sha1" + KEYS_AND_VALUES,
+            -3,
+            keys,
+            "Runs a stored script that may not write.",
+            (context, arguments) -> scripts.evalSha(context, arguments, true),
+            READONLY,
+            NOSCRIPT,
+            STALE,
+            RUNS_SCRIPT)
+        .container("SCRIPT", "Manages the stored scripts.")
+        .add(
+            "SCRIPT|LOAD script",
+            3,
+            KeyPositions.NONE,
+            "Stores a script for all balancers, and returns its hash.",
+            (context, arguments) -> Reply.bulk(scripts.store.load(context, arguments.get(2))),
+            NOSCRIPT,
+            STALE,
+            RUNS_SCRIPT)
+        .add(
+            "SCRIPT|EXISTS sha1 [sha1 ...]",
+            -3,
+            KeyPositions.NONE,
+            "Tells which scripts are stored.",
+            scripts::exists,
+            NOSCRIPT,
+            RUNS_SCRIPT)
+        .add(
+            "SCRIPT|FLUSH [ASYNC | SYNC]",
+            -2,
+            KeyPositions.NONE,
+            "Forgets all scripts.",
+            scripts::flush,
+            NOSCRIPT)
+        .add(
+            "SCRIPT|KILL",
+            2,
+            KeyPositions.NONE,
+            "Answers NOTBUSY, because a long script ends at a limit and holds up nobody.",
+            (_, _) -> Reply.error("NOTBUSY No scripts in execution right now."),
+            NOSCRIPT);
+  }
+
+  private Reply eval(CommandContext context, List<ByteString> arguments, boolean readOnly) {
+    int keys = keyCount(arguments);
+    return run(store.evaluate(context, arguments.get(1)), context, arguments, keys, readOnly);
+  }
+
+  private Reply evalSha(CommandContext context, List<ByteString> arguments, boolean readOnly) {
+    if (arguments.get(1).size() != SHA_LENGTH) {
+      return NO_SCRIPT;
+    }
+    int keys = keyCount(arguments);
+    String sha = sha(arguments.get(1));
+    CompiledScript script = sha == null ? null : store.find(context, sha);
+    return script == null ? NO_SCRIPT : run(script, context, arguments, keys, readOnly);
+  }
+
+  private static Reply run(
+      CompiledScript script,
+      CommandContext context,
+      List<ByteString> arguments,
+      int keys,
+      boolean readOnly) {
+    if (readOnly && script.shebang().declaresWrites()) {
+      return Reply.error("ERR Can not execute a script with write flag using *_ro command.");
+    }
+    return script.run(
+        arguments.subList(3, 3 + keys),
+        arguments.subList(3 + keys, arguments.size()),
+        new ContextHost(context, readOnly || script.shebang().noWrites()));
+  }
+
+  private static int keyCount(List<ByteString> arguments) {
+    long keys = Arguments.integer(arguments.get(2));
+    if (keys > arguments.size() - 3) {
+      throw new CommandError("ERR Number of keys can't be greater than number of args");
+    }
+    if (keys < 0) {
+      throw new CommandError("ERR Number of keys can't be negative");
+    }
+    return (int) keys;
+  }
+
+  private Reply exists(CommandContext context, List<ByteString> arguments) {
+    // Each script is hashed once, however often it is named.
+    LinkedHashMap<String, Boolean> known = new LinkedHashMap<>();
+    List<Reply> found = new ArrayList<>();
+    for (ByteString argument : arguments.subList(2, arguments.size())) {
+      String sha = sha(argument);
+      found.add(
+          Reply.flag(sha != null && known.computeIfAbsent(sha, s -> store.exists(context, s))));
+    }
+    return Reply.array(found);
+  }
+
+  private Reply flush(CommandContext context, List<ByteString> arguments) {
+    ByteString mode = arguments.getLast();
+    if (arguments.size() > 3
+        || (arguments.size() == 3 && !Arguments.is(mode, "SYNC") && !Arguments.is(mode, "ASYNC"))) {
+      throw new CommandError("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+    }
+    // It takes the scripts from all callers, so a right to some keys is not enough.
+    context.requireInternalWrite(ScriptStore.GENERATION_KEY);
+    store.flush(context);
+    return Reply.OK;
+  }
+
+  /** A hash in lower case, or null if the argument is none. */
+  private static @Nullable String sha(ByteString argument) {
+    if (argument.size() != SHA_LENGTH) {
+      return null;
+    }
+    for (int i = 0; i < SHA_LENGTH; i++) {
+      if (!HexFormat.isHexDigit(argument.byteAt(i))) {
+        return null;
+      }
+    }
+    return argument.toStringUtf8().toLowerCase(Locale.ROOT);
+  }
+}

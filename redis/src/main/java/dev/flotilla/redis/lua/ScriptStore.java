@@ -1,0 +1,170 @@
+package dev.flotilla.redis.lua;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import java.time.Duration;
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds scripts by their hashes. Each is stored as {@code redis/scripts/SHA}, so that a client may
+ * give it to one balancer and call it at another.
+ *
+ * <p>A record expires unless its script is used, because some programs generate a new script for
+ * each call. A balancer that still has the script then stores it again. SCRIPT FLUSH starts a new
+ * <i>generation</i>: a record begins with the name of its generation, and counts only in that one.
+ */
+final class ScriptStore {
+  /** How long a script is kept after EVAL. */
+  static final long SHORT_MILLIS = Duration.ofHours(1).toMillis();
+
+  /** How long it is kept after SCRIPT LOAD or EVALSHA. A use renews it once half has passed. */
+  static final long LONG_MILLIS = Duration.ofDays(30).toMillis();
+
+  /** A busy script costs a read only so often, and may run so long after another's flush. */
+  static final long TRUST_MILLIS = 1000;
+
+  static final ByteString GENERATION_KEY = ByteString.copyFromUtf8("scripts/generation");
+
+  /** Covers the time from a run of SCRIPT FLUSH to its commit. */
+  private static final long FLUSH_MILLIS = 5000;
+
+  private static final ByteString FIRST_GENERATION = generationNamed(0);
+
+  private final ScriptCache cache;
+  private volatile long distrustUntil;
+
+  ScriptStore(ScriptCache cache) {
+    this.cache = cache;
+  }
+
+  /** Compiles and stores the script of an EVAL. One that no record can hold only runs. */
+  CompiledScript evaluate(CommandContext context, ByteString source) {
+    ScriptCache.Entry entry = compiled(ScriptText.sha1(source), source);
+    if (!isTrusted(context, entry)) {
+      keep(context, entry, SHORT_MILLIS);
+    }
+    return entry.script;
+  }
+
+  /** Compiles and stores a script, and returns its hash. */
+  String load(CommandContext context, ByteString source) {
+    if (!fits(context, source)) {
+      throw new CommandError(
+          "ERR a stored script may have at most "
+              + (context.maxValueBytes() - FIRST_GENERATION.size())
+              + " bytes (limits.value-bytes)");
+    }
+    ScriptCache.Entry entry = compiled(ScriptText.sha1(source), source);
+    keep(context, entry, LONG_MILLIS);
+    return entry.sha;
+  }
+
+  /** The script with a hash of 40 lower-case digits. */
+  @Nullable CompiledScript find(CommandContext context, String sha) {
+    ScriptCache.Entry entry = cache.get(sha);
+    if (entry != null && isTrusted(context, entry)) {
+      return entry.script;
+    }
+    ByteString generation = generation(context);
+    ByteString source = stored(context, sha, generation);
+    if (source != null) {
+      entry = compiled(sha, source);
+    } else if (entry == null || !(context.isDiscarded() || generation.equals(entry.generation))) {
+      return null;
+    }
+    // A discarded run goes on, so that the script's keys are read together with its record.
+    keep(context, entry, LONG_MILLIS);
+    return entry.script;
+  }
+
+  boolean exists(CommandContext context, String sha) {
+    return stored(context, sha, generation(context)) != null;
+  }
+
+  void flush(CommandContext context) {
+    distrustUntil = context.now() + FLUSH_MILLIS;
+    context
+        .internal()
+        .put(GENERATION_KEY, KeyType.STRING, generationNamed(context.random().nextLong()), 0);
+  }
+
+  private boolean isTrusted(CommandContext context, ScriptCache.Entry entry) {
+    long until = entry.trustedUntil;
+    return until > distrustUntil + TRUST_MILLIS && context.now() < until;
+  }
+
+  private ScriptCache.Entry compiled(String sha, ByteString source) {
+    ScriptCache.Entry entry = cache.get(sha);
+    // SHA-1 has collisions, and EVAL must run the text that it was given.
+    if (entry == null || !entry.source.equals(source)) {
+      // The copy lets go of the larger buffer that the source may be a part of.
+      ByteString own = ByteString.copyFrom(source.asReadOnlyByteBuffer());
+      entry = new ScriptCache.Entry(sha, own, LuaScript.compile(sha, own));
+      cache.put(entry);
+    }
+    return entry;
+  }
+
+  /** Writes or renews the record where that is needed. */
+  private void keep(CommandContext context, ScriptCache.Entry entry, long millis) {
+    ByteString generation = generation(context);
+    ByteString key = key(entry.sha);
+    Item item = context.internal().get(key);
+    long now = context.now();
+    if (context.isDiscarded()) {
+      return;
+    }
+    entry.generation = generation;
+    if (item == null || !entry.source.equals(sourceIn(item, generation))) {
+      if (fits(context, entry.source)) {
+        context.internal().put(key, KeyType.STRING, generation.concat(entry.source), now + millis);
+      }
+      return;
+    }
+    long left = item.expiresAtMillis() - now;
+    if (left < millis / 2) {
+      context.internal().expire(key, now + millis);
+    } else if (left != SHORT_MILLIS && left != LONG_MILLIS) {
+      // A record with all its time left may be this batch's own write, which can still be lost.
+      entry.trustedUntil = now + TRUST_MILLIS;
+    }
+  }
+
+  /** The source in a record. Whoever may write the record cannot make it another script. */
+  private static @Nullable ByteString stored(
+      CommandContext context, String sha, ByteString generation) {
+    Item item = context.internal().get(key(sha));
+    ByteString source = item == null ? null : sourceIn(item, generation);
+    return source != null && ScriptText.sha1(source).equals(sha) ? source : null;
+  }
+
+  private static @Nullable ByteString sourceIn(Item item, ByteString generation) {
+    return item.type() == KeyType.STRING && item.value().startsWith(generation)
+        ? item.value().substring(generation.size())
+        : null;
+  }
+
+  private static ByteString generation(CommandContext context) {
+    Item item = context.internal().get(GENERATION_KEY);
+    return item == null || item.value().size() != FIRST_GENERATION.size()
+        ? FIRST_GENERATION
+        : item.value();
+  }
+
+  private static boolean fits(CommandContext context, ByteString source) {
+    return FIRST_GENERATION.size() + source.size() <= context.maxValueBytes();
+  }
+
+  private static ByteString generationNamed(long number) {
+    return ByteString.copyFromUtf8("--" + HexFormat.of().toHexDigits(number) + "\n");
+  }
+
+  private static ByteString key(String sha) {
+    return ByteString.copyFromUtf8("scripts/" + sha);
+  }
+}

@@ -1,0 +1,58 @@
+package dev.flotilla.redis.lua;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.resp.InlineCommand;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+
+/**
+ * A script's first line, if it is like {@code #!lua flags=no-writes}. The other flags concern
+ * replicas, cluster mode and {@code maxmemory}, and change nothing here.
+ *
+ * @param length without the line's end, so that the lines keep their numbers; 0 if there is none
+ */
+record Shebang(int length, boolean noWrites) {
+  private static final ByteString START = ByteString.copyFromUtf8("#!");
+  private static final List<String> FLAGS =
+      List.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
+
+  static Shebang of(ByteString source) {
+    if (!source.startsWith(START)) {
+      return new Shebang(0, false);
+    }
+    int length = ScriptText.of(source).indexOf('\n');
+    if (length < 0) {
+      throw new CommandError("ERR Invalid script shebang");
+    }
+    List<ByteString> words = InlineCommand.split(source.substring(0, length));
+    if (words == null || words.isEmpty()) {
+      throw new CommandError("ERR Invalid engine in script shebang");
+    }
+    if (!ScriptText.of(words.getFirst()).equals("#!lua")) {
+      throw Errors.quoting("ERR Unexpected engine in script shebang: ", words.getFirst(), "");
+    }
+    boolean noWrites = false;
+    for (ByteString word : words.subList(1, words.size())) {
+      String option = ScriptText.of(word);
+      if (!option.startsWith("flags=")) {
+        throw Errors.quoting("ERR Unknown lua shebang option: ", word, "");
+      }
+      String flags = option.substring("flags=".length());
+      for (String flag : flags.isEmpty() ? new String[0] : flags.split(",", -1)) {
+        if (!FLAGS.contains(flag)) {
+          throw Errors.quoting(
+              "ERR Unexpected flag in script shebang: ", ScriptText.bytes(flag), "");
+        }
+        noWrites |= flag.equals("no-writes");
+      }
+    }
+    return new Shebang(length, noWrites);
+  }
+
+  /** Whether the script says that it writes, which every first line without the flag does. */
+  boolean declaresWrites() {
+    return length > 0 && !noWrites;
+  }
+}

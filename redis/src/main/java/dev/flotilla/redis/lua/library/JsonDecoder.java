@@ -1,0 +1,229 @@
+package dev.flotilla.redis.lua.library;
+
+import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.lua.vm.LuaArguments;
+import dev.flotilla.redis.lua.vm.LuaNumbers;
+import dev.flotilla.redis.lua.vm.LuaTable;
+import java.util.HexFormat;
+
+/** {@code cjson.decode}. */
+final class JsonDecoder {
+  private static final String ESCAPES = "\"\\/bfnrt";
+  private static final String ESCAPED = "\"\\/\b\f\n\r\t";
+
+  /** The kinds of tokens. Errors name them with the prefix "T_". */
+  private enum Kind {
+    OBJ_BEGIN,
+    OBJ_END,
+    ARR_BEGIN,
+    ARR_END,
+    COLON,
+    COMMA,
+    STRING,
+    NUMBER,
+    BOOLEAN,
+    NULL,
+    END,
+    ERROR
+  }
+
+  private final LuaArguments arguments;
+  private final JsonSettings settings;
+  private final String text;
+  private int at;
+
+  // The token that has been read last. The value of an error is its reason.
+  private Kind kind = Kind.END;
+  private Object value = NIL;
+  private int start;
+
+  private JsonDecoder(LuaArguments arguments, JsonSettings settings) {
+    this.arguments = arguments;
+    this.settings = settings;
+    this.text = arguments.text(1);
+  }
+
+  static Object decode(LuaArguments arguments, JsonSettings settings) {
+    return new JsonDecoder(arguments, settings).document();
+  }
+
+  private Object document() {
+    arguments.budget().step(text.length() / 4);
+    if (text.length() >= 2 && (peek(0) == 0 || peek(1) == 0)) {
+      throw arguments.error("JSON parser does not support UTF-16 or UTF-32");
+    }
+    next();
+    Object result = value(1);
+    expect(next() == Kind.END, "the end");
+    return result;
+  }
+
+  private Object value(int depth) {
+    if (kind != Kind.OBJ_BEGIN && kind != Kind.ARR_BEGIN) {
+      expect(kind.compareTo(Kind.STRING) >= 0 && kind.compareTo(Kind.NULL) <= 0, "value");
+      return value;
+    }
+    if (depth > Math.min(settings.decodeDepth, JsonSettings.MAX_DEPTH)) {
+      throw arguments.error(
+          "Found too many nested data structures (" + depth + ") at character " + at);
+    }
+    boolean object = kind == Kind.OBJ_BEGIN;
+    Kind closing = object ? Kind.OBJ_END : Kind.ARR_END;
+    LuaTable table = new LuaTable(arguments.budget());
+    if (next() == closing) {
+      return table;
+    }
+    for (int index = 1; ; index++) {
+      Object key = object ? key() : (Object) (double) index;
+      table.set(key, value(depth + 1));
+      if (next() == closing) {
+        return table;
+      }
+      expect(kind == Kind.COMMA, object ? "comma or object end" : "comma or array end");
+      next();
+    }
+  }
+
+  private Object key() {
+    expect(kind == Kind.STRING, "object key string");
+    Object key = value;
+    expect(next() == Kind.COLON, "colon");
+    next();
+    return key;
+  }
+
+  private void expect(boolean found, String expected) {
+    if (!found) {
+      Object name = kind == Kind.ERROR ? value : "T_" + kind;
+      throw arguments.error(
+          "Expected " + expected + " but found " + name + " at character " + (start + 1));
+    }
+  }
+
+  private Kind next() {
+    arguments.budget().step(2);
+    while (" \t\n\r".indexOf(peek(0)) >= 0) {
+      at++;
+    }
+    start = at;
+    kind =
+        switch (peek(0)) {
+          case 0 -> Kind.END;
+          case '{' -> token(Kind.OBJ_BEGIN, 1, NIL);
+          case '}' -> token(Kind.OBJ_END, 1, NIL);
+          case '[' -> token(Kind.ARR_BEGIN, 1, NIL);
+          case ']' -> token(Kind.ARR_END, 1, NIL);
+          case ':' -> token(Kind.COLON, 1, NIL);
+          case ',' -> token(Kind.COMMA, 1, NIL);
+          case '"' -> string();
+          default -> word();
+        };
+    return kind;
+  }
+
+  private Kind token(Kind found, int length, Object content) {
+    at += length;
+    value = content;
+    return found;
+  }
+
+  private Kind error(String reason) {
+    start = at;
+    return token(Kind.ERROR, 0, reason);
+  }
+
+  private Kind word() {
+    if (text.startsWith("true", at)) {
+      return token(Kind.BOOLEAN, 4, true);
+    } else if (text.startsWith("false", at)) {
+      return token(Kind.BOOLEAN, 5, false);
+    } else if (text.startsWith("null", at)) {
+      return token(Kind.NULL, 4, ScriptRun.NULL);
+    }
+    boolean numeric = peek(0) == '-' || Character.isDigit(peek(0));
+    boolean lenient = settings.decodeInvalid == JsonSettings.ON;
+    if (!numeric && !(lenient && isBeyondJson())) {
+      return error("invalid token");
+    }
+    int end = LuaNumbers.endOfNumber(text, at);
+    if (end == at || (!lenient && isBeyondJson())) {
+      return error("invalid number");
+    }
+    arguments.budget().step(end - at);
+    return token(Kind.NUMBER, end - at, LuaNumbers.valueOf(text, at, end));
+  }
+
+  /** Whether a number starts in a way that C allows and JSON does not. */
+  private boolean isBeyondJson() {
+    int sign = peek(0) == '-' ? 1 : 0;
+    return peek(0) == '+'
+        || (peek(sign) == '0'
+            && ((peek(sign + 1) | 0x20) == 'x' || Character.isDigit(peek(sign + 1))))
+        || text.regionMatches(true, at + sign, "inf", 0, 3)
+        || text.regionMatches(true, at + sign, "nan", 0, 3);
+  }
+
+  private Kind string() {
+    LuaBuffer unescaped = null;
+    int copied = ++at;
+    while (peek(0) != '"') {
+      if (peek(0) == 0) {
+        return error("unexpected end of string");
+      } else if (peek(0) != '\\') {
+        at++;
+        continue;
+      }
+      arguments.budget().step(2);
+      unescaped = unescaped == null ? new LuaBuffer(arguments.budget()) : unescaped;
+      unescaped.add(text, copied, at);
+      int known = ESCAPES.indexOf(peek(1));
+      if (known >= 0) {
+        unescaped.add(ESCAPED.charAt(known));
+        at += 2;
+      } else if (peek(1) != 'u') {
+        return error("invalid escape code");
+      } else if (!unicode(unescaped)) {
+        return error("invalid unicode escape code");
+      }
+      copied = at;
+    }
+    return token(
+        Kind.STRING,
+        1,
+        unescaped == null
+            ? arguments.machine().counted(text.substring(copied, at))
+            : unescaped.add(text, copied, at).finish());
+  }
+
+  /** Takes one escape, or two that are a surrogate pair, and adds the character in UTF-8. */
+  private boolean unicode(LuaBuffer out) {
+    int code = codeUnit(0);
+    if (code >= 0 && Character.isSurrogate((char) code)) {
+      int low = codeUnit(6);
+      if (!Character.isSurrogatePair((char) code, (char) low)) {
+        return false;
+      }
+      code = Character.toCodePoint((char) code, (char) low);
+    }
+    if (code < 0) {
+      return false;
+    }
+    at += 6 * Character.charCount(code);
+    out.add(ScriptText.of(ByteString.copyFromUtf8(Character.toString(code))));
+    return true;
+  }
+
+  private int codeUnit(int ahead) {
+    boolean valid = peek(ahead) == '\\' && peek(ahead + 1) == 'u';
+    for (int i = 2; i < 6; i++) {
+      valid &= HexFormat.isHexDigit(peek(ahead + i));
+    }
+    return valid ? HexFormat.fromHexDigits(text, at + ahead + 2, at + ahead + 6) : -1;
+  }
+
+  private char peek(int ahead) {
+    return at + ahead < text.length() ? text.charAt(at + ahead) : 0;
+  }
+}

@@ -1,0 +1,145 @@
+package dev.flotilla.redis.lua.library;
+
+import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
+
+import dev.flotilla.redis.lua.vm.LuaArguments;
+import dev.flotilla.redis.lua.vm.LuaError;
+import dev.flotilla.redis.lua.vm.LuaNumbers;
+import dev.flotilla.redis.lua.vm.LuaTable;
+import dev.flotilla.redis.lua.vm.LuaValues;
+import java.util.HexFormat;
+
+/** {@code cjson.encode}. */
+final class JsonEncoder {
+  private static final String ESCAPED = "\"\\/\b\f\n\r\t";
+  private static final String ESCAPES = "\"\\/bfnrt";
+
+  private final LuaArguments arguments;
+  private final JsonSettings settings;
+  private final LuaBuffer out;
+
+  private JsonEncoder(LuaArguments arguments, JsonSettings settings) {
+    this.arguments = arguments;
+    this.settings = settings;
+    this.out = new LuaBuffer(arguments.budget());
+  }
+
+  static String encode(LuaArguments arguments, JsonSettings settings) {
+    JsonEncoder encoder = new JsonEncoder(arguments, settings);
+    encoder.write(arguments.get(1), 1);
+    return encoder.out.finish();
+  }
+
+  private void write(Object value, int depth) {
+    arguments.budget().step(3);
+    switch (value) {
+      case String text -> string(text);
+      case Double number -> number(number);
+      case Boolean flag -> out.add(flag.toString());
+      case LuaTable table -> table(table, depth);
+      default -> {
+        if (value != NIL && value != ScriptRun.NULL) {
+          throw refusal(value, "type not supported");
+        }
+        out.add("null");
+      }
+    }
+  }
+
+  private void table(LuaTable table, int depth) {
+    if (depth > Math.min(settings.encodeDepth, JsonSettings.MAX_DEPTH)) {
+      throw arguments.error("Cannot serialise, excessive nesting (" + depth + ")");
+    }
+    int length = arrayLength(table);
+    if (length > 0) {
+      for (int i = 0; i < length; i++) {
+        out.add(i == 0 ? '[' : ',');
+        write(table.get(i + 1), depth + 1);
+      }
+      out.add(']');
+      return;
+    }
+    out.add('{');
+    String separator = "";
+    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+      out.add(separator);
+      key(table.keyAt(at));
+      write(table.valueAt(at), depth + 1);
+      separator = ",";
+    }
+    out.add('}');
+  }
+
+  private void key(Object key) {
+    switch (key) {
+      case String text -> string(text);
+      case Double number -> {
+        out.add('"');
+        number(number);
+        out.add('"');
+      }
+      default -> throw refusal(key, "table key must be a number or string");
+    }
+    out.add(':');
+  }
+
+  /** The largest index, or 0 if the table is to be an object. */
+  private int arrayLength(LuaTable table) {
+    int largest = 0;
+    long items = 0;
+    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+      if (!(table.keyAt(at) instanceof Double key && key >= 1 && key == key.intValue())) {
+        return 0;
+      }
+      largest = Math.max(largest, key.intValue());
+      items++;
+    }
+    if (settings.sparseRatio == 0
+        || largest <= items * settings.sparseRatio
+        || largest <= settings.sparseSafe) {
+      return largest;
+    }
+    if (settings.sparseConvert == JsonSettings.OFF) {
+      throw refusal(table, "excessively sparse array");
+    }
+    return 0;
+  }
+
+  private void number(Double number) {
+    if (!Double.isFinite(number) && settings.encodeInvalid == JsonSettings.OFF) {
+      throw refusal(number, "must not be NaN or Inf");
+    } else if (!Double.isFinite(number) && settings.encodeInvalid != JsonSettings.ON) {
+      out.add("null");
+    } else {
+      out.add(
+          number.isNaN()
+              ? "nan"
+              : LuaNumbers.general(number, settings.precision, arguments.budget()));
+    }
+  }
+
+  private void string(String text) {
+    arguments.budget().step(text.length() / 4);
+    out.add('"');
+    int copied = 0;
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c < ' ' || c == '"' || c == '\\' || c == '/' || c == 127) {
+        arguments.budget().step(2);
+        out.add(text, copied, i).add('\\');
+        int known = ESCAPED.indexOf(c);
+        if (known >= 0) {
+          out.add(ESCAPES.charAt(known));
+        } else {
+          out.add('u').add(HexFormat.of().toHexDigits(c));
+        }
+        copied = i + 1;
+      }
+    }
+    out.add(text, copied, text.length()).add('"');
+  }
+
+  private LuaError refusal(Object value, String reason) {
+    return arguments.error("Cannot serialise " + LuaValues.typeOf(value) + ": " + reason);
+  }
+}

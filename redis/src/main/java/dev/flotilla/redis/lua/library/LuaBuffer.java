@@ -1,0 +1,68 @@
+package dev.flotilla.redis.lua.library;
+
+import dev.flotilla.redis.lua.vm.LuaBudget;
+
+/** Builds a string, and pays for its memory before it grows. */
+final class LuaBuffer {
+  private final LuaBudget budget;
+  private final StringBuilder text = new StringBuilder();
+  private long paid;
+
+  LuaBuffer(LuaBudget budget) {
+    this.budget = budget;
+  }
+
+  LuaBuffer add(int character) {
+    reserve(1);
+    text.append((char) (character & 0xff));
+    return this;
+  }
+
+  LuaBuffer add(String part) {
+    reserve(part.length());
+    text.append(part);
+    return this;
+  }
+
+  LuaBuffer add(String source, int from, int to) {
+    reserve(to - from);
+    text.append(source, from, to);
+    return this;
+  }
+
+  /** Adds an integer in {@code size} bytes. Those beyond the eighth are zero. */
+  LuaBuffer addInteger(long value, int size, boolean bigEndian) {
+    for (int i = 0; i < size; i++) {
+      int place = bigEndian ? size - 1 - i : i;
+      add(place < Long.BYTES ? (int) (value >>> (8 * place)) : 0);
+    }
+    return this;
+  }
+
+  /** Reads what {@link #addInteger} writes. */
+  static long integerAt(String bytes, int from, int size, boolean bigEndian) {
+    long value = 0;
+    for (int i = 0; i < size; i++) {
+      value = value << 8 | bytes.charAt(from + (bigEndian ? i : size - 1 - i));
+    }
+    return value;
+  }
+
+  int length() {
+    return text.length();
+  }
+
+  String finish() {
+    budget.allocateString(text.length());
+    return text.toString();
+  }
+
+  private void reserve(int more) {
+    long needed = (long) text.length() + more;
+    if (needed > paid) {
+      long capacity = Math.max(needed, 2 * paid + 32);
+      budget.allocate(capacity - paid);
+      paid = capacity;
+    }
+  }
+}

@@ -1,0 +1,329 @@
+package dev.flotilla.redis.lua.library;
+
+import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.LuaError;
+import dev.flotilla.redis.lua.vm.LuaMachine;
+import dev.flotilla.redis.lua.vm.LuaNumbers;
+import dev.flotilla.redis.lua.vm.ScriptLimitException;
+import java.util.Arrays;
+
+/** Matches a Lua pattern by backtracking. Each attempt costs steps, so none can go on for long. */
+final class LuaPattern {
+  private static final int MAX_CAPTURES = 32;
+  private static final int MAX_DEPTH = 400;
+  private static final int FAILED = -1;
+
+  // What a capture has in place of its end.
+  private static final int OPEN = -1;
+  private static final int POSITION = -2;
+
+  private final LuaMachine machine;
+  private final LuaBudget budget;
+  private final String text;
+  private final String pattern;
+  private final boolean anchored;
+  private int[] bounds = {};
+  private int captures;
+  private int depth;
+  private int start;
+  private int end;
+
+  LuaPattern(LuaMachine machine, String text, String pattern, boolean mayAnchor) {
+    this.machine = machine;
+    this.budget = machine.budget();
+    this.text = text;
+    budget.scan(pattern.length());
+    this.pattern = ScriptText.terminated(pattern);
+    this.anchored = mayAnchor && pattern.startsWith("^");
+  }
+
+  boolean find(int from) {
+    for (start = from; start <= text.length(); start++) {
+      captures = 0;
+      end = match(start, anchored ? 1 : 0);
+      if (end != FAILED || anchored) {
+        return end != FAILED;
+      }
+    }
+    return false;
+  }
+
+  boolean isAnchored() {
+    return anchored;
+  }
+
+  int start() {
+    return start;
+  }
+
+  int end() {
+    return end;
+  }
+
+  String whole() {
+    return machine.counted(text.substring(start, end));
+  }
+
+  Object[] captures(boolean orWhole) {
+    Object[] values = new Object[captures == 0 && orWhole ? 1 : captures];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = capture(i);
+    }
+    return values;
+  }
+
+  /** A capture, counted from 0. Without captures, the first is the whole match. */
+  Object capture(int index) {
+    if (index >= captures) {
+      if (index == 0) {
+        return whole();
+      }
+      throw error("invalid capture index");
+    }
+    int from = bounds[2 * index];
+    int to = bounds[2 * index + 1];
+    if (to == OPEN) {
+      throw error("unfinished capture");
+    }
+    return to == POSITION ? (Object) (from + 1.0) : machine.counted(text.substring(from, to));
+  }
+
+  /** Where the text's match from {@code at} with the pattern from {@code item} ends. */
+  private int match(int at, int item) {
+    if (++depth > MAX_DEPTH) {
+      throw new ScriptLimitException(MAX_DEPTH + " repetitions and captures in a pattern");
+    }
+    int result = matchRest(at, item);
+    depth--;
+    return result;
+  }
+
+  private int matchRest(int from, int first) {
+    int at = from;
+    int item = first;
+    while (at != FAILED && item < pattern.length()) {
+      budget.step(1);
+      char c = pattern.charAt(item);
+      char next = patternAt(item + 1);
+      if (c == '(') {
+        return next == ')' ? open(at, item + 2, POSITION) : open(at, item + 1, OPEN);
+      } else if (c == ')') {
+        return close(at, item + 1);
+      } else if (c == '$' && next == 0) {
+        return at == text.length() ? at : FAILED;
+      } else if (c == '%' && next == 'b') {
+        at = balanced(at, item + 2);
+        item += 4;
+      } else if (c == '%' && next == 'f') {
+        int after = frontierEnd(item + 2);
+        boolean crosses =
+            !accepts(textAt(at - 1), item + 2, after) && accepts(textAt(at), item + 2, after);
+        at = crosses ? at : FAILED;
+        item = after;
+      } else if (c == '%' && next >= '0' && next <= '9') {
+        at = repeated(at, next - '1');
+        item += 2;
+      } else {
+        int after = itemEnd(item);
+        char quantifier = patternAt(after);
+        if (quantifier == '*' || quantifier == '+') {
+          return longest(at, item, after, quantifier == '+' ? 1 : 0);
+        } else if (quantifier == '-') {
+          return shortest(at, item, after);
+        } else if (quantifier == '?') {
+          int result = acceptsAt(at, item, after) ? match(at + 1, after + 1) : FAILED;
+          if (result != FAILED) {
+            return result;
+          }
+          item = after + 1;
+        } else {
+          at = acceptsAt(at, item, after) ? at + 1 : FAILED;
+          item = after;
+        }
+      }
+    }
+    return at;
+  }
+
+  private int longest(int at, int item, int after, int least) {
+    int count = 0;
+    while (acceptsAt(at + count, item, after)) {
+      count++;
+    }
+    budget.step(count / 2);
+    for (; count >= least; count--) {
+      int result = match(at + count, after + 1);
+      if (result != FAILED) {
+        return result;
+      }
+    }
+    return FAILED;
+  }
+
+  private int shortest(int from, int item, int after) {
+    for (int at = from; ; at++) {
+      int result = match(at, after + 1);
+      if (result != FAILED || !acceptsAt(at, item, after)) {
+        return result;
+      }
+    }
+  }
+
+  private int open(int at, int item, int kind) {
+    if (captures == MAX_CAPTURES) {
+      throw error("too many captures");
+    }
+    if (bounds.length == 2 * captures) {
+      bounds = Arrays.copyOf(bounds, bounds.length + 8);
+    }
+    bounds[2 * captures] = at;
+    bounds[2 * captures++ + 1] = kind;
+    int result = match(at, item);
+    captures -= result == FAILED ? 1 : 0;
+    return result;
+  }
+
+  private int close(int at, int item) {
+    int slot = 2 * captures - 1;
+    while (slot > 0 && bounds[slot] != OPEN) {
+      slot -= 2;
+    }
+    if (slot < 0) {
+      throw error("invalid pattern capture");
+    }
+    bounds[slot] = at;
+    int result = match(at, item);
+    if (result == FAILED) {
+      bounds[slot] = OPEN;
+    }
+    return result;
+  }
+
+  private int repeated(int at, int index) {
+    if (index < 0 || index >= captures || bounds[2 * index + 1] == OPEN) {
+      throw error("invalid capture index");
+    }
+    int length = bounds[2 * index + 1] - bounds[2 * index];
+    budget.scan(Math.max(0, length));
+    return length >= 0 && text.regionMatches(at, text, bounds[2 * index], length)
+        ? at + length
+        : FAILED;
+  }
+
+  private int balanced(int from, int item) {
+    if (item + 1 >= pattern.length()) {
+      throw error("unbalanced pattern");
+    }
+    if (textAt(from) != pattern.charAt(item)) {
+      return FAILED;
+    }
+    int open = 1;
+    for (int at = from + 1; at < text.length(); at++) {
+      budget.step(at & 1);
+      if (text.charAt(at) == pattern.charAt(item + 1)) {
+        if (--open == 0) {
+          return at + 1;
+        }
+      } else if (text.charAt(at) == pattern.charAt(item)) {
+        open++;
+      }
+    }
+    return FAILED;
+  }
+
+  private int frontierEnd(int item) {
+    if (patternAt(item) != '[') {
+      throw error("missing '[' after '%f' in pattern");
+    }
+    return itemEnd(item);
+  }
+
+  /** The end of the character, class or set that starts at {@code item}. */
+  private int itemEnd(int item) {
+    if (pattern.charAt(item) == '%') {
+      if (item + 1 == pattern.length()) {
+        throw error("malformed pattern (ends with '%')");
+      }
+      return item + 2;
+    }
+    if (pattern.charAt(item) != '[') {
+      return item + 1;
+    }
+    int at = patternAt(item + 1) == '^' ? item + 2 : item + 1;
+    do {
+      at += patternAt(at) == '%' ? 2 : 1;
+    } while (at < pattern.length() && pattern.charAt(at) != ']');
+    budget.step((at - item) / 8);
+    if (at >= pattern.length()) {
+      throw error("malformed pattern (missing ']')");
+    }
+    return at + 1;
+  }
+
+  private boolean acceptsAt(int at, int item, int after) {
+    return at < text.length() && accepts(text.charAt(at), item, after);
+  }
+
+  private boolean accepts(char c, int item, int after) {
+    return switch (pattern.charAt(item)) {
+      case '.' -> true;
+      case '%' -> inClass(c, pattern.charAt(item + 1));
+      case '[' ->
+          pattern.charAt(item + 1) == '^'
+              ? !inSet(c, item + 2, after - 1)
+              : inSet(c, item + 1, after - 1);
+      default -> pattern.charAt(item) == c;
+    };
+  }
+
+  private boolean inSet(char c, int from, int to) {
+    budget.step((to - from) / 4);
+    for (int at = from; at < to; at++) {
+      char first = pattern.charAt(at);
+      boolean found;
+      if (first == '%') {
+        found = inClass(c, pattern.charAt(++at));
+      } else if (at + 2 < to && pattern.charAt(at + 1) == '-') {
+        at += 2;
+        found = first <= c && c <= pattern.charAt(at);
+      } else {
+        found = first == c;
+      }
+      if (found) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean inClass(char c, char name) {
+    boolean negated = name >= 'A' && name <= 'Z';
+    boolean letter = (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
+    boolean digit = c >= '0' && c <= '9';
+    return switch (negated ? name + 32 : name) {
+      case 'a' -> letter != negated;
+      case 'c' -> (c < ' ' || c == 127) != negated;
+      case 'd' -> digit != negated;
+      case 'l' -> (letter && c >= 'a') != negated;
+      case 'p' -> (c > ' ' && c < 127 && !letter && !digit) != negated;
+      case 's' -> LuaNumbers.isSpace(c) != negated;
+      case 'u' -> (letter && c < 'a') != negated;
+      case 'w' -> (letter || digit) != negated;
+      case 'x' -> (digit || (letter && (c | 0x20) <= 'f')) != negated;
+      case 'z' -> (c == 0) != negated;
+      default -> c == name;
+    };
+  }
+
+  private char patternAt(int index) {
+    return index < pattern.length() ? pattern.charAt(index) : 0;
+  }
+
+  private char textAt(int index) {
+    return index >= 0 && index < text.length() ? text.charAt(index) : 0;
+  }
+
+  private LuaError error(String message) {
+    return machine.error(1, message);
+  }
+}

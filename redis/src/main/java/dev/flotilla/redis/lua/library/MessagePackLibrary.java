@@ -1,0 +1,225 @@
+package dev.flotilla.redis.lua.library;
+
+import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
+
+import dev.flotilla.redis.lua.vm.LuaArguments;
+import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.LuaNumbers;
+import dev.flotilla.redis.lua.vm.LuaTable;
+import dev.flotilla.redis.lua.vm.ScriptLimitException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The table {@code cmsgpack}. */
+final class MessagePackLibrary {
+  /** A table below so many others is packed as nil, which also ends a cycle. */
+  private static final int MAX_PACKED_DEPTH = 16;
+
+  private static final int MAX_UNPACKED_DEPTH = 1000;
+
+  private MessagePackLibrary() {}
+
+  static LuaTable create(LuaBudget budget) {
+    return new LibraryTable(budget)
+        .function("pack", MessagePackLibrary::pack)
+        .function("unpack", a -> unpack(a, 0, 0))
+        .function("unpack_one", a -> unpack(a, 1, a.integer(2, 0)))
+        .function("unpack_limit", a -> unpack(a, a.integer(2), a.integer(3, 0)))
+        .value("_NAME", "cmsgpack")
+        .value("_VERSION", "lua-cmsgpack 0.4.0")
+        .frozen();
+  }
+
+  private static Object pack(LuaArguments arguments) {
+    arguments.check(arguments.count() > 0, 0, "MessagePack pack needs input.");
+    Packer packer = new Packer(arguments.budget(), new LuaBuffer(arguments.budget()));
+    for (int n = 1; n <= arguments.count(); n++) {
+      packer.write(arguments.get(n), 0);
+    }
+    return packer.out.finish();
+  }
+
+  private static Object unpack(LuaArguments arguments, int limit, int offset) {
+    String data = arguments.text(1);
+    if (offset < 0 || limit < 0) {
+      throw arguments.error(
+          "Invalid request to unpack with offset of %s and limit of %s."
+              .formatted(offset, data.length()));
+    }
+    if (offset > data.length()) {
+      throw arguments.error(
+          "Start offset " + offset + " greater than input length " + data.length() + ".");
+    }
+    boolean all = limit == 0 && offset == 0;
+    Unpacker unpacker = new Unpacker(arguments, data, offset);
+    List<Object> values = new ArrayList<>();
+    while (unpacker.at < data.length() && (all || values.size() < limit)) {
+      if (values.size() == ScriptRun.MAX_RESULTS) {
+        throw arguments.error(
+            "stack overflow (too many return values at once; use unpack_one or unpack_limit"
+                + " instead.)");
+      }
+      values.add(unpacker.read(0));
+    }
+    if (!all) {
+      values.addFirst(unpacker.at == data.length() ? -1.0 : (double) unpacker.at);
+    }
+    return values.toArray();
+  }
+
+  private record Packer(LuaBudget budget, LuaBuffer out) {
+    void write(Object value, int depth) {
+      budget.step(2);
+      switch (value) {
+        case Boolean flag -> out.add(flag ? 0xc3 : 0xc2);
+        case Double number -> number(number);
+        case String text -> string(text);
+        case LuaTable table when depth < MAX_PACKED_DEPTH -> table(table, depth + 1);
+        default -> out.add(0xc0);
+      }
+    }
+
+    private void number(double number) {
+      long whole = LuaNumbers.truncate(number);
+      if (whole != number) {
+        if ((float) number == number) {
+          out.add(0xca).addInteger(Float.floatToIntBits((float) number), 4, true);
+        } else {
+          out.add(0xcb).addInteger(Double.doubleToLongBits(number), 8, true);
+        }
+      } else if (whole >= -32 && whole <= 127) {
+        out.add((int) whole);
+      } else {
+        long magnitude = whole < 0 ? ~whole << 1 : whole;
+        int kind = 0;
+        while (kind < 3 && magnitude >>> (8 << kind) != 0) {
+          kind++;
+        }
+        out.add((whole < 0 ? 0xd0 : 0xcc) + kind).addInteger(whole, 1 << kind, true);
+      }
+    }
+
+    private void string(String text) {
+      if (text.length() < 32) {
+        out.add(0xa0 | text.length());
+      } else if (text.length() < 256) {
+        out.add(0xd9).add(text.length());
+      } else {
+        longHeader(0xda, text.length());
+      }
+      out.add(text);
+    }
+
+    private void table(LuaTable table, int depth) {
+      int count = 0;
+      double largest = 0;
+      for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+        count++;
+        largest =
+            table.keyAt(at) instanceof Double key && key >= 1 && key == Math.rint(key)
+                ? Math.max(largest, key)
+                : Double.POSITIVE_INFINITY;
+      }
+      boolean array = largest == count;
+      if (count < 16) {
+        out.add((array ? 0x90 : 0x80) | count);
+      } else {
+        longHeader(array ? 0xdc : 0xde, count);
+      }
+      if (array) {
+        for (int i = 1; i <= count; i++) {
+          write(table.get(i), depth);
+        }
+        return;
+      }
+      for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+        write(table.keyAt(at), depth);
+        write(table.valueAt(at), depth);
+      }
+    }
+
+    private void longHeader(int tag, int length) {
+      boolean wide = length > 0xffff;
+      out.add(wide ? tag + 1 : tag).addInteger(length, wide ? 4 : 2, true);
+    }
+  }
+
+  private static final class Unpacker {
+    private final LuaArguments arguments;
+    private final String data;
+    private int at;
+
+    Unpacker(LuaArguments arguments, String data, int at) {
+      this.arguments = arguments;
+      this.data = data;
+      this.at = at;
+    }
+
+    Object read(int depth) {
+      arguments.budget().step(3);
+      if (depth > MAX_UNPACKED_DEPTH) {
+        throw new ScriptLimitException(MAX_UNPACKED_DEPTH + " levels in MessagePack");
+      }
+      int tag = (int) integer(1);
+      if (tag < 0x80 || tag >= 0xe0) {
+        return (double) (byte) tag;
+      } else if (tag < 0x90) {
+        return map(tag & 0xf, depth);
+      } else if (tag < 0xa0) {
+        return array(tag & 0xf, depth);
+      } else if (tag < 0xc0) {
+        return string(tag & 0x1f);
+      }
+      return switch (tag) {
+        case 0xc0 -> NIL;
+        case 0xc2, 0xc3 -> tag == 0xc3;
+        case 0xca -> (double) Float.intBitsToFloat((int) integer(4));
+        case 0xcb -> Double.longBitsToDouble(integer(8));
+        case 0xcc, 0xcd, 0xce, 0xcf -> (double) integer(1 << (tag - 0xcc));
+        case 0xd0 -> (double) (byte) integer(1);
+        case 0xd1 -> (double) (short) integer(2);
+        case 0xd2 -> (double) (int) integer(4);
+        case 0xd3 -> (double) integer(8);
+        case 0xd9, 0xda, 0xdb -> string(integer(1 << (tag - 0xd9)));
+        case 0xdc, 0xdd -> array(integer(2 << (tag - 0xdc)), depth);
+        case 0xde, 0xdf -> map(integer(2 << (tag - 0xde)), depth);
+        default -> throw arguments.error("Bad data format in input.");
+      };
+    }
+
+    private LuaTable array(long length, int depth) {
+      LuaTable table = new LuaTable(arguments.budget());
+      for (int i = 1; i <= length; i++) {
+        table.set(i, read(depth + 1));
+      }
+      return table;
+    }
+
+    private LuaTable map(long length, int depth) {
+      LuaTable table = new LuaTable(arguments.budget());
+      for (long i = 0; i < length; i++) {
+        Object key = read(depth + 1);
+        Object value = read(depth + 1);
+        table.set(arguments.machine().operators().checkKey(key), value);
+      }
+      return table;
+    }
+
+    private String string(long length) {
+      int from = take(length);
+      return arguments.machine().counted(data.substring(from, at));
+    }
+
+    private long integer(int size) {
+      return LuaBuffer.integerAt(data, take(size), size, true);
+    }
+
+    private int take(long length) {
+      if (length > data.length() - at) {
+        throw arguments.error("Missing bytes in input.");
+      }
+      at += (int) length;
+      return at - (int) length;
+    }
+  }
+}

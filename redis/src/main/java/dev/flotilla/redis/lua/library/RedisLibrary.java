@@ -1,0 +1,176 @@
+package dev.flotilla.redis.lua.library;
+
+import static dev.flotilla.redis.lua.vm.LuaValues.NONE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.lua.vm.LuaArguments;
+import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.LuaError;
+import dev.flotilla.redis.lua.vm.LuaNumbers;
+import dev.flotilla.redis.lua.vm.LuaTable;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The table {@code redis}. */
+final class RedisLibrary {
+  private static final int COMMAND_STEPS = 40;
+  private static final String WRONG_ARGUMENTS = "ERR wrong number or type of arguments";
+
+  private RedisLibrary() {}
+
+  static LuaTable create(LuaBudget budget) {
+    return new LibraryTable(budget)
+        .function("call", a -> call(a, true))
+        .function("pcall", a -> call(a, false))
+        .function("error_reply", RedisLibrary::errorReply)
+        .function("status_reply", RedisLibrary::statusReply)
+        .function("sha1hex", RedisLibrary::sha1hex)
+        .function("log", RedisLibrary::log)
+        .function("setresp", RedisLibrary::setResp)
+        .function("set_repl", RedisLibrary::setRepl)
+        .function("acl_check_cmd", RedisLibrary::checkCommand)
+        .function("replicate_commands", _ -> true)
+        .function("breakpoint", _ -> false)
+        .function("debug", _ -> NONE)
+        .value("LOG_DEBUG", 0.0)
+        .value("LOG_VERBOSE", 1.0)
+        .value("LOG_NOTICE", 2.0)
+        .value("LOG_WARNING", 3.0)
+        .value("REPL_NONE", 0.0)
+        .value("REPL_AOF", 1.0)
+        .value("REPL_SLAVE", 2.0)
+        .value("REPL_REPLICA", 2.0)
+        .value("REPL_ALL", 3.0)
+        .value("REDIS_VERSION", "7.0.15")
+        .value("REDIS_VERSION_NUM", (double) 0x07000f)
+        .frozen();
+  }
+
+  private static Object call(LuaArguments arguments, boolean raise) {
+    List<ByteString> command;
+    try {
+      command = command(arguments);
+    } catch (LuaError e) {
+      if (raise) {
+        throw e;
+      }
+      return e.value();
+    }
+    ScriptRun run = ScriptRun.of(arguments);
+    Reply reply = run.host.call(command);
+    long steps = run.host.commandSteps();
+    run.budget().step(COMMAND_STEPS + steps - run.commandSteps);
+    run.commandSteps = steps;
+    run.host.progress(run.budget().steps());
+    Object value = ReplyConversion.toLua(run, reply);
+    if (raise && reply instanceof Reply.Failure) {
+      throw new LuaError(value);
+    }
+    return value;
+  }
+
+  private static List<ByteString> command(LuaArguments arguments) {
+    if (arguments.count() == 0) {
+      throw error(arguments, "Please specify at least one argument for this redis lib call");
+    }
+    List<ByteString> command = new ArrayList<>(arguments.count());
+    for (int n = 1; n <= arguments.count(); n++) {
+      String text =
+          switch (arguments.get(n)) {
+            case String string -> string;
+            case Double number -> LuaNumbers.general(number, 17, arguments.budget());
+            default ->
+                throw error(
+                    arguments, "Lua redis lib command arguments must be strings or integers");
+          };
+      command.add(ScriptText.bytes(arguments.machine().counted(text)));
+    }
+    return command;
+  }
+
+  private static Object errorReply(LuaArguments arguments) {
+    String text = WRONG_ARGUMENTS;
+    if (arguments.count() == 1 && arguments.get(1) instanceof String given) {
+      text = given.startsWith("-") ? given.substring(1) : given;
+    }
+    return ReplyConversion.codedError(arguments.budget(), text);
+  }
+
+  private static Object statusReply(LuaArguments arguments) {
+    return arguments.count() == 1 && arguments.get(1) instanceof String text
+        ? ReplyConversion.field(arguments.budget(), "ok", text)
+        : ReplyConversion.field(arguments.budget(), "err", WRONG_ARGUMENTS);
+  }
+
+  private static Object sha1hex(LuaArguments arguments) {
+    if (arguments.count() != 1) {
+      throw error(arguments, "wrong number of arguments");
+    }
+    String text = arguments.machine().toText(arguments.get(1));
+    ByteString bytes = text == null ? ByteString.EMPTY : ScriptText.bytes(text);
+    arguments.budget().step(40 + bytes.size() / 4);
+    return arguments.machine().counted(ScriptText.sha1(bytes));
+  }
+
+  /** Writes nothing, because a run may be repeated or discarded, and must leave no trace. */
+  private static Object log(LuaArguments arguments) {
+    if (arguments.count() < 2) {
+      throw error(arguments, "redis.log() requires two arguments or more.");
+    }
+    if (arguments.machine().toNumber(arguments.get(1)) == null) {
+      throw error(arguments, "First argument must be a number (log level).");
+    }
+    int level = firstOrZero(arguments);
+    if (level < 0 || level > 3) {
+      throw error(arguments, "Invalid debug level.");
+    }
+    return NONE;
+  }
+
+  private static Object setResp(LuaArguments arguments) {
+    if (arguments.count() != 1) {
+      throw error(arguments, "redis.setresp() requires one argument.");
+    }
+    ScriptRun.of(arguments).protocol =
+        switch (firstOrZero(arguments)) {
+          case 2 -> RespVersion.RESP2;
+          case 3 -> RespVersion.RESP3;
+          default -> throw error(arguments, "RESP version must be 2 or 3.");
+        };
+    return NONE;
+  }
+
+  /** Changes nothing, because every write is replicated. */
+  private static Object setRepl(LuaArguments arguments) {
+    if (arguments.count() != 1) {
+      throw error(arguments, "redis.set_repl() requires two arguments.");
+    }
+    if ((firstOrZero(arguments) & ~3) != 0) {
+      throw error(
+          arguments,
+          "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+    }
+    return NONE;
+  }
+
+  private static Object checkCommand(LuaArguments arguments) {
+    arguments.budget().step(COMMAND_STEPS + 10L * arguments.count());
+    Boolean permitted = ScriptRun.of(arguments).host.permits(command(arguments));
+    if (permitted == null) {
+      throw error(arguments, "Invalid command passed to redis.acl_check_cmd()");
+    }
+    return permitted;
+  }
+
+  private static int firstOrZero(LuaArguments arguments) {
+    Double number = arguments.machine().toNumber(arguments.get(1));
+    return number == null ? 0 : number.intValue();
+  }
+
+  private static LuaError error(LuaArguments arguments, String message) {
+    arguments.budget().step(COMMAND_STEPS);
+    return new LuaError(ReplyConversion.field(arguments.budget(), "err", "ERR " + message));
+  }
+}

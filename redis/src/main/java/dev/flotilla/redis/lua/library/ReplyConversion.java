@@ -1,0 +1,172 @@
+package dev.flotilla.redis.lua.library;
+
+import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.LuaNumbers;
+import dev.flotilla.redis.lua.vm.LuaTable;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Converts replies to Lua values and back, by Redis's rules. */
+final class ReplyConversion {
+  private static final int MAX_DEPTH = 128;
+  private static final int REPLY_BYTES = 32;
+
+  private ReplyConversion() {}
+
+  static String text(ByteString bytes, LuaBudget budget) {
+    budget.allocateString(bytes.size());
+    return ScriptText.of(bytes);
+  }
+
+  static Object toLua(ScriptRun run, Reply given) {
+    LuaBudget budget = run.budget();
+    budget.step(2);
+    return switch (Reply.in(run.protocol, given)) {
+      case Reply.Bulk bulk -> text(bulk.value(), budget);
+      case Reply.Int integer -> (double) integer.value();
+      case Reply.Null _ -> run.protocol == RespVersion.RESP2 ? (Object) false : NIL;
+      case Reply.Status status -> field(budget, "ok", text(status.text(), budget));
+      case Reply.Failure failure -> {
+        LuaTable error = codedError(budget, text(failure.text(), budget));
+        error.set("ignore_error_stats_update", true);
+        yield error;
+      }
+      case Reply.Array array -> list(run, array.items());
+      case Reply.Push push -> list(run, push.items());
+      case Reply.MapOf map -> field(budget, "map", keyed(run, map.items(), 2));
+      case Reply.SetOf set -> field(budget, "set", keyed(run, set.items(), 1));
+      case Reply.Real real -> field(budget, "double", real.value());
+      case Reply.Bool bool -> bool.value();
+      case Reply.BigNumber number -> field(budget, "big_number", text(number.digits(), budget));
+      case Reply.Verbatim verbatim -> {
+        LuaTable content = field(budget, "string", text(verbatim.text(), budget));
+        content.set("format", verbatim.format());
+        yield field(budget, "verbatim_string", content);
+      }
+      case Reply.Pairs _, Reply.Versioned _ -> throw new IllegalStateException("not converted");
+    };
+  }
+
+  static LuaTable field(LuaBudget budget, String name, Object value) {
+    LuaTable table = new LuaTable(budget, 0, 1);
+    table.set(name, value);
+    return table;
+  }
+
+  /** The table of an error whose first word is its code. A single word gets the code ERR. */
+  static LuaTable codedError(LuaBudget budget, String text) {
+    budget.allocateString(text.length());
+    String whole = ScriptText.terminated(text);
+    int space = whole.indexOf(' ');
+    int from = space + 1;
+    int to = whole.length();
+    while (from < to && isLineEnd(whole.charAt(from))) {
+      from++;
+    }
+    while (from < to && isLineEnd(whole.charAt(to - 1))) {
+      to--;
+    }
+    String code = space < 0 ? "ERR" : whole.substring(0, space);
+    return field(budget, "err", code + " " + whole.substring(from, to));
+  }
+
+  private static boolean isLineEnd(char c) {
+    return c == '\r' || c == '\n';
+  }
+
+  private static LuaTable list(ScriptRun run, List<? extends Reply> items) {
+    LuaTable list = new LuaTable(run.budget(), items.size(), 0);
+    int index = 0;
+    for (Reply item : items) {
+      list.set(++index, toLua(run, item));
+    }
+    return list;
+  }
+
+  private static LuaTable keyed(ScriptRun run, List<? extends Reply> items, int stride) {
+    LuaTable table = new LuaTable(run.budget());
+    for (int i = 0; i < items.size(); i += stride) {
+      Object key = run.operators().checkKey(toLua(run, items.get(i)));
+      table.set(key, stride == 1 ? (Object) true : toLua(run, items.get(i + 1)));
+    }
+    return table;
+  }
+
+  /** Converts a script's result. No metamethod runs, and the reply counts as memory. */
+  static Reply toReply(ScriptRun run, Object value) {
+    return toReply(run, value, 0);
+  }
+
+  private static Reply toReply(ScriptRun run, Object value, int depth) {
+    run.budget().step(2);
+    run.budget().allocate(REPLY_BYTES);
+    if (depth > MAX_DEPTH) {
+      return Reply.error("ERR reached lua stack limit");
+    }
+    return switch (value) {
+      case String text -> new Reply.Bulk(ScriptText.bytes(run.counted(text)));
+      case Double number -> Reply.integer(LuaNumbers.truncate(number));
+      case Boolean flag when run.protocol == RespVersion.RESP3 -> new Reply.Bool(flag);
+      case Boolean flag -> flag ? Reply.ONE : Reply.NULL;
+      case LuaTable table -> tableToReply(run, table, depth + 1);
+      default -> Reply.NULL;
+    };
+  }
+
+  private static Reply tableToReply(ScriptRun run, LuaTable table, int depth) {
+    if (table.get("err") instanceof String text) {
+      return ScriptText.failure(run.counted(text));
+    }
+    if (table.get("ok") instanceof String text) {
+      return new Reply.Status(ScriptText.line(ScriptText.terminated(run.counted(text))));
+    }
+    if (table.get("double") instanceof Double number) {
+      return Reply.real(number);
+    }
+    if (table.get("big_number") instanceof String digits) {
+      return new Reply.BigNumber(ScriptText.line(run.counted(digits)));
+    }
+    if (table.get("verbatim_string") instanceof LuaTable content
+        && content.get("format") instanceof String format
+        && content.get("string") instanceof String text) {
+      return new Reply.Verbatim(threeLetters(format), ScriptText.bytes(run.counted(text)));
+    }
+    if (table.get("map") instanceof LuaTable map) {
+      return Reply.map(entries(run, map, true, depth));
+    }
+    if (table.get("set") instanceof LuaTable set) {
+      return Reply.set(entries(run, set, false, depth));
+    }
+    List<Reply> items = new ArrayList<>();
+    for (Object item = table.get(1); item != NIL; item = table.get(items.size() + 1)) {
+      items.add(toReply(run, item, depth));
+    }
+    return Reply.array(items);
+  }
+
+  /** The protocol has room for exactly three bytes. */
+  private static String threeLetters(String format) {
+    char[] letters = new char[3];
+    for (int i = 0; i < letters.length; i++) {
+      char c = i < format.length() ? format.charAt(i) : ' ';
+      letters[i] = c < ' ' || c > '~' ? ' ' : c;
+    }
+    return new String(letters);
+  }
+
+  private static List<Reply> entries(ScriptRun run, LuaTable table, boolean values, int depth) {
+    List<Reply> items = new ArrayList<>();
+    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+      items.add(toReply(run, table.keyAt(at), depth));
+      if (values) {
+        items.add(toReply(run, table.valueAt(at), depth));
+      }
+    }
+    return items;
+  }
+}

@@ -1,0 +1,24 @@
+package dev.flotilla.redis.lua.library;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** All that a script can reach outside itself. */
+public interface ScriptHost {
+  /** Runs a command. An error is returned, not thrown. */
+  Reply call(List<ByteString> command);
+
+  /** Whether the caller may run a command, or null if there is no such command. */
+  @Nullable Boolean permits(List<ByteString> command);
+
+  /** The steps that the commands have cost so far. */
+  long commandSteps();
+
+  /** Seeds {@code math.random}. It is the same in each repetition of a run. */
+  long seed();
+
+  /** Is told after each command how many steps the script has taken, and may end it by throwing. */
+  void progress(long steps);
+}

@@ -1,0 +1,117 @@
+package dev.flotilla.redis.lua.library;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.lua.vm.LuaArguments;
+import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.LuaClosure;
+import dev.flotilla.redis.lua.vm.LuaCode;
+import dev.flotilla.redis.lua.vm.LuaError;
+import dev.flotilla.redis.lua.vm.LuaMachine;
+import dev.flotilla.redis.lua.vm.LuaTable;
+import dev.flotilla.redis.lua.vm.LuaUserdata;
+import dev.flotilla.redis.lua.vm.LuaValues;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import java.util.List;
+
+/** One run of a script, with everything that the script can change. */
+public final class ScriptRun extends LuaMachine {
+  /** The most values that one call of a library may return, as in Redis. */
+  static final int MAX_RESULTS = 7999;
+
+  /** Leaves smaller numbers to the objects of the libraries. */
+  private static final int FIRST_ID = 0x10000;
+
+  private static final LuaTable STRING_METATABLE;
+  private static final LuaTable GLOBALS;
+
+  /** {@code cjson.null}. */
+  static final LuaUserdata NULL;
+
+  static {
+    LuaBudget budget = new LuaBudget(0);
+    NULL = new LuaUserdata(budget);
+    LuaTable strings = StringLibrary.create(budget);
+    STRING_METATABLE = new LibraryTable(budget).value("__index", strings).frozen();
+    LuaTable globals =
+        BaseLibrary.create(budget)
+            .value("string", strings)
+            .value("table", TableLibrary.create(budget))
+            .value("math", MathLibrary.create(budget))
+            .value("coroutine", CoroutineLibrary.create(budget))
+            .value("bit", BitLibrary.create(budget))
+            .value("struct", StructLibrary.create(budget))
+            .value("cmsgpack", MessagePackLibrary.create(budget))
+            .value("cjson", JsonLibrary.create(budget, NULL))
+            .value("redis", RedisLibrary.create(budget))
+            .value("_G", false)
+            .value("KEYS", false)
+            .value("ARGV", false)
+            .open();
+    globals.metatable(new LibraryTable(budget).function("__index", ScriptRun::unknown).frozen());
+    GLOBALS = globals.freeze();
+  }
+
+  final ScriptHost host;
+  final JsonSettings json = new JsonSettings();
+  RespVersion protocol = RespVersion.RESP2;
+  long commandSteps;
+
+  /** The state of {@code math.random}, or -1 before its first use. */
+  long random = -1;
+
+  private ScriptRun(LuaBudget budget, LuaTable globals, ScriptHost host) {
+    super(budget, globals, STRING_METATABLE);
+    this.host = host;
+  }
+
+  /**
+   * Runs a script. An error of the script is a reply, so that its earlier writes can stay.
+   *
+   * @throws ScriptLimitException if it passes a limit
+   */
+  public static Reply run(
+      LuaCode code, String sha, List<ByteString> keys, List<ByteString> values, ScriptHost host) {
+    LuaBudget budget = new LuaBudget(FIRST_ID);
+    LuaTable globals =
+        GLOBALS.with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(values, budget));
+    ScriptRun run = new ScriptRun(budget, globals, host);
+    try {
+      Object results = run.call(LuaClosure.of(budget, code, globals));
+      return ReplyConversion.toReply(run, LuaValues.first(results));
+    } catch (LuaError e) {
+      return run.failure(e.value(), sha);
+    }
+  }
+
+  static ScriptRun of(LuaArguments arguments) {
+    return (ScriptRun) arguments.machine();
+  }
+
+  private Reply failure(Object error, String sha) {
+    String text;
+    if (error instanceof LuaTable table) {
+      text = toText(table.get("err"));
+    } else {
+      text = "ERR " + BaseLibrary.plainText(this, error);
+    }
+    String message = text == null ? "ERR unknown error" : ScriptText.terminated(text);
+    return ScriptText.failure(message + " script: " + sha + ", on " + position() + ".");
+  }
+
+  private static LuaTable listOf(List<ByteString> items, LuaBudget budget) {
+    LuaTable list = new LuaTable(budget, items.size(), 0);
+    for (int i = 0; i < items.size(); i++) {
+      list.set(i + 1, ReplyConversion.text(items.get(i), budget));
+    }
+    return list;
+  }
+
+  private static Object unknown(LuaArguments arguments) {
+    String name = arguments.machine().toText(arguments.get(2));
+    throw arguments.error(
+        name == null
+            ? "Second argument to luaProtectedTableError must be a string or number"
+            : "Script attempted to access nonexistent global variable '" + name + "'");
+  }
+}

@@ -1,0 +1,234 @@
+package dev.flotilla.redis.lua.library;
+
+import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
+import static dev.flotilla.redis.lua.vm.LuaValues.NONE;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
+
+import dev.flotilla.redis.lua.vm.LuaArguments;
+import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.LuaBuiltin;
+import dev.flotilla.redis.lua.vm.LuaClosure;
+import dev.flotilla.redis.lua.vm.LuaFunction;
+import dev.flotilla.redis.lua.vm.LuaMachine;
+import dev.flotilla.redis.lua.vm.LuaTable;
+import dev.flotilla.redis.lua.vm.LuaValues;
+import java.util.function.IntUnaryOperator;
+
+/** The table {@code string}. */
+final class StringLibrary {
+  private StringLibrary() {}
+
+  static LuaTable create(LuaBudget budget) {
+    return new LibraryTable(budget)
+        .function("len", a -> (double) a.text(1).length())
+        .function("sub", StringLibrary::sub)
+        .function("byte", StringLibrary::bytes)
+        .function("char", StringLibrary::characters)
+        .function("rep", StringLibrary::repeat)
+        .function("lower", a -> mapped(a, c -> c >= 'A' && c <= 'Z' ? c + 32 : c))
+        .function("upper", a -> mapped(a, c -> c >= 'a' && c <= 'z' ? c - 32 : c))
+        .function("reverse", StringLibrary::reverse)
+        .function("format", LuaFormat::format)
+        .function("find", a -> search(a, true))
+        .function("match", a -> search(a, false))
+        .function("gmatch", StringLibrary::matches)
+        .function("gfind", StringLibrary::matches)
+        .function("gsub", a -> a.machine().holdingMemory(() -> substitute(a)))
+        .function("dump", StringLibrary::dump)
+        .frozen();
+  }
+
+  /** A position from 1, where a negative one counts from the end. */
+  private static long position(long given, String text) {
+    return Math.max(0, given < 0 ? given + text.length() + 1 : given);
+  }
+
+  private static Object sub(LuaArguments arguments) {
+    String text = arguments.text(1);
+    long from = Math.max(1, position(arguments.wide(2), text));
+    long to = Math.min(text.length(), position(arguments.wide(3, -1), text));
+    return from > to ? "" : arguments.machine().counted(text.substring((int) from - 1, (int) to));
+  }
+
+  private static Object bytes(LuaArguments arguments) {
+    String text = arguments.text(1);
+    long given = position(arguments.wide(2, 1), text);
+    long from = Math.max(1, given);
+    long count = Math.min(text.length(), position(arguments.wide(3, given), text)) - from + 1;
+    if (count + arguments.count() > ScriptRun.MAX_RESULTS + 1) {
+      throw arguments.error("stack overflow (string slice too long)");
+    }
+    Object[] codes = new Object[(int) Math.max(0, count)];
+    arguments.budget().step(codes.length);
+    for (int i = 0; i < codes.length; i++) {
+      codes[i] = (double) text.charAt((int) from - 1 + i);
+    }
+    return codes;
+  }
+
+  private static Object characters(LuaArguments arguments) {
+    LuaBuffer text = new LuaBuffer(arguments.budget());
+    for (int n = 1; n <= arguments.count(); n++) {
+      int code = arguments.integer(n);
+      arguments.check(code >= 0 && code <= 255, n, "invalid value");
+      text.add(code);
+    }
+    return text.finish();
+  }
+
+  private static Object repeat(LuaArguments arguments) {
+    String text = arguments.text(1);
+    int times = Math.max(0, arguments.integer(2));
+    arguments.budget().allocateString((long) text.length() * times);
+    return text.repeat(times);
+  }
+
+  private static Object mapped(LuaArguments arguments, IntUnaryOperator change) {
+    byte[] bytes = copied(arguments).getBytes(ISO_8859_1);
+    for (int i = 0; i < bytes.length; i++) {
+      bytes[i] = (byte) change.applyAsInt(bytes[i]);
+    }
+    return new String(bytes, ISO_8859_1);
+  }
+
+  private static Object reverse(LuaArguments arguments) {
+    return new StringBuilder(copied(arguments)).reverse().toString();
+  }
+
+  /** The first argument, after paying for a copy that is made byte by byte. */
+  private static String copied(LuaArguments arguments) {
+    String text = arguments.text(1);
+    arguments.budget().step(text.length() / 4);
+    arguments.budget().allocateString(2L * text.length());
+    return text;
+  }
+
+  /** Only the signature of a compiled chunk, since nothing can load one, also in Redis. */
+  private static Object dump(LuaArguments arguments) {
+    if (!(arguments.function(1) instanceof LuaClosure)) {
+      throw arguments.error("unable to dump given function");
+    }
+    return "\033LuaQ";
+  }
+
+  private static Object search(LuaArguments arguments, boolean positions) {
+    String text = arguments.text(1);
+    String pattern = arguments.text(2);
+    int start = Math.clamp(position(arguments.wide(3, 1), text) - 1, 0, text.length());
+    if (positions && (LuaValues.isTrue(arguments.get(4)) || isPlain(pattern, arguments.budget()))) {
+      int at = indexOf(text, pattern, start, arguments.budget());
+      return at < 0 ? NIL : new Object[] {at + 1.0, (double) at + pattern.length()};
+    }
+    LuaPattern matcher = new LuaPattern(arguments.machine(), text, pattern, true);
+    if (!matcher.find(start)) {
+      return NIL;
+    }
+    return positions
+        ? LuaValues.prepend(
+            matcher.start() + 1.0,
+            LuaValues.prepend((double) matcher.end(), matcher.captures(false)))
+        : matcher.captures(true);
+  }
+
+  private static boolean isPlain(String pattern, LuaBudget budget) {
+    budget.step(pattern.length());
+    for (int i = 0; i < pattern.length() && pattern.charAt(i) != 0; i++) {
+      if ("^$*+?.([%-".indexOf(pattern.charAt(i)) >= 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Java's own search can take quadratic time without a chance to end it. */
+  private static int indexOf(String text, String part, int start, LuaBudget budget) {
+    if (part.isEmpty()) {
+      return start;
+    }
+    for (int from = start; ; ) {
+      int at = text.indexOf(part.charAt(0), from);
+      budget.scan((at < 0 ? text.length() : at) - from + part.length());
+      budget.step(1);
+      if (at < 0 || text.startsWith(part, at)) {
+        return at;
+      }
+      from = at + 1;
+    }
+  }
+
+  private static Object matches(LuaArguments arguments) {
+    String text = arguments.text(1);
+    String pattern = arguments.text(2);
+    int[] next = {0};
+    LuaBuiltin.Body iterator =
+        call -> {
+          LuaPattern matcher = new LuaPattern(call.machine(), text, pattern, false);
+          if (!matcher.find(next[0])) {
+            return NONE;
+          }
+          next[0] = Math.max(matcher.end(), matcher.start() + 1);
+          return matcher.captures(true);
+        };
+    return new LuaBuiltin(arguments.budget(), iterator, text, pattern);
+  }
+
+  private static Object substitute(LuaArguments arguments) {
+    String text = arguments.text(1);
+    LuaPattern matcher = new LuaPattern(arguments.machine(), text, arguments.text(2), true);
+    int limit = arguments.integer(4, Integer.MAX_VALUE);
+    Object replacement = arguments.get(3);
+    String template = arguments.machine().toText(replacement);
+    arguments.check(
+        template != null || replacement instanceof LuaTable || replacement instanceof LuaFunction,
+        3,
+        "string/function/table expected");
+    LuaBuffer result = new LuaBuffer(arguments.budget());
+    int copied = 0;
+    int count = 0;
+    for (int from = 0; count < limit && matcher.find(from); count++) {
+      result.add(text, copied, matcher.start());
+      if (template != null) {
+        expand(arguments, template, matcher, result);
+      } else {
+        result.add(computed(arguments, replacement, matcher));
+      }
+      copied = matcher.end();
+      from = matcher.isAnchored() ? text.length() + 1 : Math.max(copied, matcher.start() + 1);
+    }
+    return new Object[] {result.add(text, copied, text.length()).finish(), (double) count};
+  }
+
+  private static void expand(
+      LuaArguments arguments, String template, LuaPattern matcher, LuaBuffer result) {
+    arguments.budget().step(template.length());
+    for (int i = 0; i < template.length(); i++) {
+      char c = template.charAt(i);
+      if (c != '%') {
+        result.add(c);
+        continue;
+      }
+      c = ++i < template.length() ? template.charAt(i) : 0;
+      if (c == '0') {
+        result.add(matcher.whole());
+      } else if (c >= '1' && c <= '9') {
+        result.add(requireNonNull(arguments.machine().toText(matcher.capture(c - '1'))));
+      } else {
+        result.add(c);
+      }
+    }
+  }
+
+  private static String computed(LuaArguments arguments, Object replacement, LuaPattern matcher) {
+    LuaMachine machine = arguments.machine();
+    Object value =
+        replacement instanceof LuaTable
+            ? machine.operators().index(replacement, matcher.capture(0))
+            : LuaValues.first(machine.call(replacement, matcher.captures(true)));
+    String text = LuaValues.isTrue(value) ? machine.toText(value) : matcher.whole();
+    if (text == null) {
+      throw arguments.error("invalid replacement value (a " + LuaValues.typeOf(value) + ")");
+    }
+    return text;
+  }
+}

@@ -1,0 +1,187 @@
+package dev.flotilla.redis.lua.library;
+
+import dev.flotilla.redis.lua.vm.LuaArguments;
+import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.LuaNumbers;
+import dev.flotilla.redis.lua.vm.LuaTable;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The table {@code struct}, with the sizes and the byte order of x86-64. */
+final class StructLibrary {
+  private static final int MAX_INTEGER_BYTES = 32;
+
+  private final LuaArguments arguments;
+  private final String format;
+  private int at;
+  private boolean bigEndian;
+  private int alignment = 1;
+
+  // The field that has been read last.
+  private char option;
+  private int size;
+
+  private StructLibrary(LuaArguments arguments) {
+    this.arguments = arguments;
+    String given = arguments.text(1);
+    arguments.budget().step(4L * given.length());
+    this.format = ScriptText.terminated(given);
+  }
+
+  static LuaTable create(LuaBudget budget) {
+    return new LibraryTable(budget)
+        .function("pack", a -> new StructLibrary(a).pack())
+        .function("unpack", a -> new StructLibrary(a).unpack())
+        .function("size", a -> new StructLibrary(a).size())
+        .frozen();
+  }
+
+  private Object pack() {
+    LuaBuffer packed = new LuaBuffer(arguments.budget());
+    int n = 2;
+    while (nextField()) {
+      packed.addInteger(0, padding(packed.length()), false);
+      switch (option) {
+        case 'x' -> packed.add(0);
+        case 'f' -> packed.addInteger(Float.floatToIntBits((float) number(n++)), size, bigEndian);
+        case 'd' -> packed.addInteger(Double.doubleToLongBits(number(n++)), size, bigEndian);
+        case 'c', 's' -> {
+          String text = arguments.text(n++);
+          arguments.check(text.length() >= size, n, "string too short");
+          packed.add(text, 0, size == 0 ? text.length() : size).add(option == 's' ? "\0" : "");
+        }
+        default -> packed.addInteger(LuaNumbers.truncateUnsigned(number(n++)), size, bigEndian);
+      }
+    }
+    return packed.finish();
+  }
+
+  private double number(int n) {
+    if (n > arguments.count()) {
+      throw arguments.bad(n, "number expected, got nil");
+    }
+    return arguments.number(n);
+  }
+
+  private Object unpack() {
+    String data = arguments.text(2);
+    long position = arguments.wide(3, 1) - 1;
+    arguments.check(position != -1, 3, "offset must be 1 or greater");
+    List<Object> values = new ArrayList<>();
+    while (nextField()) {
+      position += padding(position);
+      if (option == 'c' && size == 0) {
+        Double length = values.isEmpty() ? null : arguments.machine().toNumber(values.removeLast());
+        if (length == null) {
+          throw arguments.error("format 'c0' needs a previous size");
+        }
+        size = length.intValue();
+      }
+      arguments.check(
+          position >= 0 && size >= 0 && position <= data.length() - size,
+          2,
+          "data string too short");
+      if (values.size() >= ScriptRun.MAX_RESULTS) {
+        throw arguments.error("stack overflow (too many results)");
+      }
+      if (option != 'x') {
+        values.add(read(data, (int) position));
+      }
+      position += size;
+    }
+    values.add(position + 1.0);
+    return values.toArray();
+  }
+
+  private Object read(String data, int from) {
+    if (option == 'c') {
+      return arguments.machine().counted(data.substring(from, from + size));
+    }
+    if (option == 's') {
+      int end = data.indexOf(0, from);
+      if (end < 0) {
+        arguments.budget().scan(data.length());
+        throw arguments.error("unfinished string in data");
+      }
+      size = end - from + 1;
+      return arguments.machine().counted(data.substring(from, end));
+    }
+    long bits = LuaBuffer.integerAt(data, from, size, bigEndian);
+    int unused = Math.max(0, Long.SIZE - 8 * size);
+    return switch (option) {
+      case 'f' -> (double) Float.intBitsToFloat((int) bits);
+      case 'd' -> Double.longBitsToDouble(bits);
+      case 'b', 'h', 'i', 'l' -> (double) (bits << unused >> unused);
+      default -> BaseLibrary.unsignedValue(bits);
+    };
+  }
+
+  private Object size() {
+    long total = 0;
+    while (nextField()) {
+      arguments.check(option != 's', 1, "option 's' has no fixed size");
+      arguments.check(option != 'c' || size != 0, 1, "option 'c0' has no fixed size");
+      total += padding(total) + (long) size;
+    }
+    return (double) total;
+  }
+
+  /** Reads the next field, and obeys the options before it. */
+  private boolean nextField() {
+    while (at < format.length()) {
+      option = format.charAt(at++);
+      switch (option) {
+        case ' ' -> {}
+        case '<', '>' -> bigEndian = option == '>';
+        case '!' -> {
+          alignment = count(Double.BYTES);
+          if (Integer.bitCount(alignment) != 1) {
+            throw arguments.error("alignment " + alignment + " is not a power of 2");
+          }
+        }
+        default -> {
+          size = fieldSize();
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private int fieldSize() {
+    return switch (option) {
+      case 's' -> 0;
+      case 'b', 'B', 'x' -> 1;
+      case 'h', 'H' -> 2;
+      case 'f' -> 4;
+      case 'l', 'L', 'T', 'd' -> 8;
+      case 'c' -> count(1);
+      case 'i', 'I' -> {
+        int bytes = count(4);
+        if (bytes > MAX_INTEGER_BYTES) {
+          throw arguments.error(
+              "integral size " + bytes + " is larger than limit of " + MAX_INTEGER_BYTES);
+        }
+        yield bytes;
+      }
+      default -> throw arguments.bad(1, "invalid format option '" + option + "'");
+    };
+  }
+
+  private int count(int fallback) {
+    int from = at;
+    long count = 0;
+    while (at < format.length() && Character.isDigit(format.charAt(at))) {
+      count = 10 * count + format.charAt(at++) - '0';
+      if (count > Integer.MAX_VALUE) {
+        throw arguments.error("integral size overflow");
+      }
+    }
+    return at == from ? fallback : (int) count;
+  }
+
+  private int padding(long position) {
+    int unit = Math.min(size, alignment);
+    return unit == 0 || option == 'c' ? 0 : (int) ((unit - (position & (unit - 1))) & (unit - 1));
+  }
+}

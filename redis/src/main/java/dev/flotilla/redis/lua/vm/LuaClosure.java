@@ -1,0 +1,61 @@
+package dev.flotilla.redis.lua.vm;
+
+/** A function written in Lua, with the variables of enclosing functions that it uses. */
+public final class LuaClosure extends LuaFunction {
+  /** A variable that closures share. It is a register until its block ends. */
+  static final class Upvalue {
+    Object[] slots;
+    int index;
+
+    Upvalue(Object[] slots, int index) {
+      this.slots = slots;
+      this.index = index;
+    }
+
+    static Upvalue of(Object value) {
+      return new Upvalue(new Object[] {value}, 0);
+    }
+
+    Object get() {
+      return slots[index];
+    }
+
+    void close() {
+      slots = new Object[] {get()};
+      index = 0;
+    }
+  }
+
+  final LuaCode code;
+  final Upvalue[] upvalues;
+
+  LuaClosure(LuaBudget budget, LuaCode code, Upvalue[] upvalues) {
+    super(budget, bytes(upvalues));
+    this.code = code;
+    this.upvalues = upvalues;
+  }
+
+  /** The function that runs a whole chunk. */
+  public static LuaClosure of(LuaBudget budget, LuaCode chunk, LuaTable globals) {
+    return new LuaClosure(budget, chunk, new Upvalue[] {Upvalue.of(globals)});
+  }
+
+  @Override
+  void measure(LiveMemory memory) {
+    memory.add(bytes(upvalues));
+    memory.visit(upvalues.length);
+    memory.reach(code);
+    for (Upvalue upvalue : upvalues) {
+      if (upvalue.slots.length == 1) {
+        memory.reach(upvalue.get());
+      } else {
+        // After an error or a yield it may keep all registers of its frame alive.
+        memory.reach(upvalue.slots);
+      }
+    }
+  }
+
+  private static int bytes(Upvalue[] upvalues) {
+    return 48 + 72 * upvalues.length;
+  }
+}

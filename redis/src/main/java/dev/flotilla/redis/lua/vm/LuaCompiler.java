@@ -1,0 +1,253 @@
+package dev.flotilla.redis.lua.vm;
+
+import dev.flotilla.redis.lua.vm.LuaLexer.Kind;
+import dev.flotilla.redis.lua.vm.LuaLexer.Token;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.luaj.vm2.LuaValue;
+import org.luaj.vm2.Prototype;
+import org.luaj.vm2.compiler.LuaC;
+
+/**
+ * Compiles Lua 5.1 with LuaJ, which is a compiler for Lua 5.2.
+ *
+ * <p>LuaJ gets a copy of the source in which each name, string and number is a numbered
+ * placeholder. So {@code goto} and {@code _ENV} are ordinary names, escapes keep their meaning, and
+ * LuaJ neither folds constants with its own arithmetic nor meets the input on which its lexer never
+ * ends.
+ */
+public final class LuaCompiler {
+  public static final int MAX_SOURCE_BYTES = 1 << 20;
+
+  /** LuaJ miscompiles a function with more than 262,143 constants. */
+  static final int MAX_TOKENS = 250_000;
+
+  /** LuaJ's time grows with the square of the jumps that wait for one target. */
+  static final int MAX_BRANCHES = 5000;
+
+  private static final String SYMBOL_STARTS = "+-*/%^#=~<>(){}[];:,.";
+  private static final List<String> BRANCHES = List.of("and", "or", "elseif", "break");
+  private static final Pattern LUAJ_ERROR = Pattern.compile(".*?:(\\d+): (.*)", Pattern.DOTALL);
+
+  private final String source;
+  private final String chunkName;
+  private final String name;
+  private final List<Object> values = new ArrayList<>();
+  private final Map<String, Integer> strings = new HashMap<>();
+  private final Map<Double, Integer> numbers = new HashMap<>();
+  private final StringBuilder copy = new StringBuilder();
+
+  private LuaCompiler(String source, String chunkName) {
+    this.source = source;
+    this.chunkName = chunkName;
+    this.name = LuaCode.shortName(chunkName);
+  }
+
+  /**
+   * Compiles source text. Compiled chunks are not accepted.
+   *
+   * @throws LuaError with Lua's message if the source is wrong or too large
+   */
+  public static LuaCode compile(String source, String chunkName, LuaBudget budget) {
+    return new LuaCompiler(source, chunkName).compile(budget);
+  }
+
+  private LuaCode compile(LuaBudget budget) {
+    if (source.length() > MAX_SOURCE_BYTES) {
+      throw new LuaError(name + ": chunk has more than " + MAX_SOURCE_BYTES + " bytes");
+    }
+    budget.step(500 + 3L * source.length());
+    LuaLexer lexer = new LuaLexer(source, name);
+    List<Token> tokens = lexer.tokens(MAX_TOKENS);
+    long branches =
+        tokens.stream()
+            .filter(t -> t.kind() == Kind.SYMBOL && BRANCHES.contains(t.value()))
+            .count();
+    if (branches > MAX_BRANCHES) {
+      throw new LuaError(
+          name + ": chunk has more than " + MAX_BRANCHES + " of 'and', 'or', 'elseif' and 'break'");
+    }
+    budget.step(10L * tokens.size() + branches * branches / 8);
+    int[] starts = writeCopy(tokens, lexer.line());
+    Reading reading = new Reading();
+    Prototype main;
+    try {
+      main = LuaC.instance.compile(reading, "=");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (RuntimeException | StackOverflowError e) {
+      // LuaJ recurses once for each target of an assignment, and has no limit for them.
+      budget.step(e instanceof StackOverflowError ? LuaBudget.MAX_STEPS / 4 : 1000);
+      int found = Arrays.binarySearch(starts, reading.position - 1);
+      int last = found < 0 ? -found - 2 : found;
+      throw last < 0 || last >= tokens.size()
+          ? syntaxError(e, lexer.line(), "<eof>")
+          : syntaxError(e, tokens.get(last).line(), spelling(tokens.get(last)));
+    }
+    LuaCode code = convert(main);
+    budget.allocate(code.bytes());
+    return code;
+  }
+
+  /** Returns where each token starts in the copy, and then where the copy ends. */
+  private int[] writeCopy(List<Token> tokens, int lines) {
+    boolean namesArg =
+        tokens.stream().anyMatch(t -> t.kind() == Kind.NAME && t.value().equals("arg"));
+    int[] starts = new int[tokens.size() + 1];
+    int line = 1;
+    boolean inHeader = false;
+    for (int i = 0; i < tokens.size(); i++) {
+      Token token = tokens.get(i);
+      copy.repeat('\n', token.line() - line);
+      line = token.line();
+      starts[i] = copy.length();
+      switch (token.kind()) {
+        case NAME ->
+            copy.append(token.value().equals("self") ? "self" : placeholder(token.value()));
+        case STRING -> copy.append('"').append(placeholder(token.value())).append('"');
+        // After an operand a number is an error, whereas a string would be a call.
+        case NUMBER ->
+            copy.append(
+                i > 0 && endsOperand(tokens.get(i - 1))
+                    ? "0"
+                    : '"' + placeholder(token.value()) + '"');
+        case SYMBOL -> copy.append(symbol((String) token.value()));
+      }
+      copy.append(' ');
+      if (inHeader && namesArg && token.is(")") && tokens.get(i - 1).is("...")) {
+        // In Lua 5.1, a variadic function finds its arguments in the table "arg".
+        copy.append("local " + placeholder("arg") + "={" + placeholder("n") + "=");
+        copy.append(placeholder("select") + "('" + placeholder("#") + "',...),...}; ");
+      }
+      inHeader = token.is("function") || (inHeader && !token.is(")"));
+    }
+    copy.repeat('\n', lines - line);
+    starts[tokens.size()] = copy.length();
+    return starts;
+  }
+
+  private static boolean endsOperand(Token token) {
+    return token.kind() != Kind.SYMBOL || token.is(")") || token.is("]") || token.is("}");
+  }
+
+  /** LuaJ would skip control characters, and the first line if it starts with '#'. */
+  private String symbol(String text) {
+    boolean known = text.length() > 1 || SYMBOL_STARTS.contains(text);
+    return known && !(copy.isEmpty() && text.equals("#")) ? text : "?";
+  }
+
+  private String placeholder(Object value) {
+    int next = values.size();
+    Integer known =
+        value instanceof Double number
+            ? numbers.putIfAbsent(number, next)
+            : strings.putIfAbsent((String) value, next);
+    if (known == null) {
+      values.add(value);
+    }
+    return "_" + (known == null ? next : known);
+  }
+
+  private Object original(LuaValue value) {
+    if (value.type() != LuaValue.TSTRING) {
+      return switch (value.type()) {
+        case LuaValue.TNUMBER -> value.todouble();
+        case LuaValue.TBOOLEAN -> value.toboolean();
+        default -> LuaValues.NIL;
+      };
+    }
+    String text = value.tojstring();
+    return text.startsWith("_") && !text.equals("_ENV")
+        ? values.get(Integer.parseInt(text, 1, text.length(), 10))
+        : text;
+  }
+
+  private LuaCode convert(Prototype function) {
+    long bytes = 256 + 8L * function.code.length;
+    Object[] constants = new Object[function.k.length];
+    for (int i = 0; i < constants.length; i++) {
+      constants[i] = original(function.k[i]);
+      bytes += 48 + (constants[i] instanceof String text ? text.length() : 0);
+    }
+    LuaCode[] functions = new LuaCode[function.p.length];
+    for (int i = 0; i < functions.length; i++) {
+      functions[i] = convert(function.p[i]);
+      bytes += functions[i].bytes();
+    }
+    LuaCode.Capture[] captures = new LuaCode.Capture[function.upvalues.length];
+    for (int i = 0; i < captures.length; i++) {
+      var upvalue = function.upvalues[i];
+      captures[i] =
+          new LuaCode.Capture(
+              (String) original(upvalue.name),
+              upvalue.instack,
+              upvalue.idx,
+              upvalue.name.tojstring().equals("_ENV"));
+      bytes += 72 + captures[i].name().length();
+    }
+    LuaCode.Local[] locals = new LuaCode.Local[function.locvars.length];
+    for (int i = 0; i < locals.length; i++) {
+      var local = function.locvars[i];
+      locals[i] = new LuaCode.Local((String) original(local.varname), local.startpc, local.endpc);
+      bytes += 72 + locals[i].name().length();
+    }
+    return new LuaCode(
+        chunkName,
+        function.code,
+        function.lineinfo,
+        constants,
+        functions,
+        captures,
+        locals,
+        function.numparams,
+        function.is_vararg != 0,
+        function.maxstacksize,
+        bytes + chunkName.length());
+  }
+
+  private String spelling(Token token) {
+    char first = source.charAt(token.from());
+    return first < ' ' || first == 127
+        ? "char(" + (int) first + ")"
+        : source.substring(token.from(), token.to());
+  }
+
+  private LuaError syntaxError(Throwable cause, int line, String near) {
+    Matcher error = LUAJ_ERROR.matcher(String.valueOf(cause.getMessage()));
+    String at = name + ":" + line + ": ";
+    if (!(cause instanceof org.luaj.vm2.LuaError) || !error.matches()) {
+      // LuaJ fails while it words the error for its limits on variables.
+      return new LuaError(at + "function has more than 200 local variables or is too complex");
+    }
+    String problem = error.group(2).replace("<eos>", "<eof>");
+    if (problem.startsWith("chunk has too many")) {
+      return new LuaError(at + problem);
+    } else if (problem.startsWith("unexpected symbol")) {
+      problem = "unexpected symbol";
+    } else if (problem.equals("syntax error")) {
+      problem = "'=' expected";
+    } else if (problem.startsWith("no visible label")) {
+      problem = "no loop to break";
+    }
+    return new LuaError(at + problem + " near '" + near + "'");
+  }
+
+  /** Hands the copy to LuaJ. How far it has read tells the token at which it has failed. */
+  private final class Reading extends InputStream {
+    int position;
+
+    @Override
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // LuaJ reads single bytes.
+    public int read() {
+      return position++ < copy.length() ? copy.charAt(position - 1) : -1;
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package dev.flotilla.redis.lua.vm;
+
+import org.jspecify.annotations.Nullable;
+
+/** A coroutine: frames that are put aside when it yields. */
+public final class LuaCoroutine extends LuaObject {
+  private static final int BYTES = 48;
+
+  /** What {@code coroutine.yield} returns to make the interpreter stop. */
+  record Yielded(Object values) {}
+
+  private final LuaClosure body;
+  private String status = "suspended";
+  private int nesting;
+
+  /** Its own top frame while it is suspended, and that of its resumer while it runs. */
+  private @Nullable LuaFrame parked;
+
+  private @Nullable LuaCoroutine resumer;
+
+  public LuaCoroutine(LuaBudget budget, LuaClosure body) {
+    super(budget, BYTES);
+    this.body = body;
+  }
+
+  public static Object running(LuaMachine machine) {
+    return machine.coroutine == null ? LuaValues.NIL : machine.coroutine;
+  }
+
+  /** The result for a builtin that suspends the running coroutine. */
+  public static Object suspend(LuaMachine machine, Object[] values) {
+    if (machine.coroutine == null || machine.coroutine.nesting != machine.nesting) {
+      throw new LuaError("attempt to yield across metamethod/C-call boundary");
+    }
+    return new Yielded(values);
+  }
+
+  public String status(LuaMachine machine) {
+    return machine.coroutine == this ? "running" : status;
+  }
+
+  /** Returns what the coroutine yields or returns, or a {@link LuaError}. */
+  public Object resume(LuaMachine machine, Object[] arguments) {
+    if (!status.equals("suspended")) {
+      return new LuaError("cannot resume " + status(machine) + " coroutine");
+    }
+    LuaFrame suspended = parked;
+    LuaFrame caller = machine.top;
+    int level = machine.nesting;
+    machine.nest();
+    nesting = machine.nesting;
+    status = "normal";
+    parked = caller;
+    resumer = machine.coroutine;
+    machine.coroutine = this;
+    machine.top = suspended;
+    Object results;
+    try {
+      if (suspended == null) {
+        machine.enter(body, arguments).returnsToJava = true;
+      } else {
+        suspended.receive(arguments);
+      }
+      results = machine.interpret();
+    } catch (LuaError e) {
+      machine.unwind(null, level, e);
+      results = e;
+    }
+    status = results instanceof Yielded ? "suspended" : "dead";
+    parked = machine.top;
+    machine.top = caller;
+    machine.nesting = level;
+    machine.coroutine = resumer;
+    resumer = null;
+    return results instanceof Yielded yielded ? yielded.values() : results;
+  }
+
+  @Override
+  String type() {
+    return "thread";
+  }
+
+  @Override
+  void measure(LiveMemory memory) {
+    memory.add(BYTES);
+    memory.reach(body);
+    memory.reach(parked);
+    memory.reach(resumer);
+  }
+}

@@ -1,0 +1,109 @@
+package dev.flotilla.redis.lua.vm;
+
+import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
+import static dev.flotilla.redis.lua.vm.LuaValues.NONE;
+
+import dev.flotilla.redis.lua.vm.LuaClosure.Upvalue;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** A call that has not returned yet. */
+final class LuaFrame {
+  static final int BYTES = 80;
+
+  final LuaFunction function;
+
+  /** The registers of a Lua function, or the arguments of a builtin. */
+  final Object[] registers;
+
+  @Nullable LuaFrame caller;
+  int depth;
+  Object[] varargs = NONE;
+
+  /** The instruction after the one that runs. */
+  int pc;
+
+  /** Whether Java waits for the results, and not the caller's next instruction. */
+  boolean returnsToJava;
+
+  /** The values of a call or of {@code ...} that the next instruction takes all of. */
+  private Object[] spread = NONE;
+
+  private int spreadAt;
+  private @Nullable Upvalue @Nullable [] open;
+
+  LuaFrame(LuaFunction function, Object[] registers) {
+    this.function = function;
+    this.registers = registers;
+  }
+
+  /** Stores {@code count} results from a register on. A negative count keeps all of them. */
+  void store(Object results, int register, int count) {
+    if (count == 1) {
+      registers[register] = LuaValues.first(results);
+    } else if (count < 0) {
+      spread = LuaValues.all(results);
+      spreadAt = register;
+    } else if (count > 0) {
+      Object[] all = LuaValues.all(results);
+      for (int i = 0; i < count; i++) {
+        registers[register + i] = i < all.length ? all[i] : NIL;
+      }
+    }
+  }
+
+  /** Stores the results of the call that this frame waits for. */
+  void receive(Object results) {
+    int call = ((LuaClosure) function).code.instructions()[pc - 1];
+    store(results, LuaCode.a(call), LuaCode.c(call) - 1);
+  }
+
+  /** Copies {@code count} values from a register on. A negative count takes all that were kept. */
+  Object[] take(int register, int count, LuaBudget budget) {
+    if (count >= 0) {
+      budget.step(count / 16);
+      return count == 0 ? NONE : Arrays.copyOfRange(registers, register, register + count);
+    }
+    budget.step(spread.length / 16);
+    int fixed = spreadAt - register;
+    Object[] all = new Object[fixed + spread.length];
+    System.arraycopy(registers, register, all, 0, fixed);
+    System.arraycopy(spread, 0, all, fixed, spread.length);
+    spread = NONE;
+    return all;
+  }
+
+  Upvalue capture(int register) {
+    if (open == null) {
+      open = new Upvalue[registers.length];
+    }
+    Upvalue upvalue = open[register];
+    if (upvalue == null) {
+      upvalue = new Upvalue(registers, register);
+      open[register] = upvalue;
+    }
+    return upvalue;
+  }
+
+  void closeUpvalues(int from) {
+    if (open == null) {
+      return;
+    }
+    for (int i = from; i < open.length; i++) {
+      Upvalue upvalue = open[i];
+      if (upvalue != null) {
+        upvalue.close();
+        open[i] = null;
+      }
+    }
+  }
+
+  void measure(LiveMemory memory) {
+    memory.add(BYTES);
+    memory.reach(function);
+    memory.reach(registers);
+    memory.reach(varargs);
+    memory.reach(spread);
+    memory.reach(caller);
+  }
+}

@@ -1,0 +1,339 @@
+package dev.flotilla.redis.lua.vm;
+
+import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
+import static dev.flotilla.redis.lua.vm.LuaValues.NONE;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A table. Its methods ignore metatables.
+ *
+ * <p>The array part grows by Lua 5.1's rule, because the length of a table with holes depends on
+ * it. The other keys keep the order in which they were added.
+ */
+public final class LuaTable extends LuaObject {
+  /** A reference, and the number that it may point to. */
+  static final int SLOT_BYTES = 28;
+
+  private static final int BYTES = 112;
+  private static final int LINK_BYTES = 8;
+  private static final int[] NO_LINKS = {};
+
+  /** Null in a frozen table, which runs on several threads may share. */
+  private @Nullable LuaBudget budget;
+
+  private @Nullable LuaTable metatable;
+  private Object[] array = NONE;
+
+  // A removed entry keeps its key and has the value nil, so that a traversal can go on from it.
+  private Object[] keys = NONE;
+  private Object[] values = NONE;
+  private int entries;
+
+  /** The first entry of each bucket, then the successor of each entry. Both count from 1. */
+  private int[] links = NO_LINKS;
+
+  public LuaTable(LuaBudget budget) {
+    super(budget, BYTES);
+    this.budget = budget;
+  }
+
+  public LuaTable(LuaBudget budget, int arraySize, int otherKeys) {
+    this(budget);
+    resize(arraySize, otherKeys);
+  }
+
+  /** A frozen copy of this frozen table, in which some of its keys have other values. */
+  public LuaTable with(LuaBudget owner, String selfKey, Object... keysAndValues) {
+    LuaTable copy = new LuaTable(owner).freeze();
+    copy.metatable = metatable;
+    copy.array = array;
+    copy.keys = keys;
+    copy.links = links;
+    copy.entries = entries;
+    copy.values = values.clone();
+    copy.values[find(selfKey)] = copy;
+    for (int i = 0; i < keysAndValues.length; i += 2) {
+      copy.values[find(keysAndValues[i])] = keysAndValues[i + 1];
+    }
+    return copy;
+  }
+
+  public LuaTable freeze() {
+    budget = null;
+    return this;
+  }
+
+  public boolean isFrozen() {
+    return budget == null;
+  }
+
+  public @Nullable LuaTable metatable() {
+    return metatable;
+  }
+
+  public void metatable(@Nullable LuaTable table) {
+    writable();
+    metatable = table;
+  }
+
+  public Object get(int index) {
+    return index > 0 && index <= array.length ? array[index - 1] : lookUp((double) index);
+  }
+
+  public Object get(Object key) {
+    int index = arrayIndex(key);
+    return index > 0 && index <= array.length ? array[index - 1] : lookUp(key);
+  }
+
+  public void set(int index, Object value) {
+    if (index > 0 && index <= array.length) {
+      writable();
+      array[index - 1] = value;
+    } else {
+      set((Object) (double) index, value);
+    }
+  }
+
+  /** Stores a value. The key is neither nil nor NaN. */
+  public void set(Object key, Object value) {
+    writable();
+    int index = arrayIndex(key);
+    if (index > 0 && index <= array.length) {
+      array[index - 1] = value;
+      return;
+    }
+    int entry = find(key);
+    if (entry >= 0) {
+      values[entry] = value;
+    } else if (value != NIL) {
+      if (entries == keys.length) {
+        makeRoom(index);
+      }
+      place(key, value);
+    }
+  }
+
+  /** The result of {@code #}: an index whose value is not nil while the next one's is, or 0. */
+  public int length() {
+    int present = 0;
+    int absent = array.length;
+    if (absent == 0 || array[absent - 1] != NIL) {
+      if (entries == 0) {
+        return absent;
+      }
+      present = absent++;
+      while (get(absent) != NIL) {
+        present = absent;
+        if (absent > Integer.MAX_VALUE / 2) {
+          return firstGap();
+        }
+        absent *= 2;
+      }
+    }
+    while (absent - present > 1) {
+      int middle = (present + absent) >>> 1;
+      if (get(middle) == NIL) {
+        absent = middle;
+      } else {
+        present = middle;
+      }
+    }
+    return present;
+  }
+
+  /** The first position from this one on that has a value, or -1. Positions start at 0. */
+  public int advance(int position) {
+    int end = array.length + entries;
+    int at = position;
+    while (at < end && valueAt(at) == NIL) {
+      at++;
+    }
+    charge(1 + (at - position) / 8);
+    return at < end ? at : -1;
+  }
+
+  /** The position of a key, or -1. */
+  public int positionOf(Object key) {
+    int index = arrayIndex(key);
+    if (index > 0 && index <= array.length) {
+      return index - 1;
+    }
+    int entry = find(key);
+    return entry < 0 ? -1 : array.length + entry;
+  }
+
+  public Object keyAt(int position) {
+    return position < array.length ? (Object) (position + 1.0) : keys[position - array.length];
+  }
+
+  public Object valueAt(int position) {
+    return position < array.length ? array[position] : values[position - array.length];
+  }
+
+  /** Makes the array part at least so large, as a constructor does for its items. */
+  void reserve(int arraySize) {
+    if (arraySize > array.length) {
+      resize(arraySize, keys.length);
+    }
+  }
+
+  private Object lookUp(Object key) {
+    int entry = find(key);
+    return entry < 0 ? NIL : values[entry];
+  }
+
+  private int find(Object key) {
+    if (entries == 0) {
+      return -1;
+    }
+    // Long keys and colliding ones cost steps, so that a script cannot make each lookup slow.
+    int cost = key instanceof String text ? text.length() / 64 : 0;
+    int probes = 0;
+    for (int at = links[bucket(key)]; at != 0; at = links[keys.length + at - 1]) {
+      if (cost > 0 || ++probes > 4) {
+        charge(cost + 1);
+      }
+      if (LuaValues.same(key, keys[at - 1])) {
+        return at - 1;
+      }
+    }
+    return -1;
+  }
+
+  private int bucket(Object key) {
+    int hash =
+        switch (key) {
+          case String text -> text.hashCode();
+          case Double number -> Double.hashCode(number + 0.0); // -0 and 0 are one key.
+          case LuaObject object -> object.id;
+          default -> LuaValues.isTrue(key) ? 1 : 0;
+        };
+    return (int) (Integer.toUnsignedLong(hash * 0x9e3779b9) * keys.length >>> 32);
+  }
+
+  private void place(Object key, Object value) {
+    int index = arrayIndex(key);
+    if (index > 0 && index <= array.length) {
+      array[index - 1] = value;
+      return;
+    }
+    int bucket = bucket(key);
+    keys[entries] = key;
+    values[entries] = value;
+    links[keys.length + entries] = links[bucket];
+    links[bucket] = ++entries;
+  }
+
+  /** Gives the array part the largest power of two as its size that it fills by more than half. */
+  private void makeRoom(int newIndex) {
+    int others = 1;
+    for (int i = 0; i < entries; i++) {
+      others += values[i] == NIL ? 0 : 1;
+    }
+    if (others <= entries) {
+      resize(array.length, others + others / 2);
+      return;
+    }
+    int[] byMagnitude = new int[33];
+    int total = others;
+    byMagnitude[magnitude(newIndex)]++;
+    for (int i = 0; i < entries; i++) {
+      byMagnitude[magnitude(arrayIndex(keys[i]))]++;
+    }
+    charge(4 + array.length / 4);
+    for (int i = 0; i < array.length; i++) {
+      if (array[i] != NIL) {
+        byMagnitude[magnitude(i + 1)]++;
+        total++;
+      }
+    }
+    int size = 0;
+    int inArray = 0;
+    for (int bits = 0, sum = 0; (1 << bits) / 2 < total; bits++) {
+      sum += byMagnitude[bits];
+      if (sum > (1 << bits) / 2) {
+        size = 1 << bits;
+        inArray = sum;
+      }
+    }
+    resize(size, total - inArray);
+  }
+
+  private void resize(int arraySize, int otherKeys) {
+    int capacity = otherKeys <= 1 ? otherKeys : Integer.highestOneBit(otherKeys - 1) * 2;
+    writable()
+        .allocate(
+            (long) (arraySize - array.length) * SLOT_BYTES
+                + (long) (capacity - keys.length) * (2 * SLOT_BYTES + LINK_BYTES));
+    charge(entries);
+    Object[] oldArray = array;
+    Object[] oldKeys = keys;
+    Object[] oldValues = values;
+    int oldEntries = entries;
+    if (arraySize != oldArray.length) {
+      array = Arrays.copyOf(oldArray, arraySize);
+      Arrays.fill(array, Math.min(oldArray.length, arraySize), arraySize, NIL);
+    }
+    keys = capacity == 0 ? NONE : new Object[capacity];
+    values = capacity == 0 ? NONE : new Object[capacity];
+    links = capacity == 0 ? NO_LINKS : new int[2 * capacity];
+    entries = 0;
+    for (int i = arraySize; i < oldArray.length; i++) {
+      if (oldArray[i] != NIL) {
+        place(i + 1.0, oldArray[i]);
+      }
+    }
+    for (int i = 0; i < oldEntries; i++) {
+      if (oldValues[i] != NIL) {
+        place(oldKeys[i], oldValues[i]);
+      }
+    }
+  }
+
+  private int firstGap() {
+    int count = 0;
+    while (get(count + 1) != NIL) {
+      charge(1);
+      count++;
+    }
+    return count;
+  }
+
+  /** The exponent of the smallest array that has the index, or 32 if none has it. */
+  private static int magnitude(int index) {
+    return index > 0 ? 32 - Integer.numberOfLeadingZeros(index - 1) : 32;
+  }
+
+  private static int arrayIndex(Object key) {
+    return key instanceof Double number && number.intValue() == number ? number.intValue() : 0;
+  }
+
+  private void charge(int steps) {
+    if (budget != null) {
+      budget.step(steps);
+    }
+  }
+
+  private LuaBudget writable() {
+    if (budget == null) {
+      throw new LuaError("Attempt to modify a readonly table");
+    }
+    return budget;
+  }
+
+  @Override
+  String type() {
+    return "table";
+  }
+
+  @Override
+  void measure(LiveMemory memory) {
+    memory.add(BYTES + (long) LINK_BYTES * keys.length);
+    memory.reach(metatable);
+    memory.reachAll(array);
+    memory.reachAll(keys);
+    memory.reachAll(values);
+  }
+}

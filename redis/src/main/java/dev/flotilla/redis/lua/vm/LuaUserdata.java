@@ -1,0 +1,18 @@
+package dev.flotilla.redis.lua.vm;
+
+/** A value without content, such as {@code cjson.null}. */
+public final class LuaUserdata extends LuaObject {
+  public LuaUserdata(LuaBudget budget) {
+    super(budget, 16);
+  }
+
+  @Override
+  String type() {
+    return "userdata";
+  }
+
+  @Override
+  void measure(LiveMemory memory) {
+    memory.add(16);
+  }
+}

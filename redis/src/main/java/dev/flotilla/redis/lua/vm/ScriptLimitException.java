@@ -1,0 +1,18 @@
+package dev.flotilla.redis.lua.vm;
+
+/** Ends a script that has passed a limit. Nothing in Lua can catch it. */
+public final class ScriptLimitException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  private final String limit;
+
+  public ScriptLimitException(String limit) {
+    super(limit, null, false, false);
+    this.limit = limit;
+  }
+
+  /** The limit with its unit, such as "200 nested calls". */
+  public String limit() {
+    return limit;
+  }
+}

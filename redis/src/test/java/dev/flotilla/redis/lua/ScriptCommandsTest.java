@@ -1,0 +1,275 @@
+package dev.flotilla.redis.lua;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.RedisCommands;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.engine.KeyRights;
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import java.time.Duration;
+import java.util.Locale;
+import org.junit.jupiter.api.Test;
+
+final class ScriptCommandsTest {
+  private static final String INCREMENT = "return redis.call('incr', KEYS[1])";
+  private static final String SHA = sha(INCREMENT);
+  private static final Reply NO_SCRIPT =
+      Reply.error("NOSCRIPT No matching script. Please use EVAL.");
+
+  private final RedisFixture redis = new RedisFixture(table());
+
+  @Test
+  void aScriptGivenToOneBalancerRunsAtAnother() {
+    RedisFixture.Client other = newBalancer();
+    assertThat(other.call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);
+    assertThat(redis.call("EVAL", INCREMENT, "1", "n")).isEqualTo(Reply.ONE);
+    assertThat(other.call("EVALSHA", SHA.toUpperCase(Locale.ROOT), "1", "n"))
+        .isEqualTo(Reply.integer(2));
+
+    assertThat(redis.call("SCRIPT", "LOAD", "return 7")).isEqualTo(Reply.bulk(sha("return 7")));
+    assertThat(other.call("SCRIPT", "EXISTS", sha("return 7"), sha("return 8"), "x"))
+        .isEqualTo(Reply.array(Reply.ONE, Reply.ZERO, Reply.ZERO));
+    assertThat(other.call("EVALSHA_RO", sha("return 7"), "0")).isEqualTo(Reply.integer(7));
+  }
+
+  @Test
+  void aFlushHoldsAtOnceHereAndWithinASecondElsewhere() {
+    RedisFixture.Client other = newBalancer();
+    redis.call("SCRIPT", "LOAD", INCREMENT);
+    redis.advance(Duration.ofSeconds(1));
+    redis.call("EVALSHA", SHA, "1", "n");
+    other.call("EVALSHA", SHA, "1", "n");
+
+    assertThat(redis.run("SCRIPT FLUSH ASYNC")).isEqualTo(Reply.OK);
+    assertThat(redis.call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);
+    assertThat(other.call("SCRIPT", "EXISTS", SHA)).isEqualTo(Reply.array(Reply.ZERO));
+    redis.advance(Duration.ofMillis(ScriptStore.TRUST_MILLIS));
+    assertThat(other.call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);
+
+    other.call("EVAL", INCREMENT, "1", "n");
+    assertThat(redis.call("EVALSHA", SHA, "1", "n")).isEqualTo(Reply.integer(4));
+  }
+
+  @Test
+  void unusedScriptsExpireAndUsedOnesStay() {
+    redis.call("EVAL", "return 'generated'", "0");
+    redis.call("SCRIPT", "LOAD", "return 'forgotten'");
+    redis.call("EVAL", INCREMENT, "1", "n");
+    redis.call("EVALSHA", SHA, "1", "n");
+    redis.advance(Duration.ofHours(2));
+    assertThat(redis.run("RECORD " + sha("return 'generated'"))).isEqualTo(Reply.NULL);
+
+    for (int i = 0; i < 3; i++) {
+      redis.advance(Duration.ofDays(16));
+      assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(Reply.integer(3 + i));
+    }
+    assertThat(redis.run("RECORD " + sha("return 'forgotten'"))).isEqualTo(Reply.NULL);
+  }
+
+  @Test
+  void aBalancerStoresAnExpiredScriptAgain() {
+    redis.call("EVAL", INCREMENT, "1", "n");
+    redis.advance(Duration.ofDays(400));
+    assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);
+    assertThat(redis.call("EVALSHA", SHA, "1", "n")).isEqualTo(Reply.integer(2));
+    assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(Reply.integer(3));
+  }
+
+  @Test
+  void aBusyScriptRunsOnceForEachCall() {
+    redis.call("SCRIPT", "LOAD", INCREMENT);
+    redis.advance(Duration.ofSeconds(1));
+    redis.call("EVALSHA", SHA, "1", "n");
+    int runs = redis.balancer().runs;
+    redis.call("EVALSHA", SHA, "1", "n");
+    redis.call("EVAL", INCREMENT, "1", "n");
+    assertThat(redis.balancer().runs - runs).isEqualTo(2);
+  }
+
+  @Test
+  void aScriptIsStoredAlthoughItsBatchRunsSeveralTimes() {
+    String eval = "EVAL \"" + INCREMENT + "\" 1 n";
+    String chain = "EVAL \"redis.call('get', 'k' .. (redis.call('get', 'link') or ''))\" 0";
+    redis.run("SET link 1");
+    redis.pipeline(eval, eval, chain);
+    assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(Reply.integer(3));
+  }
+
+  @Test
+  void aRecordWithAnotherTextIsNotRun() {
+    redis.call("SCRIPT", "LOAD", INCREMENT);
+    String record = ((Reply.Bulk) redis.run("RECORD " + SHA)).value().toStringUtf8();
+    redis.call("RECORD", SHA, record.replace("incr", "decr"));
+    assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(NO_SCRIPT);
+    redis.call("SCRIPT", "LOAD", INCREMENT);
+    assertThat(newBalancer().call("EVALSHA", SHA, "1", "n")).isEqualTo(Reply.ONE);
+  }
+
+  @Test
+  void aCallerWithOnePrefixUsesScriptsOnlyOnItsKeys() {
+    RedisFixture.Client tenant = redis.connect();
+    tenant.rights = only("redis/0/mine:");
+    redis.run("SET secret 1");
+    assertThat(tenant.call("SCRIPT", "LOAD", INCREMENT)).isEqualTo(Reply.bulk(SHA));
+    assertThat(tenant.call("EVALSHA", SHA, "1", "mine:n")).isEqualTo(Reply.ONE);
+    assertThat(error(tenant.call("EVAL", "return redis.call('get', 'secret')", "0")))
+        .startsWith("NOPERM");
+    String check = "return {redis.acl_check_cmd('get', 'mine:a'), redis.acl_check_cmd('get', 'a')}";
+    assertThat(tenant.call("EVAL", check, "0")).isEqualTo(Reply.array(Reply.ONE, Reply.NULL));
+    assertThat(error(tenant.run("SCRIPT FLUSH"))).startsWith("NOPERM");
+    assertThat(redis.call("SCRIPT", "EXISTS", SHA)).isEqualTo(Reply.array(Reply.ONE));
+  }
+
+  @Test
+  void scriptsWorkInsideMulti() {
+    String call = "EVALSHA " + SHA + " 1 n";
+    String load = "SCRIPT LOAD \"" + INCREMENT + "\"";
+    assertThat(redis.pipeline("MULTI", load, call, "GET n", "SCRIPT FLUSH", call, "EXEC").getLast())
+        .isEqualTo(Reply.array(Reply.bulk(SHA), Reply.ONE, Reply.bulk("1"), Reply.OK, NO_SCRIPT));
+  }
+
+  @Test
+  void writesBeforeAnErrorStay() {
+    assertThat(error(redis.call("EVAL", "redis.call('set', 'a', 1); error('late')", "0")))
+        .startsWith("ERR user_script:1: late script: ");
+    assertThat(redis.run("GET a")).isEqualTo(Reply.bulk("1"));
+  }
+
+  @Test
+  void keysThatSeemAbsentAtFirstLeaveNoTrace() {
+    redis.run("MSET first second second third third end");
+    String script =
+        """
+        local key = 'first'
+        while key ~= 'end' do
+          local found = redis.call('get', key)
+          if found then key = found else redis.call('incr', 'misses') end
+        end
+        return key
+        """;
+    assertThat(redis.call("EVAL", script, "0")).isEqualTo(Reply.bulk("end"));
+    assertThat(redis.run("GET misses")).isEqualTo(Reply.NULL);
+  }
+
+  @Test
+  void aRepeatedRunDrawsTheSameNumbersAndTheNextCallOthers() {
+    String script = "local k = math.random() .. tostring({}); redis.call('incr', k); return k";
+    Reply first = redis.call("EVAL", script, "0");
+    assertThat(redis.call("EVAL", script, "0")).isInstanceOf(Reply.Bulk.class).isNotEqualTo(first);
+  }
+
+  @Test
+  void noScriptChangesWhatAnotherSees() {
+    for (String change :
+        new String[] {
+          "getmetatable('').__index = {}",
+          "getmetatable('').__index.len = nil",
+          "rawset(string, 'len', 1)",
+          "setmetatable(redis, {})",
+          "table.insert(cjson, 1)",
+          "_G.x = 1"
+        }) {
+      assertThat(error(redis.call("EVAL", change, "0"))).contains("readonly table");
+    }
+    String settings = "cjson.encode_number_precision(1); redis.setresp(3); KEYS.x = 1";
+    assertThat(redis.call("EVAL", settings, "0")).isEqualTo(Reply.NULL);
+    assertThat(redis.call("EVAL", "return {cjson.encode(1.25), true, KEYS.x}", "0"))
+        .isEqualTo(Reply.array(Reply.bulk("1.25"), Reply.ONE));
+  }
+
+  @Test
+  void wrongCallsAreRefused() {
+    assertThat(error(redis.call("EVAL_RO", INCREMENT, "1", "n")))
+        .startsWith("ERR Write commands are not allowed from read-only scripts.");
+    assertThat(error(redis.call("EVAL_RO", "#!lua\nreturn 1", "0"))).contains("write flag");
+    assertThat(error(redis.run("EVAL 'return 1' -1"))).contains("can't be negative");
+    assertThat(error(redis.run("EVAL 'return 1' 2 a"))).contains("can't be greater");
+    assertThat(error(redis.run("SCRIPT FLUSH NOW"))).contains("SYNC|ASYNC");
+    assertThat(error(redis.run("SCRIPT LOAD 'return +'"))).startsWith("ERR Error compiling");
+    assertThat(redis.run("EVALSHA short 0")).isEqualTo(NO_SCRIPT);
+    assertThat(error(redis.call("SCRIPT", "LOAD", " ".repeat(RedisFixture.MAX_VALUE_BYTES))))
+        .contains("limits.value-bytes");
+  }
+
+  @Test
+  void theCacheDropsWhatWasUsedLongestAgo() {
+    ScriptCache cache = new ScriptCache(3 * entry("return 1").bytes());
+    for (String source : new String[] {"return 1", "return 2", "return 3"}) {
+      cache.put(entry(source));
+    }
+    cache.get(sha("return 1"));
+    cache.put(entry("return 4"));
+    assertThat(cache.get(sha("return 2"))).isNull();
+    assertThat(cache.get(sha("return 1"))).isNotNull();
+    assertThat(cache.get(sha("return 3"))).isNotNull();
+  }
+
+  /** Shares the groups, but no compiled script. */
+  private RedisFixture.Client newBalancer() {
+    return redis.addBalancer(table()).connect();
+  }
+
+  /** With a command that reads or replaces a script's record. */
+  private static CommandTable table() {
+    return RedisCommands.builder()
+        .add(
+            "RECORD sha [text]",
+            -2,
+            KeyPositions.NONE,
+            "",
+            (context, arguments) -> {
+              ByteString key = ByteString.copyFromUtf8("scripts/").concat(arguments.get(1));
+              if (arguments.size() == 3) {
+                context.internal().put(key, KeyType.STRING, arguments.get(2), 0);
+              }
+              Item item = context.internal().get(key);
+              return Reply.bulk(item == null ? null : item.value());
+            })
+        .build();
+  }
+
+  private static ScriptCache.Entry entry(String source) {
+    ByteString bytes = ByteString.copyFromUtf8(source);
+    return new ScriptCache.Entry(sha(source), bytes, LuaScript.compile(sha(source), bytes));
+  }
+
+  private static String sha(String source) {
+    return ScriptText.sha1(ByteString.copyFromUtf8(source));
+  }
+
+  private static String error(Reply reply) {
+    assertThat(reply).isInstanceOf(Reply.Failure.class);
+    return ((Reply.Failure) reply).text().toStringUtf8();
+  }
+
+  private static KeyRights only(String prefix) {
+    return new KeyRights() {
+      @Override
+      public boolean mayRead(ByteString key) {
+        return key.toStringUtf8().startsWith(prefix);
+      }
+
+      @Override
+      public boolean mayRead(KeyInterval keys) {
+        return false;
+      }
+
+      @Override
+      public boolean mayWrite(ByteString key) {
+        return mayRead(key);
+      }
+
+      @Override
+      public boolean mayWrite(KeyInterval keys) {
+        return false;
+      }
+    };
+  }
+}
