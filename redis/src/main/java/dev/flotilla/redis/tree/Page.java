@@ -36,9 +36,13 @@ final class Page {
   private byte[] data;
 
   /** The offset of each entry, and then the end of the last. */
-  private int[] starts = new int[16];
+  private int[] starts;
 
   private int count;
+
+  // The sums over the children of an inner page.
+  private long elementsBelow;
+  private long bytesBelow;
 
   Page(int height) {
     this(height, PageBytes.NONE);
@@ -47,6 +51,7 @@ final class Page {
   private Page(int height, byte[] data) {
     this.height = height;
     this.data = data;
+    this.starts = new int[Math.clamp(data.length / NUMBER, 16, 128)];
   }
 
   static Page ofEntries(int height, ByteString entries) {
@@ -64,6 +69,7 @@ final class Page {
       }
       page.reserveEntry();
       page.starts[++page.count] = at;
+      page.sum(page.count - 1, 1);
     }
     return page;
   }
@@ -111,7 +117,7 @@ final class Page {
 
   /** The elements in and below this page. */
   long elements() {
-    return isLeaf() ? count : elementsBefore(count);
+    return isLeaf() ? count : elementsBelow;
   }
 
   long elementsBefore(int child) {
@@ -124,14 +130,7 @@ final class Page {
 
   /** The bytes of the leaves in and below this page. */
   long leafBytes() {
-    if (isLeaf()) {
-      return length();
-    }
-    long sum = 0;
-    for (int i = 0; i < count; i++) {
-      sum += childBytes(i);
-    }
-    return sum;
+    return isLeaf() ? length() : bytesBelow;
   }
 
   int keyStart(int index) {
@@ -179,7 +178,10 @@ final class Page {
   /** The entry with this key, or -1. It needs no order. */
   int indexOf(byte[] key) {
     for (int i = 0; i < count; i++) {
-      if (Arrays.equals(data, keyStart(i), keyEnd(i), key, 0, key.length)) {
+      int end = keyEnd(i);
+      // Keys tend to share their beginning, so the last byte rules out most of them.
+      if ((key.length == 0 || data[end - 1] == key[key.length - 1])
+          && Arrays.equals(data, keyStart(i), end, key, 0, key.length)) {
         return i;
       }
     }
@@ -224,11 +226,13 @@ final class Page {
   }
 
   void setChild(int index, Page child) {
+    sum(index, -1);
     int end = starts[index + 1];
     PageBytes.putFixed(data, end - NUMBER, NUMBER - ELEMENTS, child.number);
     PageBytes.putFixed(data, end - ELEMENTS, ELEMENTS - BYTES, child.elements());
     PageBytes.putFixed(data, end - BYTES, BYTES - STAMP, child.leafBytes());
     PageBytes.putFixed(data, end - STAMP, STAMP, child.stamp);
+    sum(index, 1);
   }
 
   void insert(int index, byte[] key, ByteString value) {
@@ -242,9 +246,13 @@ final class Page {
     int bytes = source.entryBytes(index);
     int at = open(count, bytes);
     System.arraycopy(source.data, source.starts[index], data, at, bytes);
+    sum(count - 1, 1);
   }
 
   void remove(int from, int to) {
+    for (int i = from; i < to; i++) {
+      sum(i, -1);
+    }
     int bytes = starts[to] - starts[from];
     System.arraycopy(data, starts[to], data, starts[from], length() - starts[to]);
     for (int i = to; i <= count; i++) {
@@ -258,6 +266,15 @@ final class Page {
     data = source.data;
     starts = source.starts;
     count = source.count;
+    elementsBelow = source.elementsBelow;
+    bytesBelow = source.bytesBelow;
+  }
+
+  private void sum(int child, int sign) {
+    if (!isLeaf()) {
+      elementsBelow += sign * childElements(child);
+      bytesBelow += sign * childBytes(child);
+    }
   }
 
   private long field(int index, int from, int to) {

@@ -65,6 +65,14 @@ final class PageBytes {
 
   /** Where the field ends whose length is at this offset, or -1 if that is beyond the limit. */
   static int endOf(byte[] bytes, int offset, int limit) {
+    if (offset >= 0 && offset < limit && bytes[offset] >= 0) {
+      int end = offset + 1 + bytes[offset];
+      return end <= limit ? end : -1;
+    }
+    return endOfLong(bytes, offset, limit);
+  }
+
+  private static int endOfLong(byte[] bytes, int offset, int limit) {
     int length = 0;
     for (int at = offset, shift = 0; at >= 0 && at < limit && shift < 28; shift += 7) {
       byte next = bytes[at++];

@@ -8,16 +8,25 @@ import java.util.List;
 
 /** Finds the splices that turn one version of a part into another, entry by entry. */
 public final class PageDiff {
-  /** A part, cut into its header and its entries. Bytes that are no entries form a last piece. */
+  /** Fewer common bytes than this do not pay for a second splice. */
+  private static final int WORTH_A_SPLICE = 24;
+
+  /** A part, which can be cut into its entries. Bytes that are no entries form a last piece. */
   private static final class Pieces {
     final byte[] bytes;
-    int[] starts = new int[64];
+    final int headerEnd;
+    int[] starts = new int[0];
     int count;
 
     Pieces(ByteString part) {
       bytes = part.toByteArray();
-      int end = Math.min(Page.HEADER_BYTES, bytes.length);
-      starts[++count] = end;
+      headerEnd = Math.min(Page.HEADER_BYTES, bytes.length);
+    }
+
+    void cut() {
+      starts = new int[128];
+      int end = headerEnd;
+      starts[0] = end;
       while (end < bytes.length) {
         int next = PageBytes.endOf(bytes, PageBytes.endOf(bytes, end, bytes.length), bytes.length);
         end = next < 0 ? bytes.length : next;
@@ -46,16 +55,30 @@ public final class PageDiff {
   }
 
   private void compare() {
-    replace(0, 1, 0, 1);
+    replaceBytes(0, before.headerEnd, 0, after.headerEnd, Integer.MAX_VALUE);
+    // Most pages have changed in one place, which is found without looking at entries.
+    if (!replaceBytes(
+        before.headerEnd,
+        before.bytes.length,
+        after.headerEnd,
+        after.bytes.length,
+        WORTH_A_SPLICE)) {
+      compareEntries();
+    }
+  }
+
+  private void compareEntries() {
+    before.cut();
+    after.cut();
     int oldEnd = before.count;
     int newEnd = after.count;
-    while (oldEnd > 1 && newEnd > 1 && same(oldEnd - 1, newEnd - 1)) {
+    while (oldEnd > 0 && newEnd > 0 && same(oldEnd - 1, newEnd - 1)) {
       oldEnd--;
       newEnd--;
     }
-    int oldFrom = 1;
-    int newFrom = 1;
-    for (int entry = 1; entry < newEnd; entry++) {
+    int oldFrom = 0;
+    int newFrom = 0;
+    for (int entry = 0; entry < newEnd; entry++) {
       int match = oldFrom;
       while (match < oldEnd && !same(match, entry)) {
         match++;
@@ -80,27 +103,52 @@ public final class PageDiff {
   }
 
   private void replace(int oldFrom, int oldTo, int newFrom, int newTo) {
-    int oldStart = before.starts[oldFrom];
-    int oldEnd = before.starts[oldTo];
-    int newStart = after.starts[newFrom];
-    int newEnd = after.starts[newTo];
-    int common = Arrays.mismatch(before.bytes, oldStart, oldEnd, after.bytes, newStart, newEnd);
-    if (common < 0) {
-      return;
+    if (oldFrom < oldTo || newFrom < newTo) {
+      replaceBytes(
+          before.starts[oldFrom],
+          before.starts[oldTo],
+          after.starts[newFrom],
+          after.starts[newTo],
+          Integer.MAX_VALUE);
     }
-    oldStart += common;
-    newStart += common;
-    while (oldEnd > oldStart
-        && newEnd > newStart
-        && before.bytes[oldEnd - 1] == after.bytes[newEnd - 1]) {
-      oldEnd--;
-      newEnd--;
+  }
+
+  /**
+   * Adds one splice for all that lies between the first and the last difference.
+   *
+   * @return false, without a splice, if it would remove and also insert more than {@code most}
+   *     bytes
+   */
+  private boolean replaceBytes(int oldFrom, int oldTo, int newFrom, int newTo, int most) {
+    int head = Arrays.mismatch(before.bytes, oldFrom, oldTo, after.bytes, newFrom, newTo);
+    if (head < 0) {
+      return true;
+    }
+    int shorter = Math.min(oldTo - oldFrom, newTo - newFrom) - head;
+    int tail = commonTail(oldTo, newTo, shorter);
+    if (shorter - tail > most) {
+      return false;
     }
     splices.add(
         Splice.newBuilder()
-            .setOffset(oldStart)
-            .setRemove(oldEnd - oldStart)
-            .setInsert(ByteString.copyFrom(after.bytes, newStart, newEnd - newStart))
+            .setOffset(oldFrom + head)
+            .setRemove(oldTo - oldFrom - head - tail)
+            .setInsert(
+                ByteString.copyFrom(after.bytes, newFrom + head, newTo - newFrom - head - tail))
             .build());
+    return true;
+  }
+
+  private int commonTail(int oldTo, int newTo, int most) {
+    int tail = 0;
+    while (tail + Long.BYTES <= most
+        && PageBytes.longAt(before.bytes, oldTo - tail - Long.BYTES)
+            == PageBytes.longAt(after.bytes, newTo - tail - Long.BYTES)) {
+      tail += Long.BYTES;
+    }
+    while (tail < most && before.bytes[oldTo - tail - 1] == after.bytes[newTo - tail - 1]) {
+      tail++;
+    }
+    return tail;
   }
 }

@@ -176,6 +176,17 @@ class HashCommandsTest {
   }
 
   @Test
+  void pageThatChangesAfterItsRootWasReadIsAConflict() {
+    fillLarge();
+    RedisFixture.Balancer cold = redis.addBalancer();
+    RedisFixture.Client reader = cold.connect();
+    reader.send("HGET h f1");
+    expect("HSET h f1 new", integer(0));
+    assertThat(reader.await()).containsExactly(bulk("new"));
+    assertThat(cold.conflicts).isPositive();
+  }
+
+  @Test
   void partsFollowARenameAndExpireWithTheirKey() {
     fillLarge();
     long parts = redis.storedParts();

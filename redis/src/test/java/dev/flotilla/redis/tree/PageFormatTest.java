@@ -115,6 +115,27 @@ class PageFormatTest {
     assertThatThrownBy(() -> list.ask(TreeList::pollFirst)).isInstanceOf(CommandError.class);
   }
 
+  @Test
+  void pagesThatShareTheirChildrenAreNotWalkedForEver() {
+    TreeFixture<TreeList> list = TreeFixture.list(1, TINY);
+    Page page = new Page(0);
+    page.insert(0, PageBytes.NONE, text("a"));
+    RootRecord root = new RootRecord(KeyType.LIST);
+    for (int height = 1; height <= 36; height++) {
+      page.number = root.numbers.take();
+      list.view.parts.put(page.number, page.toPart());
+      Page parent = new Page(height);
+      parent.insertChild(0, PageBytes.NONE, page);
+      parent.insertChild(1, PageBytes.NONE, page);
+      page = parent;
+    }
+    root.tops[0] = page;
+    list.view.item = new Item(KeyType.LIST, root.encode(), 0);
+    assertThatThrownBy(() -> list.change(tree -> tree.scan(0, tree.size(), false, (_, _) -> true)))
+        .isInstanceOf(LimitExceeded.class)
+        .hasMessageContaining("256 MiB");
+  }
+
   /** An import may store any bytes. */
   @Test
   void damagedBytesGiveAnErrorOrAnAnswerButNoCrash() {
@@ -158,7 +179,7 @@ class PageFormatTest {
   void splicesRebuildAnyBytes() {
     Random random = new Random(1);
     for (int i = 0; i < 2000; i++) {
-      byte[][] versions = {new byte[random.nextInt(40)], new byte[random.nextInt(40)]};
+      byte[][] versions = {new byte[random.nextInt(80)], new byte[random.nextInt(80)]};
       for (byte[] version : versions) {
         IntStream.range(0, version.length)
             .forEach(at -> version[at] = (byte) random.nextInt(-1, 3));
