@@ -227,7 +227,8 @@ public final class BalancerServer implements AutoCloseable {
       closers.push(services::close); // before the server, because watches do not end by themselves
     }
     if (options.redis() != null) {
-      RedisHost host = new RedisHost(router, environment, gate, options.version(), watch::keys);
+      RedisHost host =
+          new RedisHost(router, feeds::watch, environment, gate, options.version(), watch::keys);
       closers.push(RedisPort.start(options.redis(), host, network, registry)::close);
     }
     // Closed before the server, which would otherwise wait for their open streams.

@@ -8,6 +8,7 @@ import dev.flotilla.redis.keys.ExpiryCommands;
 import dev.flotilla.redis.keys.KeyCommands;
 import dev.flotilla.redis.list.ListCommands;
 import dev.flotilla.redis.lua.ScriptCommands;
+import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.set.SetCommands;
 import dev.flotilla.redis.stream.StreamCommands;
 import dev.flotilla.redis.string.BitCommands;
@@ -38,6 +39,7 @@ public final class RedisCommands {
     ScriptCommands.register(table);
 
     // Sessions and messages
+    PubSubCommands.register(table);
     SessionCommands.register(table);
     ListingCommands.register(table);
 

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
@@ -91,6 +92,12 @@ final class ClientCommands {
         "Closes connections of this balancer.",
         this::kill,
         OF_OTHERS);
+    local.add(
+        "CLIENT|UNBLOCK client-id [TIMEOUT | ERROR]",
+        -3,
+        "Ends the wait of a blocked connection of this balancer.",
+        this::unblock,
+        OF_OTHERS);
   }
 
   static String clientName(ByteString word) {
@@ -140,7 +147,10 @@ final class ClientCommands {
     long now = clients.host().nanoTime();
     RedisConnection connection = client.connection();
     int queued = client.session().queuedInMulti();
-    String flags = (queued >= 0 ? "x" : "") + (connection.isBlocked() ? "b" : "");
+    String flags =
+        (client.isSubscriber() ? "P" : "")
+            + (queued >= 0 ? "x" : "")
+            + (connection.isBlocked() ? "b" : "");
     PortCommand last = client.lastCommand;
     // Libraries parse these fields by name, and some fail if one of Redis's is missing.
     return new StringJoiner(" ", "", "\n")
@@ -153,7 +163,9 @@ final class ClientCommands {
         .add("idle=" + TimeUnit.NANOSECONDS.toSeconds(now - client.usedNanos))
         .add("flags=" + (flags.isEmpty() ? "N" : flags))
         .add("db=" + client.session().database())
-        .add("sub=0 psub=0 ssub=0")
+        .add("sub=" + client.session().channels())
+        .add("psub=" + client.session().patterns())
+        .add("ssub=0")
         .add("multi=" + queued)
         .add("qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0")
         .add("omem=" + connection.unsentBytes())
@@ -196,10 +208,25 @@ final class ClientCommands {
 
   private static Predicate<RedisClient> ofType(ByteString type) {
     return switch (Arguments.keyword(type)) {
-      case "NORMAL" -> _ -> true;
-      case "MASTER", "SLAVE", "REPLICA", "PUBSUB" -> _ -> false;
+      case "NORMAL" -> client -> !client.isSubscriber();
+      case "PUBSUB" -> RedisClient::isSubscriber;
+      case "MASTER", "SLAVE", "REPLICA" -> _ -> false;
       default -> throw Errors.quoting("ERR Unknown client type '", type, "'");
     };
+  }
+
+  private Reply unblock(RedisClient caller, List<ByteString> words) {
+    if (words.size() > 4) {
+      throw Errors.subcommandSyntax(words);
+    }
+    String reason = words.size() == 4 ? Arguments.keyword(words.get(3)) : "TIMEOUT";
+    if (!reason.equals("TIMEOUT") && !reason.equals("ERROR")) {
+      throw new CommandError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+    }
+    long id = Arguments.integer(words.get(2));
+    Optional<RedisClient> found =
+        reachable(caller, Level.OPERATE).filter(client -> client.id == id).findFirst();
+    return Reply.flag(found.isPresent() && found.get().session().unblock(reason.equals("ERROR")));
   }
 
   private Reply kill(RedisClient caller, List<ByteString> words) {

@@ -8,6 +8,7 @@ import dev.flotilla.redis.engine.EngineEnvironment;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.engine.RedisSession;
 import dev.flotilla.redis.engine.SessionPeer;
+import dev.flotilla.redis.view.Channels;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,7 @@ final class CommandService {
     ConnectionCommands.register(local);
     new ClientCommands(clients).register(local);
     new ServerSettings(host, clients, port).register(local);
-    new ServerInfo(host, clients, commands.values(), port).register(local);
+    new ServerInfo(host, clients, commands.values(), this::channels, port).register(local);
     table = local.table().build();
     for (CommandSpec spec : table.all()) {
       commands.put(spec, new PortCommand(spec, local.find(spec)));
@@ -37,13 +38,18 @@ final class CommandService {
         new RedisEngine(
             host.router(),
             table,
-            new EngineEnvironment(host.environment(), System::currentTimeMillis, loop, scripts),
+            new EngineEnvironment(
+                host.environment(), System::currentTimeMillis, loop, scripts, host.watches()),
             host.gate().limits().maxValueBytes(),
             clients.metrics());
   }
 
   RedisHost host() {
     return host;
+  }
+
+  private Channels channels() {
+    return engine.channels();
   }
 
   RedisSession open(SessionPeer peer) {

@@ -2,12 +2,14 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
 import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.engine.KeyRights;
 import dev.flotilla.redis.engine.RedisKeys;
 import dev.flotilla.redis.engine.RedisSession;
 import dev.flotilla.redis.engine.SessionPeer;
+import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
@@ -73,7 +75,8 @@ final class RedisClient implements SessionPeer {
     return session;
   }
 
-  RespVersion version() {
+  @Override
+  public RespVersion version() {
     return version;
   }
 
@@ -123,6 +126,10 @@ final class RedisClient implements SessionPeer {
     version = RespVersion.RESP2;
     name = "";
     setReplies(true);
+  }
+
+  boolean isSubscriber() {
+    return session.channels() + session.patterns() > 0;
   }
 
   void closeSession() {
@@ -195,12 +202,42 @@ final class RedisClient implements SessionPeer {
 
   @Override
   public void reply(Reply reply) {
-    boolean wanted = !repliesOff && repliesToSkip == 0;
+    boolean wanted = (!repliesOff && repliesToSkip == 0) || reply instanceof Reply.Push;
     repliesToSkip = Math.max(0, repliesToSkip - 1);
     connection.answer(reply, wanted);
     if (quitting) {
       connection.quit();
     }
+  }
+
+  @Override
+  public boolean beginWaiting() {
+    return connection.beginWaiting();
+  }
+
+  @Override
+  public void endWaiting() {
+    connection.endWaiting();
+  }
+
+  @Override
+  public void push(Reply message) {
+    connection.push(message);
+  }
+
+  @Override
+  public long unreadBytes() {
+    return connection.unsentBytes();
+  }
+
+  @Override
+  public void disconnect(Subscriber.Fault fault) {
+    connection.drop(
+        switch (fault) {
+          case MISSED_MESSAGES -> Dropped.MISSED_MESSAGES;
+          case TOO_MUCH_UNREAD -> Dropped.SLOW;
+          case RIGHT_LOST -> Dropped.UNAUTHENTICATED;
+        });
   }
 
   /** Each reply has already asked for a write at the end of the loop's turn. */

@@ -376,14 +376,20 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Whether its oldest command waits for a key, which may take for ever. */
-  void setBlocked(boolean value) {
-    clients.metrics().blocked += (value ? 1 : 0) - (blocked ? 1 : 0);
-    blocked = value;
-    if (value) {
-      var _ = share.countAs(RequestKind.WAITING); // otherwise it remains an operation
-      workSoon();
+  /** Its oldest command is to wait for a key, perhaps for ever. False if too many wait. */
+  boolean beginWaiting() {
+    if (!share.countAs(RequestKind.WAITING)) {
+      return false;
     }
+    clients.metrics().blocked++;
+    blocked = true;
+    workSoon();
+    return true;
+  }
+
+  void endWaiting() {
+    clients.metrics().blocked -= blocked ? 1 : 0;
+    blocked = false;
   }
 
   boolean isBlocked() {
@@ -480,7 +486,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     unanswered.clear();
     unansweredBytes = 0;
     keptBytes = 0;
-    setBlocked(false);
+    endWaiting();
     client.closeSession();
   }
 

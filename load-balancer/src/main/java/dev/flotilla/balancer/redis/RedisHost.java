@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.waiting.Watches;
 import java.util.function.LongSupplier;
 
 /**
@@ -14,7 +15,12 @@ import java.util.function.LongSupplier;
  * @param keys the number of sharded keys in the cluster, as last seen; it must not wait
  */
 public record RedisHost(
-    KvService router, RouterEnvironment environment, Gate gate, String version, LongSupplier keys) {
+    KvService router,
+    Watches watches,
+    RouterEnvironment environment,
+    Gate gate,
+    String version,
+    LongSupplier keys) {
 
   long nanoTime() {
     return environment.ticker().nanoTime();

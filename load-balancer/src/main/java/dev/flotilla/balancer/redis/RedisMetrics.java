@@ -39,7 +39,8 @@ final class RedisMetrics implements EngineEvents {
     PROTOCOL,
     SLOW,
     MEMORY,
-    UNAUTHENTICATED
+    UNAUTHENTICATED,
+    MISSED_MESSAGES
   }
 
   private record Outcomes(Counter ok, Counter error) {}

@@ -8,6 +8,7 @@ import dev.flotilla.balancer.access.Level;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.Channels;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -41,6 +43,7 @@ final class ServerInfo {
 
   private final RedisHost host;
   private final RedisClients clients;
+  private final Supplier<Channels> channels;
   private final RedisMetrics metrics;
   private final Collection<PortCommand> commands;
   private final int port;
@@ -63,7 +66,13 @@ final class ServerInfo {
   /** The most that INFO has seen. */
   private long peakBytes;
 
-  ServerInfo(RedisHost host, RedisClients clients, Collection<PortCommand> commands, int port) {
+  ServerInfo(
+      RedisHost host,
+      RedisClients clients,
+      Collection<PortCommand> commands,
+      Supplier<Channels> channels,
+      int port) {
+    this.channels = channels;
     this.host = host;
     this.clients = clients;
     this.metrics = clients.metrics();
@@ -156,6 +165,8 @@ final class ServerInfo {
         .add("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count())
         .add("keyspace_hits", (long) metrics.hits.count())
         .add("keyspace_misses", (long) metrics.misses.count())
+        .add("pubsub_channels", channels.get().names().size())
+        .add("pubsub_patterns", channels.get().patterns())
         .add("total_error_replies", metrics.failed)
         .add("flotilla_batches", (long) metrics.batches.count())
         .add("flotilla_conflicts", (long) metrics.conflicts.count());

@@ -105,7 +105,8 @@ final class RedisAccessTest {
   @Test
   void soDoesTheWaitOfABlockedCommand() throws IOException {
     RespSocket anna = as("anna");
-    port.onConnection(connection -> connection.setBlocked(true));
+    anna.write("blpop shop:queue 0\r\n");
+    TestRedisPort.await(() -> port.gauge("flotilla_balancer_waiting") == 1);
     access.set(TestAccess.table());
     port.pass(1);
     assertThat(anna.read()).isEqualTo(CLOSED);

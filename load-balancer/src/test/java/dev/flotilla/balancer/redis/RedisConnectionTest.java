@@ -287,14 +287,36 @@ final class RedisConnectionTest {
 
   @Test
   void aBlockedCommandCountsAsWaitingAndEndsWithItsClient() throws IOException {
-    RespSocket client = port.connect().write("get slow\r\n");
-    await(() -> port.requests.size() == 1);
-    port.onConnection(connection -> connection.setBlocked(true));
-    assertThat(port.gauge("flotilla_balancer_waiting")).isEqualTo(1);
+    RespSocket client = port.connect().write("blpop queue 0\r\n");
+    await(() -> port.gauge("flotilla_balancer_waiting") == 1);
     assertThat(port.gauge("flotilla_balancer_in_flight")).isZero();
     RespSocket other = port.connect();
     assertThat(other.call("INFO clients")).contains("blocked_clients:1");
     client.close();
     await(() -> other.call("INFO clients").contains("blocked_clients:0"));
+  }
+
+  @Test
+  void anotherClientUnblocksIt() throws IOException {
+    RespSocket client = port.connect().write("blpop queue 0\r\nping\r\n");
+    await(() -> port.gauge("flotilla_balancer_waiting") == 1);
+    RespSocket other = port.connect();
+    assertThat(other.call("CLIENT UNBLOCK 2")).isEqualTo(":0");
+    assertThat(other.call("CLIENT UNBLOCK 1")).isEqualTo(":1");
+    assertThat(List.of(client.read(), client.read())).containsExactly("*-1", "+PONG");
+    await(() -> port.gauge("flotilla_balancer_waiting") == 0);
+  }
+
+  @Test
+  void aSubscriberHasAModeOfItsOwnUntilItResets() throws IOException {
+    RespSocket client = port.connect().write("subscribe a b\r\nping\r\n");
+    assertThat(List.of(client.read(), client.read(), client.read()))
+        .containsExactly("*3 $9 subscribe $1 a :1", "*3 $9 subscribe $1 b :2", "*2 $4 pong $0 ");
+    RespSocket other = port.connect();
+    assertThat(other.call("CLIENT LIST TYPE pubsub")).contains("flags=P db=0 sub=2 psub=0");
+    assertThat(other.call("INFO stats")).contains("pubsub_channels:2");
+    assertThat(client.call("HELLO 3")).startsWith("-ERR Can't execute 'hello'");
+    assertThat(client.call("RESET")).isEqualTo("+RESET");
+    assertThat(other.call("PUBSUB CHANNELS")).isEqualTo("*0");
   }
 }

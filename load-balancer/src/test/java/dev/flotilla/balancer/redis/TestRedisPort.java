@@ -7,6 +7,8 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.balancer.watch.FixedLayout;
+import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
@@ -16,6 +18,8 @@ import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.testing.RespSocket;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -24,6 +28,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
@@ -71,6 +76,12 @@ final class TestRedisPort implements AutoCloseable {
             ? slow
             : CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));
       }
+      if (request instanceof KvRequest.Txn txn) {
+        CommandResult absent =
+            CommandResult.newBuilder().setStatus(Status.STATUS_NOT_FOUND).build();
+        return CompletableFuture.completedFuture(
+            new KvAnswer.Committed(1, 1, Collections.nCopies(txn.ops().size(), absent)));
+      }
       return CompletableFuture.completedFuture(new KvAnswer.Written(1, 1, 1, false));
     }
 
@@ -101,12 +112,19 @@ final class TestRedisPort implements AutoCloseable {
       Cluster cluster = new Cluster();
       gate = new Gate(cluster, limits, access, trail, registry);
       RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));
+      // Without groups to ask, a watch begins at once and never has an event.
+      KeyFeeds feeds =
+          new KeyFeeds(
+              (_, _) -> new CompletableFuture<>(),
+              new FixedLayout(new Layout("test", cluster.layout().slots(), List.of())),
+              environment,
+              network.nextLoop());
       HttpOptions listen =
           new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), null);
       port =
           RedisPort.start(
               new RedisOptions(listen, maxConnections),
-              new RedisHost(cluster, environment, gate, "test", () -> 42),
+              new RedisHost(cluster, feeds::watch, environment, gate, "test", () -> 42),
               network,
               registry);
       open.push(port);

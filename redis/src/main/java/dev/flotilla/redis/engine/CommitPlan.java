@@ -16,6 +16,7 @@ import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.tree.PageDiff;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.waiting.Waiters;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,8 +34,9 @@ final class CommitPlan {
 
   /**
    * @param contended the key of the last conflict, or null
+   * @param messages the writes that publish its messages
    */
-  CommitPlan(BatchReads reads, @Nullable ByteString contended) {
+  CommitPlan(BatchReads reads, @Nullable ByteString contended, List<Command> messages) {
     this.reads = reads;
     int anchor = 0;
     int anchorRank = -1;
@@ -57,6 +59,12 @@ final class CommitPlan {
     if (anchor > 0) {
       // The first key's group takes no locks, so the busiest key goes there.
       Collections.swap(ops, 0, anchor);
+    }
+    if (!messages.isEmpty()) {
+      // As the anchor they appear at the commit, and so in the order of commits.
+      ops.addAll(0, messages);
+      writes = true;
+      messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
     }
   }
 
@@ -116,6 +124,16 @@ final class CommitPlan {
             cache.put(key.name, number, edit.after());
           }
         });
+      }
+    }
+  }
+
+  /** Call it before the replies, so that a waiter is ahead of the writer's next command. */
+  void wake(Waiters waiters) {
+    for (BatchKey key : reads.keys()) {
+      Item item = key.version == null ? null : key.version.item();
+      if (item != null) {
+        waiters.changed(key.name, item.type());
       }
     }
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** What gets one reply: a command, or a whole MULTI. */
 final class Job {
   final RedisSession session;
-  final List<Invocation> commands;
+  List<Invocation> commands;
   final int database;
 
   /** The change revisions of the keys that its MULTI watches; null = it is no MULTI. */
@@ -28,6 +28,9 @@ final class Job {
 
   /** Whether it has blocked before. */
   boolean retry;
+
+  /** Not null for a blocking command outside a MULTI. */
+  @Nullable BlockingJob blocking;
 
   /** Of its last run. */
   JobResult result;
@@ -59,6 +62,10 @@ final class Job {
   /** Whether it is a single command that only reads. Its keys need no check at the commit. */
   boolean isPlainRead() {
     return watched == null && !commands.getFirst().writes() && !runsScript();
+  }
+
+  boolean isAbandoned() {
+    return blocking != null && blocking.isAbandoned();
   }
 
   boolean runsScript() {

@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.pubsub.MessageLog;
+import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
@@ -12,6 +15,7 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.NotReadYet;
+import dev.flotilla.redis.waiting.Wait;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -190,10 +194,14 @@ final class JobContext implements CommandContext {
   }
 
   private CommandError denial(ByteString name, boolean write) {
+    return denial(name, write, EngineErrors.NO_PERMISSION);
+  }
+
+  private CommandError denial(ByteString name, boolean write, String error) {
     if (result.denial == null) {
       result.denial = new JobResult.Denial(name, write);
     }
-    return new CommandError(EngineErrors.NO_PERMISSION);
+    return new CommandError(error);
   }
 
   void lookedUp(boolean found) {
@@ -258,14 +266,36 @@ final class JobContext implements CommandContext {
   public Reply block(
       List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> again) {
     if (mayBlock()) {
-      throw new CommandError("ERR this server cannot wait for a key");
+      KeyType type =
+          switch (job.commands.getFirst().spec().group()) {
+            case SORTED_SET -> KeyType.ZSET;
+            case STREAM -> KeyType.STREAM;
+            default -> KeyType.LIST;
+          };
+      List<ByteString> stored = keys.stream().map(key -> RedisKeys.of(database(), key)).toList();
+      result.unserved = new BlockingJob.Unserved(new Wait(stored, type, timeoutMillis), again);
     }
     return onTimeout;
   }
 
   @Override
   public long publish(ByteString channel, ByteString message) {
-    throw new CommandError("ERR this server has no channels");
+    ByteString key = MessageLog.rightsKey(channel);
+    if (!rights.mayWrite(key)) {
+      throw denial(key, true, PubSubCommands.NO_PERMISSION);
+    }
+    run.writes.publish(channel, message);
+    return run.engine.broker.channels().receivers(channel);
+  }
+
+  @Override
+  public Channels channels() {
+    return run.engine.broker.channels();
+  }
+
+  @Override
+  public boolean maySubscribe(ByteString channel) {
+    return rights.mayRead(MessageLog.rightsKey(channel));
   }
 
   // ---- the selected database ----

@@ -23,6 +23,12 @@ final class JobResult {
   /** The first access for which the caller had no right. */
   @Nullable Denial denial;
 
+  /** Not null if its command would block. */
+  BlockingJob.@Nullable Unserved unserved;
+
+  /** Whether it did not run, because its connection has closed. */
+  boolean skipped;
+
   JobResult(int database) {
     this.database = database;
   }

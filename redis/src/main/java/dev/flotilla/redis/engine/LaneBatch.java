@@ -263,10 +263,22 @@ final class LaneBatch {
       nextRound(run);
     } else if (run.isTooLarge()) {
       finish(); // Its reply names the limit.
+    } else if (hasServedClosedConnection(run)) {
+      run(run.reads);
     } else {
       keepOnly(run.ran);
       commit(run);
     }
+  }
+
+  /** A connection may close while scripts run on another thread. Its pop must not be sent. */
+  private boolean hasServedClosedConnection(LaneRun run) {
+    for (int i = 0; i < run.ran; i++) {
+      if (jobs.get(i).isAbandoned() && !jobs.get(i).result.skipped) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void nextRound(LaneRun run) {
@@ -309,7 +321,8 @@ final class LaneBatch {
   // ---- committing ----
 
   private void commit(LaneRun run) {
-    CommitPlan plan = new CommitPlan(run.reads, contended);
+    CommitPlan plan =
+        new CommitPlan(run.reads, contended, run.writes.messageWrites(engine.maxValueBytes));
     String excess = plan.excess();
     if (excess != null) {
       shrinkOrRefuse(excess);
@@ -329,6 +342,7 @@ final class LaneBatch {
       if (plan.writes()) {
         claims().committed(plan.ops());
         plan.fill(engine.cache);
+        plan.wake(engine.waiters);
       }
       succeed(run);
       return;

@@ -96,6 +96,10 @@ final class LaneRun {
     sawWrite = false;
     JobResult result = new JobResult(next.database);
     next.result = result;
+    if (next.isAbandoned()) {
+      result.skipped = true;
+      return;
+    }
     try {
       result.reply = new JobContext(this, next).run();
     } catch (RunAborted | RuntimeException e) {

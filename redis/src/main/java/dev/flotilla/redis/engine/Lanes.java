@@ -75,11 +75,14 @@ final class Lanes {
       for (ByteString key : job.keys) {
         keys.computeIfPresent(key, (unused, seat) -> seat.leave() ? null : seat);
       }
-      job.done = true;
+      job.done = job.blocking == null;
     }
     lane.current().batchEnded();
     offer(lane.current());
     for (Job job : jobs) {
+      if (job.blocking != null) {
+        job.blocking.runEnded();
+      }
       job.session.advance();
     }
   }

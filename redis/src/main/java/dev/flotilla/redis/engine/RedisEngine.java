@@ -1,10 +1,15 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.view.Channels;
+import dev.flotilla.redis.waiting.Waiters;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +43,8 @@ public final class RedisEngine {
   final PageCache cache = new PageCache(CACHE_BYTES);
   final DatabaseListing listing;
   final Lanes lanes;
+  final Waiters waiters;
+  final Broker broker;
   private final EngineEnvironment environment;
   private long heldBytes;
 
@@ -62,11 +69,19 @@ public final class RedisEngine {
     this.random = new SplittableRandom(environment.router().random().nextLong());
     this.listing = new DatabaseListing(router, environment.router(), loop);
     this.lanes = new Lanes(this);
+    TaskLoop tasks = new TaskLoop(loop, environment.router());
+    KeyInterval keys = RedisKeys.ALL_DATABASES;
+    this.waiters = new Waiters(environment.watches(), tasks, keys);
+    this.broker = new Broker(router, environment.watches(), tasks, keys);
   }
 
   /** A session for a new connection. */
   public RedisSession open(SessionPeer peer) {
     return new RedisSession(this, peer);
+  }
+
+  public Channels channels() {
+    return broker.channels();
   }
 
   /** Whether no command is in a lane or holds memory. */

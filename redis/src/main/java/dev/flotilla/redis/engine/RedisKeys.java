@@ -2,6 +2,7 @@ package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.KeyType;
 import java.util.Arrays;
@@ -9,6 +10,10 @@ import java.util.Arrays;
 /** Where the port keeps its keys, and how their types are stored. */
 public final class RedisKeys {
   public static final ByteString ROOT = ByteString.copyFromUtf8("redis/");
+
+  /** The keys of the databases, whose numbers begin with a digit, but not the port's own. */
+  static final KeyInterval ALL_DATABASES =
+      new KeyInterval(ByteString.copyFromUtf8("redis/0"), ByteString.copyFromUtf8("redis/:"));
 
   /** A key with its prefix. */
   static final int MAX_KEY_BYTES = 4 << 10;

@@ -5,7 +5,10 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.pubsub.PubSubCommands;
+import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -44,6 +47,7 @@ public final class RedisSession {
   private Map<ByteString, Long> watched = Map.of();
   private long watchedBytes;
   private @Nullable MultiQueue multi;
+  private @Nullable Subscriber subscriber;
 
   /** Later commands wait until this one is answered. */
   private @Nullable Job barrier;
@@ -81,18 +85,42 @@ public final class RedisSession {
     advance();
   }
 
-  /** Drops the commands that have not started. The others may still take effect. */
+  /**
+   * Drops the commands that have not started. The others may still take effect, but a blocking one
+   * only if its transaction has been sent.
+   */
   public void close() {
     closed = true;
     waiting.clear();
     started.clear();
+    if (barrier != null && barrier.blocking != null) {
+      barrier.blocking.abandon();
+    }
     reset();
   }
 
-  /** Ends a MULTI, forgets the watched keys, and selects database 0. */
+  /** Ends a MULTI, forgets the watched keys and the subscriptions, and selects database 0. */
   public void reset() {
     endMulti();
     database = 0;
+    if (subscriber != null) {
+      subscriber.close();
+      subscriber = null;
+    }
+  }
+
+  /** Ends a blocked command as its timeout would, or with an error. False if none is blocked. */
+  public boolean unblock(boolean asError) {
+    return barrier != null && barrier.blocking != null && barrier.blocking.unblock(asError);
+  }
+
+  /** The number of channels that it has subscribed to by name. */
+  public int channels() {
+    return subscriber == null ? 0 : subscriber.channels();
+  }
+
+  public int patterns() {
+    return subscriber == null ? 0 : subscriber.patterns();
   }
 
   /** The database of the next command, which follows the SELECTs that a MULTI has queued. */
@@ -200,6 +228,9 @@ public final class RedisSession {
     if (closed) {
       return false;
     }
+    if (refusal == null && channels() + patterns() > 0 && peer.version() == RespVersion.RESP2) {
+      refusal = PubSubCommands.whileSubscribed(spec, command);
+    }
     if (refusal != null) {
       reject(spec, refusal);
     } else if (queued) {
@@ -227,6 +258,8 @@ public final class RedisSession {
           answer(Reply.OK);
         }
         case "flushdb", "flushall" -> flushDatabases(spec, command);
+        case "subscribe", "psubscribe", "unsubscribe", "punsubscribe" ->
+            changeSubscriptions(command);
         default -> {
           Invocation invocation = invocation(spec, command, database);
           if (spec.name().equals("watch")) {
@@ -270,8 +303,27 @@ public final class RedisSession {
     started.add(job);
     if (isBarrier) {
       barrier = job;
+      if (watches == null && commands.getFirst().spec().has(CommandFlag.BLOCKING)) {
+        job.blocking = new BlockingJob(engine, peer, job);
+      }
     }
     engine.lanes.add(job);
+  }
+
+  private void changeSubscriptions(List<ByteString> command) {
+    if (subscriber == null) {
+      subscriber = engine.broker.newSubscriber(peer);
+    }
+    Job job = new Job(this, List.of(), database, null, 0);
+    started.add(job);
+    barrier = job;
+    subscriber.run(
+        command,
+        reply -> {
+          job.result.reply = reply;
+          job.done = true;
+          advance();
+        });
   }
 
   private void answer(Reply reply) {
@@ -340,7 +392,7 @@ public final class RedisSession {
   private void enqueue(
       MultiQueue queue, CommandSpec spec, List<ByteString> command, boolean local) {
     try {
-      if (spec.has(CommandFlag.NO_MULTI)) {
+      if (spec.has(CommandFlag.NO_MULTI) || PubSubCommands.changesSubscriptions(spec)) {
         throw new CommandError("ERR Command not allowed inside a transaction");
       }
       Invocation invocation =

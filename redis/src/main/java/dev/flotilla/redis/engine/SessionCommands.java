@@ -12,6 +12,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -77,7 +78,7 @@ public final class SessionCommands {
   static boolean isBarrier(CommandSpec spec) {
     return switch (spec.name()) {
       case "watch", "scan", "keys", "dbsize", "flushdb", "flushall" -> true;
-      default -> false;
+      default -> spec.has(CommandFlag.BLOCKING) || PubSubCommands.changesSubscriptions(spec);
     };
   }
 

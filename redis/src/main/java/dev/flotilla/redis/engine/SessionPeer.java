@@ -1,13 +1,16 @@
 package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The connection behind a {@link RedisSession}. It is called only on the engine's loop. */
-public interface SessionPeer {
+public interface SessionPeer extends Subscriber.Connection {
   /**
    * Asked once for each command, in order, after all earlier local commands have run. In a MULTI it
    * is asked when the command is queued.
@@ -16,8 +19,13 @@ public interface SessionPeer {
    */
   @Nullable Reply admit(List<ByteString> command);
 
-  /** The rights for the command that was just admitted. */
+  /** The caller's present rights. */
   KeyRights rights();
+
+  @Override
+  default boolean mayRead(KeyInterval keys) {
+    return rights().mayRead(keys);
+  }
 
   /** Whether the connection runs this command itself, as it does AUTH. */
   boolean isLocal(List<ByteString> command);
@@ -33,9 +41,10 @@ public interface SessionPeer {
   /** The answer to the oldest command that has none yet. Each command gets exactly one. */
   void reply(Reply reply);
 
-  /** One of its commands was refused for lack of a right to this key or range. */
-  default void denied(ByteString key, boolean write) {}
+  RespVersion version();
 
-  /** No further reply is ready for now. */
-  void flush();
+  /** Its oldest command is about to wait for a key. False refuses that, because too many wait. */
+  boolean beginWaiting();
+
+  void endWaiting();
 }

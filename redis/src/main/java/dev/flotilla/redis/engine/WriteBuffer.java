@@ -1,7 +1,9 @@
 package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
@@ -15,8 +17,10 @@ final class WriteBuffer {
   /** Whole pages count here, while the commit sends only their differences. */
   private static final long MAX_BYTES = TxnLimits.MAX_REWRITTEN_BYTES;
 
+  private static final int MESSAGE_OVERHEAD_BYTES = 64;
+
   /** A point to return to. */
-  record Savepoint(int undos, long bytes) {}
+  record Savepoint(int undos, int messages, long bytes) {}
 
   private sealed interface Undo {
     /** The job that wrote what this brings back; 0 = none. */
@@ -55,6 +59,11 @@ final class WriteBuffer {
   }
 
   private final List<Undo> undos = new ArrayList<>();
+
+  /** Channels and their messages, in turn. */
+  private final List<ByteString> messages = new ArrayList<>();
+
+  private int messagesBeforeJob;
   private int job;
   private long bytes;
   private boolean overflowed;
@@ -62,6 +71,7 @@ final class WriteBuffer {
   /** Makes the writes so far final, and returns the next job's number, from 1. */
   int beginJob() {
     undos.clear();
+    messagesBeforeJob = messages.size();
     return ++job;
   }
 
@@ -72,16 +82,19 @@ final class WriteBuffer {
 
   /** Whether the running job has written anything. */
   boolean hasWritten() {
-    return !undos.isEmpty();
+    return !undos.isEmpty() || messages.size() > messagesBeforeJob;
   }
 
   Savepoint savepoint() {
-    return new Savepoint(undos.size(), bytes);
+    return new Savepoint(undos.size(), messages.size(), bytes);
   }
 
   void rollBack(Savepoint point) {
     while (undos.size() > point.undos) {
       undos.removeLast().apply();
+    }
+    if (messages.size() > point.messages) {
+      messages.subList(point.messages, messages.size()).clear();
     }
     bytes = point.bytes;
   }
@@ -98,6 +111,16 @@ final class WriteBuffer {
         undos.removeLast();
       }
     }
+  }
+
+  void publish(ByteString channel, ByteString message) {
+    messages.add(channel);
+    messages.add(message);
+    grow(channel.size() + message.size() + MESSAGE_OVERHEAD_BYTES);
+  }
+
+  List<Command> messageWrites(int maxValueBytes) {
+    return messages.isEmpty() ? List.of() : MessageLog.writes(messages, maxValueBytes);
   }
 
   /** Sets or deletes the key, and drops its parts. */

@@ -85,4 +85,9 @@ public interface CommandContext extends KeyView {
    * @return the number of this balancer's subscribers that it will reach
    */
   long publish(ByteString channel, ByteString message);
+
+  Channels channels();
+
+  /** Whether the caller has the right to read a channel. */
+  boolean maySubscribe(ByteString channel);
 }

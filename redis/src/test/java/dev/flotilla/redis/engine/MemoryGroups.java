@@ -57,6 +57,12 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   /** Whether those lists are kept. */
   public boolean recording;
 
+  /** A watch's query, which waits for a log entry. */
+  private record Poll(int group, long minIndex, Runnable answer) {}
+
+  private final List<Poll> polls = new ArrayList<>();
+  private boolean eventsHeld;
+
   private final TestLoop loop;
   private final SlotTable slots =
       SlotTable.ofOwners(
@@ -120,7 +126,10 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
           .scan(
               new byte[0],
               (key, value) -> {
-                parts[0] += KeyCodec.slotOf(key) < Slots.COUNT && RecordKind.of(key) == RecordKind.PART ? 1 : 0;
+                parts[0] +=
+                    KeyCodec.slotOf(key) < Slots.COUNT && RecordKind.of(key) == RecordKind.PART
+                        ? 1
+                        : 0;
                 return true;
               });
     }
@@ -130,6 +139,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   private byte[] apply(KvStateMachine machine, byte[] command, boolean fromClient) {
     long index = machine.applied().index() + 1;
     var entry = new CommittedEntry(index, 1, loop.millis(), fromClient, List.of(command));
+    if (!polls.isEmpty()) {
+      loop.execute(this::answerPolls);
+    }
     return machine.apply(List.of(entry)).getFirst().getFirst();
   }
 
@@ -179,10 +191,40 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       long minIndex,
       int timeoutMillis,
       Consumer<Reply> onReply) {
-    loop.execute(() -> {
-      Reply reply = answer(group, query.toByteArray());
-      loop.execute(() -> onReply.accept(reply));
-    });
+    Runnable answer =
+        () -> {
+          Reply reply = answer(group, query.toByteArray());
+          loop.execute(() -> onReply.accept(reply));
+        };
+    if (minIndex == 0) {
+      loop.execute(answer);
+      return;
+    }
+    Poll poll = new Poll(group, minIndex, answer);
+    polls.add(poll);
+    loop.execute(this::answerPolls);
+    loop.after(
+        TimeUnit.MILLISECONDS.toNanos(timeoutMillis),
+        () -> {
+          if (polls.remove(poll)) {
+            onReply.accept(failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_TIMEOUT));
+          }
+        });
+  }
+
+  /** While they are held, watches that have begun get no events. */
+  public void holdEvents(boolean hold) {
+    eventsHeld = hold;
+    loop.execute(this::answerPolls);
+  }
+
+  private void answerPolls() {
+    for (Poll poll : List.copyOf(polls)) {
+      if (!eventsHeld && machines.get(poll.group - 1).applied().index() >= poll.minIndex) {
+        polls.remove(poll);
+        poll.answer.run();
+      }
+    }
   }
 
   private Reply answer(int group, byte[] query) {

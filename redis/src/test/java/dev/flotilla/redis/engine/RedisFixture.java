@@ -2,6 +2,10 @@ package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.Coordinator;
+import dev.flotilla.client.history.DirectFeeds;
+import dev.flotilla.client.history.KeyWatches;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterEvents;
@@ -9,8 +13,10 @@ import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisFixture {
   public static final int MAX_VALUE_BYTES = 1 << 20;
+
+  private static final int HISTORY_BYTES = 8 << 20;
 
   public final TestLoop loop = new TestLoop();
   public final MemoryGroups groups = new MemoryGroups(loop);
@@ -98,6 +106,14 @@ public final class RedisFixture {
     loop.advance(Duration.ZERO);
   }
 
+  /** Writes so much to a key that its group forgets all earlier changes. */
+  public void overflowHistory(String key) {
+    String value = "x".repeat(MAX_VALUE_BYTES);
+    for (int i = 0; i <= HISTORY_BYTES / MAX_VALUE_BYTES; i++) {
+      call("SET", key, value);
+    }
+  }
+
   public long now() {
     return loop.millis();
   }
@@ -132,11 +148,20 @@ public final class RedisFixture {
               RouterOptions.defaults(),
               RouterEvents.NONE,
               Coordinator::new);
+      TaskLoop tasks = new TaskLoop(loop, environment);
+      KeyWatches watches =
+          new KeyWatches(
+              router,
+              router,
+              new DirectFeeds(router, tasks, CallOptions.DEFAULT),
+              tasks,
+              CallOptions.DEFAULT);
       engine =
           new RedisEngine(
               router,
               table,
-              new EngineEnvironment(environment, loop::millis, loop, task -> scripts.execute(task)),
+              new EngineEnvironment(
+                  environment, loop::millis, loop, task -> scripts.execute(task), watches::watch),
               MAX_VALUE_BYTES,
               new Counts());
       router.warmUp();
@@ -181,6 +206,14 @@ public final class RedisFixture {
   public final class Client {
     public final RedisSession session;
     public KeyRights rights = KeyRights.ALL;
+
+    public RespVersion version = RespVersion.RESP2;
+    public boolean hasRoomToWait = true;
+    public boolean blocked;
+    public long unreadBytes;
+
+    /** Why the engine has closed it, if it has. */
+    public Subscriber.@Nullable Fault disconnected;
 
     /** The stored keys that it was denied. */
     public final List<String> denied = new ArrayList<>();
@@ -263,6 +296,38 @@ public final class RedisFixture {
       @Override
       public void reply(Reply reply) {
         unflushed.add(reply);
+      }
+
+      @Override
+      public void push(Reply reply) {
+        unflushed.add(reply);
+      }
+
+      @Override
+      public RespVersion version() {
+        return version;
+      }
+
+      @Override
+      public boolean beginWaiting() {
+        blocked = hasRoomToWait;
+        return blocked;
+      }
+
+      @Override
+      public void endWaiting() {
+        blocked = false;
+      }
+
+      @Override
+      public long unreadBytes() {
+        return unreadBytes;
+      }
+
+      @Override
+      public void disconnect(Subscriber.Fault fault) {
+        disconnected = fault;
+        session.close();
       }
 
       @Override

@@ -68,6 +68,12 @@ public final class TestLoop implements Executor, RouterEnvironment.Ticker, Route
     assertThat(condition.getAsBoolean()).as("what the test waits for has happened").isTrue();
   }
 
+  /** Runs up to so many of the tasks that are due now. */
+  public void runSome(int count) {
+    int[] left = {count};
+    runWhile(() -> left[0]-- > 0 && !tasks.isEmpty() && tasks.peek().atNanos <= nanos);
+  }
+
   private void runWhile(BooleanSupplier condition) {
     for (int count = 0; condition.getAsBoolean(); count++) {
       if (count == MAX_TASKS_AT_ONCE) {

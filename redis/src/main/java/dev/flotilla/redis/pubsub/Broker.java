@@ -1,0 +1,62 @@
+package dev.flotilla.redis.pubsub;
+
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.KvService;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.view.Channels;
+import dev.flotilla.redis.waiting.Watches;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** The subscribers of one balancer, and their two sources. It is confined to the engine's loop. */
+public final class Broker {
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  final Subscriptions subscriptions = new Subscriptions();
+  private final TaskLoop loop;
+  private final MessageFeed messages;
+  private final KeyEvents keyEvents;
+
+  /**
+   * @param keys of all databases
+   */
+  public Broker(KvService router, Watches watches, TaskLoop loop, KeyInterval keys) {
+    this.loop = loop;
+    this.messages = new MessageFeed(router, watches, loop, subscriptions);
+    this.keyEvents = new KeyEvents(watches, loop, keys, subscriptions);
+  }
+
+  public Channels channels() {
+    return subscriptions;
+  }
+
+  public Subscriber newSubscriber(Subscriber.Connection connection) {
+    return new Subscriber(this, connection);
+  }
+
+  /**
+   * Calls back with true at a moment when all earlier messages have been delivered and all later
+   * ones will be, or with false after some seconds.
+   */
+  void catchUp(boolean withKeyEvents, Consumer<Boolean> then) {
+    if (withKeyEvents) {
+      within(
+          keyEvents::begin,
+          begun -> {
+            if (begun) {
+              within(messages::catchUp, done -> then.accept(done && keyEvents.isLive()));
+            } else {
+              then.accept(false);
+            }
+          });
+    } else {
+      within(messages::catchUp, then);
+    }
+  }
+
+  private void within(Consumer<Outcome> step, Consumer<Boolean> then) {
+    Outcome outcome = new Outcome(then);
+    loop.after(TIMEOUT_NANOS, () -> outcome.complete(false));
+    step.accept(outcome);
+  }
+}

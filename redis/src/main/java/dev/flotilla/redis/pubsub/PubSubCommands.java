@@ -1,0 +1,177 @@
+package dev.flotilla.redis.pubsub;
+
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.PUBSUB;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+import static dev.flotilla.redis.command.KeyPositions.NONE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.LimitExceeded;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The commands of messages. A connection's {@link Subscriber} runs those without a handler. */
+public final class PubSubCommands {
+  public static final String NO_PERMISSION =
+      "NOPERM this user has no permissions to access one of the channels used as arguments";
+
+  private PubSubCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.PUBSUB)
+        .add(
+            "PUBLISH channel message",
+            3,
+            NONE,
+            "Sends a message to a channel's subscribers at all balancers.",
+            PubSubCommands::publish,
+            PUBSUB,
+            LOADING,
+            STALE,
+            FAST)
+        .add(
+            "SUBSCRIBE channel [channel ...]",
+            -2,
+            NONE,
+            "Receives the messages of channels.",
+            null,
+            PUBSUB,
+            NOSCRIPT,
+            LOADING,
+            STALE)
+        .add(
+            "PSUBSCRIBE pattern [pattern ...]",
+            -2,
+            NONE,
+            "Receives the messages of the channels that match patterns.",
+            null,
+            PUBSUB,
+            NOSCRIPT,
+            LOADING,
+            STALE)
+        .add(
+            "UNSUBSCRIBE [channel [channel ...]]",
+            -1,
+            NONE,
+            "Ends subscriptions to channels.",
+            null,
+            PUBSUB,
+            NOSCRIPT,
+            LOADING,
+            STALE)
+        .add(
+            "PUNSUBSCRIBE [pattern [pattern ...]]",
+            -1,
+            NONE,
+            "Ends subscriptions to patterns.",
+            null,
+            PUBSUB,
+            NOSCRIPT,
+            LOADING,
+            STALE)
+        .container("PUBSUB", "Describes the subscriptions at this balancer.")
+        .add(
+            "PUBSUB|CHANNELS [pattern]",
+            -2,
+            NONE,
+            "Lists the channels that have subscribers at this balancer.",
+            PubSubCommands::channels,
+            PUBSUB,
+            LOADING,
+            STALE)
+        .add(
+            "PUBSUB|NUMSUB [channel [channel ...]]",
+            -2,
+            NONE,
+            "Counts the subscribers of channels at this balancer.",
+            PubSubCommands::numsub,
+            PUBSUB,
+            LOADING,
+            STALE)
+        .add(
+            "PUBSUB|NUMPAT",
+            2,
+            NONE,
+            "Counts the different patterns at this balancer.",
+            (context, _) -> Reply.integer(context.channels().patterns()),
+            PUBSUB,
+            LOADING,
+            STALE);
+  }
+
+  /** Whether {@link Subscriber#run} runs the command. */
+  public static boolean changesSubscriptions(CommandSpec command) {
+    return command.group() == CommandGroup.PUBSUB && command.handler() == null;
+  }
+
+  /**
+   * What a subscriber gets instead of a command's usual reply in RESP2, where it could not tell
+   * that from a message. Null if the command runs as usual.
+   */
+  public static @Nullable Reply whileSubscribed(CommandSpec command, List<ByteString> arguments) {
+    String name = command.name();
+    if (changesSubscriptions(command) || name.equals("quit") || name.equals("reset")) {
+      return null;
+    }
+    if (!name.equals("ping")) {
+      return Reply.error(
+          "ERR Can't execute '"
+              + name
+              + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this"
+              + " context");
+    }
+    if (arguments.size() > 2) {
+      return Errors.arity(name).reply();
+    }
+    return Reply.array(
+        Reply.bulk("pong"),
+        arguments.size() == 2 ? Reply.bulk(arguments.get(1)) : Reply.EMPTY_BULK);
+  }
+
+  private static Reply publish(CommandContext context, List<ByteString> arguments) {
+    if (arguments.get(1).size() > Topic.MAX_NAME_BYTES) {
+      throw new LimitExceeded("ERR a channel exceeds the limit of 4 KiB");
+    }
+    if (arguments.get(2).size() > context.maxValueBytes()) {
+      throw new LimitExceeded(
+          "ERR a message exceeds the limit of "
+              + context.maxValueBytes()
+              + " bytes (limits.value-bytes)");
+    }
+    return Reply.integer(context.publish(arguments.get(1), arguments.get(2)));
+  }
+
+  private static Reply channels(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() > 3) {
+      throw Errors.subcommandSyntax(arguments);
+    }
+    Glob pattern = Glob.of(arguments.size() == 3 ? arguments.get(2) : ByteString.copyFromUtf8("*"));
+    return Reply.bulks(
+        context.channels().names().stream()
+            .filter(pattern::matches)
+            .filter(context::maySubscribe)
+            .toList());
+  }
+
+  private static Reply numsub(CommandContext context, List<ByteString> arguments) {
+    List<Reply> counts = new ArrayList<>();
+    for (ByteString channel : arguments.subList(2, arguments.size())) {
+      counts.add(Reply.bulk(channel));
+      counts.add(
+          Reply.integer(
+              context.maySubscribe(channel) ? context.channels().subscribers(channel) : 0));
+    }
+    return Reply.array(counts);
+  }
+}

@@ -1,0 +1,225 @@
+package dev.flotilla.redis.pubsub;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Glob;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The subscriptions of one connection. It is confined to the engine's loop. */
+public final class Subscriber {
+  public static final long MAX_UNREAD_BYTES = 32 << 20;
+
+  private static final long MAX_BYTES = 16 << 20;
+  private static final long MAX_BYTES_OF_ALL = 64 << 20;
+
+  /** Why a subscriber is disconnected. */
+  public enum Fault {
+    MISSED_MESSAGES,
+    TOO_MUCH_UNREAD,
+    RIGHT_LOST
+  }
+
+  /** What a subscriber needs of its connection. */
+  public interface Connection {
+    /** With the rights that the caller has now. */
+    boolean mayRead(KeyInterval keys);
+
+    /** One of its commands was refused for lack of a right to this key or range. */
+    void denied(ByteString key, boolean write);
+
+    /** Writes something that answers no command. */
+    void push(Reply reply);
+
+    /** No further reply is ready for now. */
+    void flush();
+
+    /** What has been written, but not taken by the client. */
+    long unreadBytes();
+
+    /** Closes it at once. */
+    void disconnect(Fault fault);
+  }
+
+  private final Broker broker;
+  private final Connection connection;
+  private final Set<Topic> topics = new LinkedHashSet<>();
+  private long bytes;
+  private int patterns;
+  private boolean closed;
+
+  Subscriber(Broker broker, Connection connection) {
+    this.broker = broker;
+    this.connection = connection;
+  }
+
+  public int channels() {
+    return topics.size() - patterns;
+  }
+
+  public int patterns() {
+    return patterns;
+  }
+
+  Set<Topic> topics() {
+    return topics;
+  }
+
+  /**
+   * Runs SUBSCRIBE, UNSUBSCRIBE or their forms for patterns. The connection's next command must
+   * wait for the answer.
+   *
+   * @param answer gets the last confirmation or an error, and must write it at once, so that no
+   *     message overtakes it. Earlier confirmations are pushed
+   */
+  public void run(List<ByteString> command, Consumer<Reply> answer) {
+    String name = Arguments.keyword(command.getFirst()).toLowerCase(Locale.ROOT);
+    boolean ofPatterns = name.startsWith("p");
+    List<Topic> named =
+        command.stream().skip(1).map(argument -> new Topic(argument, ofPatterns)).toList();
+    Reply kind = Reply.bulk(name);
+    if (!name.endsWith("unsubscribe")) {
+      subscribe(kind, named, answer);
+    } else if (topics.isEmpty()) {
+      answer.accept(unsubscribe(kind, named, ofPatterns));
+    } else {
+      broker.catchUp(false, _ -> answer.accept(unsubscribe(kind, named, ofPatterns)));
+    }
+  }
+
+  private void subscribe(Reply kind, List<Topic> named, Consumer<Reply> answer) {
+    Reply refusal = refusal(named);
+    if (refusal != null) {
+      answer.accept(refusal);
+      return;
+    }
+    broker.catchUp(
+        named.stream().anyMatch(KeyEvents::concerns),
+        caughtUp -> {
+          if (closed) {
+            return;
+          }
+          // Others may have taken the room meanwhile.
+          Reply late =
+              caughtUp
+                  ? refusal(named)
+                  : Reply.error(
+                      "TRYAGAIN the subscription did not begin, because a group does not answer");
+          answer.accept(late != null ? late : confirm(kind, named, this::add));
+        });
+  }
+
+  private @Nullable Reply refusal(List<Topic> named) {
+    long more = 0;
+    for (Topic topic : named) {
+      if (topic.name().size() > Topic.MAX_NAME_BYTES) {
+        return Reply.error("ERR a channel or pattern exceeds the limit of 4 KiB");
+      }
+      ByteString key =
+          MessageLog.rightsKey(
+              topic.isPattern() ? Glob.of(topic.name()).literalPrefix() : topic.name());
+      if (!connection.mayRead(
+          topic.isPattern() ? KeyInterval.ofPrefix(key) : KeyInterval.ofKey(key))) {
+        connection.denied(key, false);
+        return Reply.error(PubSubCommands.NO_PERMISSION);
+      }
+      more += topics.contains(topic) ? 0 : topic.bytes();
+    }
+    if (bytes + more > MAX_BYTES) {
+      return Reply.error("ERR the subscriptions exceed the limit of 16 MiB for one connection");
+    }
+    if (broker.subscriptions.bytes() + more > MAX_BYTES_OF_ALL) {
+      return Reply.error("ERR the subscriptions exceed the limit of 64 MiB for one balancer");
+    }
+    return null;
+  }
+
+  private Reply unsubscribe(Reply kind, List<Topic> named, boolean ofPatterns) {
+    List<Topic> leaving =
+        named.isEmpty()
+            ? topics.stream().filter(topic -> topic.isPattern() == ofPatterns).toList()
+            : named;
+    return leaving.isEmpty() ? confirmation(kind, null) : confirm(kind, leaving, this::remove);
+  }
+
+  /** Applies a change to each topic, pushes the confirmations, and returns the last one instead. */
+  private Reply confirm(Reply kind, List<Topic> named, Consumer<Topic> change) {
+    List<Reply> confirmations = new ArrayList<>(named.size());
+    for (Topic topic : named) {
+      change.accept(topic);
+      confirmations.add(confirmation(kind, topic.name()));
+    }
+    Reply last = confirmations.removeLast();
+    if (!closed) {
+      confirmations.forEach(connection::push);
+    }
+    return last;
+  }
+
+  private Reply confirmation(Reply kind, @Nullable ByteString name) {
+    return new Reply.Push(List.of(kind, Reply.bulk(name), Reply.integer(topics.size())));
+  }
+
+  private void add(Topic topic) {
+    if (topics.add(topic)) {
+      broker.subscriptions.add(topic, this);
+      bytes += topic.bytes();
+      patterns += topic.isPattern() ? 1 : 0;
+    }
+  }
+
+  private void remove(Topic topic) {
+    if (topics.remove(topic)) {
+      broker.subscriptions.remove(topic, this);
+      bytes -= topic.bytes();
+      patterns -= topic.isPattern() ? 1 : 0;
+    }
+  }
+
+  /**
+   * @param about a key that the message names. A caller who may not read it is not told
+   */
+  void receive(Reply message, ByteString rightsKey, @Nullable ByteString about) {
+    if (closed) {
+      return;
+    }
+    if (!connection.mayRead(KeyInterval.ofKey(rightsKey))) {
+      disconnect(Fault.RIGHT_LOST);
+    } else if (about == null || connection.mayRead(KeyInterval.ofKey(about))) {
+      connection.push(message);
+      if (connection.unreadBytes() > MAX_UNREAD_BYTES) {
+        disconnect(Fault.TOO_MUCH_UNREAD);
+      }
+    }
+  }
+
+  void flush() {
+    if (!closed) {
+      connection.flush();
+    }
+  }
+
+  void disconnectForGap() {
+    disconnect(Fault.MISSED_MESSAGES);
+  }
+
+  private void disconnect(Fault fault) {
+    if (!closed) {
+      close();
+      connection.disconnect(fault);
+    }
+  }
+
+  /** Ends all subscriptions without a word. */
+  public void close() {
+    closed = true;
+    List.copyOf(topics).forEach(this::remove);
+  }
+}

@@ -1,0 +1,182 @@
+package dev.flotilla.redis.waiting;
+
+import dev.flotilla.client.history.EventFilter;
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.range.KeyInterval;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A watch that is open while its user needs it, and for some seconds more, because workers that
+ * have a job soon wait again. It is confined to the engine's loop.
+ */
+public final class StandingWatch {
+  private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int IDLE_TICKS = 10;
+
+  /** The watch pauses while so many deliveries wait for the loop. */
+  private static final int MAX_QUEUED = 8;
+
+  /** Called on the engine's loop. */
+  public interface User {
+    boolean needsWatch();
+
+    /** From now on every change arrives. */
+    void begun();
+
+    /**
+     * @param events of whole log entries of one group
+     */
+    void changed(List<Event> events);
+
+    /** Changes may be lost until the watch has {@link #begun} again. */
+    default void interrupted() {}
+
+    /** Called each second while the watch is needed but has not begun. */
+    default void stillInterrupted() {}
+  }
+
+  private final Watches watches;
+  private final TaskLoop loop;
+  private final KeyInterval range;
+  private final EventFilter filter;
+  private final User user;
+  private final PeriodicTask ticks;
+
+  private @Nullable Reader reader;
+  private boolean live;
+  private boolean ticking;
+  private int idleTicks;
+
+  public StandingWatch(
+      Watches watches, TaskLoop loop, KeyInterval range, EventFilter filter, User user) {
+    this.watches = watches;
+    this.loop = loop;
+    this.range = range;
+    this.filter = filter;
+    this.user = user;
+    this.ticks = loop.environment().task("redis-watch");
+  }
+
+  /** Whether it has begun in all groups, and has lost nothing since. */
+  public boolean isLive() {
+    return live;
+  }
+
+  /** Opens the watch, unless it is open. */
+  public void need() {
+    idleTicks = 0;
+    if (reader == null) {
+      reader = new Reader();
+      reader.watch.start();
+    }
+    if (!ticking) {
+      ticking = true;
+      loop.after(TICK_NANOS, this::tick);
+    }
+  }
+
+  private void tick() {
+    ticks.run(this::look);
+    ticking = reader != null;
+    if (ticking) {
+      loop.after(TICK_NANOS, this::tick);
+    }
+  }
+
+  private void look() {
+    if (user.needsWatch()) {
+      need();
+      if (!live) {
+        user.stillInterrupted();
+      }
+    } else if (++idleTicks >= IDLE_TICKS && reader != null) {
+      reader.watch.close();
+      reader = null;
+      live = false;
+    }
+  }
+
+  private void begin() {
+    if (!live) {
+      live = true;
+      user.begun();
+    }
+  }
+
+  private void interrupt() {
+    live = false;
+    user.interrupted();
+  }
+
+  /** Carries one watch's calls over to the engine's loop, in their order. */
+  private final class Reader implements KeyWatch.Listener {
+    private final AtomicInteger queued = new AtomicInteger();
+    final KeyWatch watch = watches.watch(range, Optional.empty(), filter, this);
+
+    @Override
+    public boolean isReady() {
+      return queued.get() < MAX_QUEUED;
+    }
+
+    @Override
+    public void changed(List<Event> changes, WatchPosition position) {
+      queued.incrementAndGet();
+      onLoop(() -> {
+        if (queued.getAndDecrement() == MAX_QUEUED) {
+          watch.resume();
+        }
+        deliver(changes);
+      });
+    }
+
+    /** After a failure the rest of the events is lost, and the user must hear of that. */
+    private void deliver(List<Event> changes) {
+      if (!ticks.run(() -> user.changed(changes))) {
+        watch.close();
+        end();
+      }
+    }
+
+    @Override
+    public void reached(WatchPosition position) {
+      onLoop(StandingWatch.this::begin);
+    }
+
+    @Override
+    public void lost(String reason) {
+      onLoop(StandingWatch.this::interrupt);
+    }
+
+    @Override
+    public void missed(WatchPosition position) {
+      onLoop(StandingWatch.this::begin);
+    }
+
+    @Override
+    public void ended() {
+      onLoop(this::end);
+    }
+
+    /** The next tick opens another watch. */
+    private void end() {
+      reader = null;
+      interrupt();
+    }
+
+    private void onLoop(Runnable task) {
+      loop.execute(() -> {
+        if (reader == this) {
+          task.run();
+        }
+      });
+    }
+  }
+}

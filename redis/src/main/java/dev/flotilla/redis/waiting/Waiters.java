@@ -1,0 +1,153 @@
+package dev.flotilla.redis.waiting;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.EventFilter;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.operation.ValueTypes;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.view.KeyType;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** The blocked commands of one balancer. It is confined to the engine's loop. */
+public final class Waiters {
+  /** Longer timeouts never end, and would overflow a timer. */
+  private static final long MAX_TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(10_000);
+
+  private static final int RECENT_KEYS = 4096;
+
+  private final TaskLoop loop;
+  private final StandingWatch watch;
+  private final Map<WaitingLine.Key, WaitingLine> lines = new LinkedHashMap<>();
+
+  /**
+   * The number of the latest change, by a hash of the key. So a command that is parked learns of a
+   * change since its read without reading again.
+   */
+  private final long[] recent = new long[RECENT_KEYS];
+
+  private long changes;
+
+  /** The watch may have lacked changes up to this one. */
+  private long completeAfter;
+
+  /**
+   * @param keys of all databases
+   */
+  public Waiters(Watches watches, TaskLoop loop, KeyInterval keys) {
+    this.loop = loop;
+    EventFilter collections =
+        EventFilter.ofTypes(
+            ValueType.VALUE_TYPE_LIST, ValueType.VALUE_TYPE_ZSET, ValueType.VALUE_TYPE_STREAM);
+    this.watch = new StandingWatch(watches, loop, keys, collections, new Changes());
+  }
+
+  /** To be taken before a blocking command reads its keys for the first time. */
+  public long mark() {
+    return changes;
+  }
+
+  /**
+   * Puts a command that has found nothing at the end of its keys' lines. Call {@link
+   * #wakeIfChanged} next.
+   */
+  public Waiter park(Wait wait, Waiter.Command command) {
+    Waiter waiter = new Waiter(this, command);
+    for (ByteString key : wait.keys()) {
+      WaitingLine line =
+          lines.computeIfAbsent(new WaitingLine.Key(key, wait.type()), WaitingLine::new);
+      if (line.waiters.add(waiter)) {
+        waiter.lines.add(line);
+      }
+    }
+    if (wait.timeoutMillis() > 0 && wait.timeoutMillis() <= MAX_TIMEOUT_MILLIS) {
+      waiter.timeout =
+          loop.environment()
+              .timer()
+              .after(
+                  TimeUnit.MILLISECONDS.toNanos(wait.timeoutMillis()),
+                  () -> loop.execute(waiter::expire));
+    }
+    watch.need();
+    return waiter;
+  }
+
+  /** Makes up for what has happened between a new waiter's {@link #mark} and now. */
+  public void wakeIfChanged(Waiter waiter, long mark) {
+    for (WaitingLine line : waiter.lines) {
+      if (mark < completeAfter || mark < recent[slot(line.key.key())]) {
+        line.wake();
+      }
+    }
+  }
+
+  /** A key has been written, and now has this type. */
+  public void changed(ByteString key, KeyType type) {
+    if (type == KeyType.LIST || type == KeyType.ZSET || type == KeyType.STREAM) {
+      recent[slot(key)] = ++changes;
+      WaitingLine line = lines.isEmpty() ? null : lines.get(new WaitingLine.Key(key, type));
+      if (line != null) {
+        line.wake();
+      }
+    }
+  }
+
+  void remove(Waiter waiter) {
+    for (WaitingLine line : waiter.lines) {
+      line.waiters.remove(waiter);
+      if (line.waiters.isEmpty()) {
+        lines.remove(line.key);
+      }
+    }
+  }
+
+  private static int slot(ByteString key) {
+    int hash = key.hashCode();
+    return (hash ^ (hash >>> 12)) & (RECENT_KEYS - 1);
+  }
+
+  private void wakeAll() {
+    List.copyOf(lines.values()).forEach(WaitingLine::wake);
+  }
+
+  private final class Changes implements StandingWatch.User {
+    @Override
+    public boolean needsWatch() {
+      return !lines.isEmpty();
+    }
+
+    @Override
+    public void begun() {
+      completeAfter = ++changes;
+      wakeAll();
+    }
+
+    @Override
+    public void changed(List<Event> events) {
+      for (Event event : events) {
+        if (event.getType() == Event.EventType.PUT) {
+          Waiters.this.changed(event.getKv().getKey(), typeOf(event));
+        }
+      }
+    }
+
+    /** A group that is down keeps the watch from beginning, but must not stop others' queues. */
+    @Override
+    public void stillInterrupted() {
+      wakeAll();
+    }
+  }
+
+  private static KeyType typeOf(Event event) {
+    return switch (ValueTypes.of(event.getValueType())) {
+      case VALUE_TYPE_LIST -> KeyType.LIST;
+      case VALUE_TYPE_ZSET -> KeyType.ZSET;
+      case VALUE_TYPE_STREAM -> KeyType.STREAM;
+      default -> KeyType.STRING;
+    };
+  }
+}

@@ -1,0 +1,71 @@
+package dev.flotilla.redis.waiting;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.KeyType;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * Those who wait for one key to have one type, the oldest first.
+ *
+ * <p>They are woken in rounds, one after the other. The commands of a round share a batch. Rounds
+ * grow until a command finds nothing, so one element costs two runs however long the line is, and
+ * many elements cost few commits. Readers of a stream take nothing away, so a round has them all.
+ */
+final class WaitingLine {
+  /** The second command usually shows, without another read, that the first has taken all. */
+  private static final int FIRST_ROUND = 2;
+
+  private static final int GROWTH = 4;
+  private static final int LARGEST_ROUND = 256;
+
+  record Key(ByteString key, KeyType type) {}
+
+  final Key key;
+  final Set<Waiter> waiters = new LinkedHashSet<>();
+
+  private int size = FIRST_ROUND;
+  private int running;
+  private boolean seenEmpty;
+  private boolean changedInRound;
+
+  WaitingLine(Key key) {
+    this.key = key;
+  }
+
+  /** The key may have elements. */
+  void wake() {
+    if (running > 0) {
+      changedInRound = true;
+      return;
+    }
+    changedInRound = false;
+    seenEmpty = false;
+    Waiter[] round =
+        waiters.stream().limit(isStream() ? Long.MAX_VALUE : size).toArray(Waiter[]::new);
+    running = round.length;
+    for (Waiter waiter : round) {
+      waiter.takeTurn(this);
+    }
+  }
+
+  /**
+   * @param fresh false if the command may have read the key before the round
+   */
+  void turnEnded(boolean foundNothing, boolean fresh) {
+    seenEmpty |= foundNothing && fresh;
+    changedInRound |= foundNothing && !fresh && isStream();
+    if (--running > 0) {
+      return;
+    }
+    boolean mayHaveMore = !seenEmpty && !isStream();
+    size = mayHaveMore ? Math.min(LARGEST_ROUND, size * GROWTH) : FIRST_ROUND;
+    if (mayHaveMore || changedInRound) {
+      wake();
+    }
+  }
+
+  private boolean isStream() {
+    return key.type == KeyType.STREAM;
+  }
+}
