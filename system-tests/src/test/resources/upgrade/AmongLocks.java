@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 
 /**
  * A program written against the client of release 0.2, which knows no transactions. Its keys are
- * locked by those of others. It answers each line of its input.
+ * locked by those of others, or typed. It answers each line of its input.
  */
 public final class AmongLocks {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -62,6 +62,13 @@ public final class AmongLocks {
         watch = client.watch(prefix);
         yield "ok";
       }
+      case "get" -> client.get(prefix).map(StoredValue::text);
+      case "names" -> client.scan(prefix).toList();
+      case "list" ->
+          client
+              .scan(Request.scan(prefix).withValues())
+              .map(key -> new String(key.value().orElse(new byte[0]), StandardCharsets.UTF_8))
+              .toList();
       case "meet" -> meet(prefix);
       case "events" -> events(Integer.parseInt(words[2]), prefix);
       case "bank" -> bank(prefix, Integer.parseInt(words[2]));

@@ -116,8 +116,7 @@ public final class HttpApi {
 
     /** Whether a read has found a Redis collection, and tells its revision and expiry. */
     public boolean isCollection() {
-      return document().path("code").asString("").equals("WRONG_TYPE")
-          && revision.matches("[1-9][0-9]*");
+      return document().path("code").asString("").equals("WRONG_TYPE") && !revision.isEmpty();
     }
 
     /** Whether it is an error that a balancer has written. */

@@ -216,6 +216,7 @@ final class KvApi {
         .thenApply(answer ->
             answer instanceof KvAnswer.Found found
                 ? expiring(refusal.meta(calls.meta(found)), TimeLeft.of(found))
+                    .header("ETag", Preconditions.etag(found.revision()))
                 : refusal);
   }
 

@@ -51,6 +51,22 @@ final class TxnApiTest {
         .contains(why);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "consistency=linearizable, 200",
+    "consistency=stale, 400",
+    "consistency=lease, 400",
+    "ttl=1s, 400"
+  })
+  void noParameterIsIgnored(String query, int status) {
+    String body = ("{'ops':[" + GET + "]}").replace('\'', '"');
+
+    assertThat(
+            API.call("POST", "/v1/kv:txn?" + query, body, "Content-Type", "application/json")
+                .statusCode())
+        .isEqualTo(status);
+  }
+
   @Test
   void eachOperationHasItsResult() {
     HttpResponse<String> response =

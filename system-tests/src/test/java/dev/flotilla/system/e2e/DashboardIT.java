@@ -275,6 +275,23 @@ final class DashboardIT {
   }
 
   @Test
+  @Order(4)
+  void aRedisCollectionShowsItsTypeAndCannotBeEdited(@TempDir Path folder) throws IOException {
+    String line = "{'key':'redis/0/h','type':'hash','elements':{'f':'v'},'ttl':'1h'}";
+    Path file = Files.writeString(folder.resolve("hash"), line.replace('\'', '"'));
+    assertThat(
+            new CommandRun().run("import", file.toString(), "-c", "http://" + cluster.balancer()))
+        .isZero();
+    find("key-input").clear();
+    find("key-input").sendKeys("redis/0/h");
+    click(find("key-load"));
+
+    await(() -> browser.findElement(By.id("key-note")).getText().contains("holds a Redis hash"));
+    assertThat(find("key-expiry").getText()).startsWith("in ");
+    assertThat(find("key-save").getDomAttribute("aria-disabled")).isEqualTo("true");
+  }
+
+  @Test
   @Order(3)
   void etcdsKeysUsersAndTheApiAreListed() throws IOException {
     DashboardPages pages = new DashboardPages(browser, "http://" + cluster.balancer(), PICTURES);

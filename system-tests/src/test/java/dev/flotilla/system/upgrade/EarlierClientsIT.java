@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
@@ -21,16 +23,18 @@ import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.txn.TransactionLoad;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The client jars of releases without transactions meet the locks of this one. */
+/** The client jars of earlier releases meet the locks and the typed keys of this one. */
 final class EarlierClientsIT {
   private static final int ANCHORS = 1;
   private static final int LOCKED = 2;
@@ -97,6 +101,57 @@ final class EarlierClientsIT {
         load.finish();
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.3, direct", "0.3, balancer", "0.2, direct"})
+  void aTypedKeyIsAnErrorAndNeverAnEmptyString(String version, String way) throws Exception {
+    Release release = version.equals("0.3") ? Release.ofFormat4() : Release.ofFormat3();
+    String address = way.equals("direct") ? node() : balancerUrl();
+    String prefix = "typed" + version + way + "/";
+    Path output = temp.resolve("typed" + version + way + ".out");
+    try (var program = new ClientApplication(release, output, "AmongLocks.java", address)) {
+      client.put(prefix + "a", "plain");
+      assertThat(program.ask("watch " + prefix)).isEqualTo("ok");
+      importHash(prefix + "h");
+
+      for (String call : List.of("get " + prefix + "h", "list " + prefix, "names " + prefix)) {
+        assertThat(program.ask(call))
+            .as(call)
+            .contains("NotAppliedException", "holds a Redis hash");
+      }
+      // A direct watch can report nothing but a loss. Its advice is to list the keys.
+      assertThat(program.ask("events " + prefix + " 1"))
+          .contains(
+              "NotAppliedException", way.equals("direct") ? "are gone" : "holds a Redis hash");
+      assertThat(program.ask("list " + prefix + "a")).isEqualTo("[plain]");
+    }
+  }
+
+  @Test
+  void theExportOfTheLastReleaseFailsAtATypedKey() throws Exception {
+    client.put("exported/a", "plain");
+    importHash("exported/h");
+
+    Release.Ran export = Release.ofFormat4().run("export", "exported/", "--cluster", balancerUrl());
+
+    assertThat(export.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(export.output())
+        .contains("holds a Redis hash")
+        .doesNotContain("export_keys", "\"value\":\"\"");
+  }
+
+  private static String balancerUrl() {
+    return "http://" + cluster.config().balancer().advertise();
+  }
+
+  private static void importHash(String key) throws IOException {
+    String line = "{'key':'" + key + "','type':'hash','elements':{'f':'v'}}";
+    Path file = Files.writeString(temp.resolve("hash.jsonl"), line.replace('\'', '"'));
+    CommandRun run = new CommandRun();
+    assertThat(run.run("import", file.toString(), "--cluster", balancerUrl()))
+        .as(run.err())
+        .isZero();
   }
 
   /**

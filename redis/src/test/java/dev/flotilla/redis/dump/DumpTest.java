@@ -1,0 +1,227 @@
+package dev.flotilla.redis.dump;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Collections in pieces, beside the commands of a real engine. */
+class DumpTest {
+  private static final ByteString KEY = bytes("redis/0/k");
+
+  private final RedisFixture redis = new RedisFixture();
+  private Runnable beforeRequest = () -> {};
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  private KvAnswer send(KvRequest request) {
+    beforeRequest.run();
+    CompletableFuture<KvAnswer> answer =
+        redis.balancer().router.execute(request, CallOptions.DEFAULT);
+    redis.loop.runUntil(answer::isDone);
+    return answer.join();
+  }
+
+  private CollectionWriter writer(KeyType type, long expiresAtMillis, boolean ifAbsent) {
+    return new CollectionWriter(this::send, new Random(7), KEY, type, expiresAtMillis, ifAbsent);
+  }
+
+  private CollectionReader reader() {
+    return CollectionReader.open(this::send, KEY, send(CollectionReader.request(KEY)))
+        .orElseThrow();
+  }
+
+  private static List<Element> rest(CollectionReader reader) {
+    List<Element> all = new ArrayList<>();
+    do {
+      List<Element> piece = reader.next();
+      assertThat(Element.firstPiece(piece)).isEqualTo(piece.size());
+      all.addAll(piece);
+    } while (reader.hasMore());
+    return all;
+  }
+
+  private static Element element(KeyType type, int number, int size) {
+    ByteString name = bytes("element " + number).concat(ByteString.copyFrom(new byte[] {-1}));
+    ByteString padding = ByteString.copyFrom(new byte[size]);
+    return switch (type) {
+      case STRING, LIST, SET -> new Element.Value(name.concat(padding));
+      case HASH -> new Element.Field(name, padding);
+      case ZSET -> new Element.Scored(name.concat(padding), number / -3.0);
+      case STREAM ->
+          new Element.Entry(new Id(number + 1, 0), List.of(new Element.Field(name, padding)));
+    };
+  }
+
+  private static List<Element> elements(KeyType type, int count, int size) {
+    return IntStream.range(0, count).mapToObj(number -> element(type, number, size)).toList();
+  }
+
+  private static void assertSame(KeyType type, List<Element> read, List<Element> written) {
+    assertThat(read.size()).isEqualTo(written.size());
+    assertThat(
+            type == KeyType.LIST || type == KeyType.STREAM
+                ? read.equals(written)
+                : Set.copyOf(read).equals(Set.copyOf(written)))
+        .isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"LIST, LLEN", "SET, SCARD", "HASH, HLEN", "ZSET, ZCARD", "STREAM, XLEN"})
+  void whatIsWrittenInPiecesIsWhatCommandsAndAReaderSee(KeyType type, String length) {
+    List<Element> all = elements(type, 2_300, 0);
+    CollectionWriter writer = writer(type, redis.now() + 60_000, false);
+    assertThat(writer.append(all.subList(0, 1_200), null)).isTrue();
+    assertThat(writer.append(all.subList(1_200, 2_300), null)).isTrue();
+
+    assertThat(redis.call(length, "k")).isEqualTo(Reply.integer(2_300));
+    assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(60));
+    assertSame(type, rest(reader()), all);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LIST", "ZSET"})
+  void largeElementsExceedNoLimitOfARequest(KeyType type) {
+    List<Element> all = elements(type, 6, RedisFixture.MAX_VALUE_BYTES - 20);
+
+    assertThat(writer(type, 0, false).whole(all, null, 0)).isEmpty();
+    assertThat(writer(type, 0, false).append(all, null)).isTrue();
+    assertSame(type, rest(reader()), all);
+  }
+
+  @Test
+  void aPieceThatOnlyRepeatsMembersLeavesTheSetAsItIs() {
+    List<Element> all = elements(KeyType.SET, 500, 0);
+    CollectionWriter writer = writer(KeyType.SET, 0, false);
+    writer.append(all, null);
+
+    assertThat(writer.append(all, null)).isTrue();
+    assertSame(KeyType.SET, rest(reader()), all);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SET, SADD k %d",
+    "ZSET, ZADD k 1 %d",
+    "STREAM, XADD k 9999-%d f v",
+    "LIST, RPUSH k %d"
+  })
+  void aWriterBeforeEveryRequestCostsNoElement(KeyType type, String command) {
+    List<Element> all = elements(type, 2_300, 100);
+    writer(type, 0, false).append(all, null);
+    int[] number = {0};
+    beforeRequest = () -> redis.run(command.formatted(++number[0]));
+
+    List<Element> read = rest(reader());
+
+    assertThat(number[0]).isGreaterThan(3);
+    assertThat(Set.copyOf(read)).hasSameSizeAs(read);
+    assertThat(Set.copyOf(read).containsAll(all)).isTrue();
+  }
+
+  @Test
+  void aListWhoseElementsHaveMovedSaysSo() {
+    writer(KeyType.LIST, 0, false).append(elements(KeyType.LIST, 3_500, 0), null);
+    CollectionReader reader = reader();
+    reader.next();
+    assertThat(reader.hasShifted()).isFalse();
+    redis.run("LPOP k");
+    redis.run("RPOP k");
+
+    rest(reader);
+
+    assertThat(reader.hasShifted()).isTrue();
+  }
+
+  @Test
+  void aCollectionThatIsReplacedByAStringEnds() {
+    writer(KeyType.SET, 0, false).append(elements(KeyType.SET, 3_500, 0), null);
+    CollectionReader reader = reader();
+    reader.next();
+    redis.run("SET k v");
+
+    assertThat(rest(reader)).hasSizeBetween(1, 2_499);
+  }
+
+  @Test
+  void aWriterStopsAtAKeyThatExistsOrHasChanged() {
+    List<Element> some = elements(KeyType.LIST, 2, 0);
+    CollectionWriter first = writer(KeyType.LIST, 0, true);
+    assertThat(first.append(some, null)).isTrue();
+    redis.run("RPUSH k other");
+
+    assertThat(first.append(some, null)).isFalse();
+    assertThat(first.discard()).isFalse();
+    assertThat(writer(KeyType.LIST, 0, true).append(some, null)).isFalse();
+    assertThat(redis.run("LLEN k")).isEqualTo(Reply.integer(3));
+  }
+
+  @Test
+  void aDiscardedCollectionLeavesNoPart() {
+    CollectionWriter writer = writer(KeyType.SET, 0, false);
+    writer.append(elements(KeyType.SET, 500, 0), null);
+    assertThat(redis.storedParts()).isPositive();
+
+    assertThat(writer.discard()).isTrue();
+    assertThat(redis.storedParts()).isZero();
+  }
+
+  @Test
+  void anEmptyStreamKeepsItsLastId() {
+    redis.run("XADD k 7-1 f v");
+    redis.run("XDEL k 7-1");
+    CollectionReader reader = reader();
+    assertThat(rest(reader)).isEmpty();
+    redis.run("DEL k");
+
+    send(writer(KeyType.STREAM, 0, false).whole(List.of(), reader.header(), 0).orElseThrow());
+
+    assertThat(reader().header()).isEqualTo(new StreamHeader(new Id(7, 1), 1, new Id(7, 1)));
+    assertThat(redis.run("XADD k 7-* f v")).isEqualTo(Reply.bulk("7-2"));
+  }
+
+  @Test
+  void theIdsOfAStreamMustAscend() {
+    List<Element> entries = elements(KeyType.STREAM, 2, 0);
+    CollectionWriter writer = writer(KeyType.STREAM, 0, false);
+
+    assertThatThrownBy(() -> writer.append(entries.reversed(), null))
+        .hasMessage("the id 1-0 is not above 2-0");
+    assertThatThrownBy(() -> writer.append(entries, new StreamHeader(new Id(1, 0), 2, Id.MIN)))
+        .hasMessage("its last id 1-0 is below the entry 2-0");
+  }
+
+  @Test
+  void aDamagedRootIsAnError() {
+    Put.Builder put =
+        Put.newBuilder().setKey(KEY).setType(ValueType.VALUE_TYPE_HASH).setValue(bytes("?"));
+    send(new KvRequest.Write(Command.newBuilder().setPut(put)));
+
+    assertThatThrownBy(() -> reader().next())
+        .isInstanceOf(DumpException.class)
+        .hasMessageContaining("damaged");
+  }
+}
