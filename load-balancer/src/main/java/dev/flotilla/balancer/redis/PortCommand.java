@@ -27,11 +27,7 @@ final class PortCommand {
   /** Its name in the audit log. */
   final String auditName;
 
-  /** Whether the session keeps its words until the transaction ends. */
-  final boolean watches;
-
-  final boolean endsTransaction;
-  final boolean unwatches;
+  final boolean isExec;
 
   long calls;
   long failedCalls;
@@ -41,12 +37,10 @@ final class PortCommand {
     String name = spec.name();
     this.spec = spec;
     this.local = local;
-    this.watches = name.equals("watch");
-    this.unwatches = name.equals("unwatch");
-    this.endsTransaction = name.equals("exec") || name.equals("discard") || name.equals("reset");
+    this.isExec = name.equals("exec");
     this.needsCluster =
         local == null && spec.group() != CommandGroup.CONNECTION && !name.startsWith("command");
-    this.isOperation = needsCluster && (watches || spec.group() != CommandGroup.TRANSACTIONS);
+    this.isOperation = needsCluster && (name.equals("watch") || spec.group() != CommandGroup.TRANSACTIONS);
     this.writes =
         spec.has(CommandFlag.WRITE)
             || (spec.has(CommandFlag.RUNS_SCRIPT) && !name.endsWith("_ro"))

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
+import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.resp.Decoded;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.tls.TlsDetector;
@@ -42,14 +43,16 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   /** A client that reads nothing for so long is gone, or soon fills the memory. */
   private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** The same once its replies have filled the memory, so that each side waits for the other. */
-  private static final long DEADLOCK_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** The same while its replies take much memory, or keep its next command waiting. */
+  private static final long COSTLY_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long STRANGER_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final Reply NO_MEMORY =
       Reply.error("TRYAGAIN the balancer has no memory for the command");
+  private static final Reply NO_MEMORY_FOR_REPLY =
+      Reply.error("TRYAGAIN the balancer has no memory for the reply");
   private static final Reply TOO_BUSY = Reply.error("TRYAGAIN too many operations are in flight");
 
   private enum State {
@@ -67,7 +70,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   /**
    * @param command null if it is unknown or was dropped
    */
-  private record Unanswered(@Nullable PortCommand command, int heapBytes, long sinceNanos) {}
+  private record Unanswered(@Nullable PortCommand command, long heapBytes, long sinceNanos) {
+    boolean onlyReads() {
+      return command != null && command.spec.has(CommandFlag.READONLY);
+    }
+  }
 
   private final Channel channel;
   private final RedisClients clients;
@@ -82,9 +89,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private int window = FIRST_WINDOW;
   private long unansweredBytes;
 
-  /** The commands that the session keeps for a MULTI or a WATCH. */
-  private long keptBytes;
-
   private long overdraftBytes;
   private boolean inspected;
   private boolean inputEnded;
@@ -93,6 +97,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private boolean mustLinger;
 
   private boolean blocked;
+
+  /** Whether a stop has ended the wait of its oldest command. */
+  private boolean interrupted;
+
   private boolean workIsDue;
   private boolean waitsForRoom;
   private long waitingSinceNanos;
@@ -232,8 +240,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     reader.take();
     setWaiting(false, now);
     writer.excuse(now);
-    unanswered.add(new Unanswered(command, words.heapBytes(), now));
-    unansweredBytes += words.heapBytes();
+    // EXEC takes over what the session has kept.
+    boolean isExec = command != null && command.isExec;
+    long bytes = words.heapBytes() + (isExec ? client.session().keptBytes() : 0);
+    unanswered.add(new Unanswered(command, bytes, now));
+    unansweredBytes += bytes;
     client.used(command, now);
     client.session().submit(words.words());
     return true;
@@ -287,7 +298,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     return reader.commandBytes()
         + reader.backlogBytes()
         + unansweredBytes
-        + keptBytes
+        + client.session().keptBytes()
         + writer.heapBytes();
   }
 
@@ -300,6 +311,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     SpareMemory spare = clients.spare();
     return share.tryHold(wantedBytes())
         || (isQuiet() && (inTurn ? spare.tryBorrow(this) : spare.isBorrower(this)));
+  }
+
+  private boolean fitsMemory() {
+    return share.tryHold(wantedBytes())
+        || clients.spare().hasRoom(usedBytes() - share.heldBytes() - overdraftBytes);
   }
 
   /** Brings what it holds in the gate in line with what it uses. This may close it. */
@@ -342,30 +358,28 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     if (oldest == null) {
       return; // it is closed, or has quit
     }
+    if (interrupted && reply instanceof Reply.Null) {
+      forgetUnanswered(); // it has not timed out; its client asks again at another balancer
+      workSoon();
+      return;
+    }
+    interrupted = false;
     long now = now();
     unansweredBytes -= oldest.heapBytes;
-    countKept(oldest, reply);
-    clients.metrics().answered(oldest.command, reply, now - oldest.sinceNanos);
     long bytes = wanted ? writer.add(client.version(), reply, now) : 0;
     window = Math.clamp(WINDOW_BYTES / Math.max(1, bytes), 1, Math.min(MAX_WINDOW, window + 1));
-    if (bytes > Gate.SMALL_BYTES) {
+    boolean large = bytes > Gate.SMALL_BYTES;
+    boolean refused = large && oldest.onlyReads() && !fitsMemory();
+    if (refused) {
+      writer.replaceLast(client.version(), NO_MEMORY_FOR_REPLY);
+    }
+    Reply sent = refused ? NO_MEMORY_FOR_REPLY : reply;
+    clients.metrics().answered(oldest.command, sent, now - oldest.sinceNanos);
+    if (large) {
       writer.write(); // what the socket takes needs no memory
       settle();
     }
     workSoon();
-  }
-
-  @SuppressWarnings("ReferenceEquality") // a script may return an equal status
-  private void countKept(Unanswered answered, Reply reply) {
-    PortCommand command = answered.command;
-    if (command == null) {
-      return;
-    }
-    if (reply == Reply.QUEUED || command.watches) {
-      keptBytes += answered.heapBytes;
-    } else if (command.endsTransaction || command.unwatches) {
-      keptBytes = 0;
-    }
   }
 
   /** Sends something that answers no command, after the replies that are ready. */
@@ -411,9 +425,12 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     }
     writer.write();
     settle();
-    if (blocked && (inputEnded || state == State.FINISHING)) {
+    if (blocked && inputEnded) {
       forgetUnanswered(); // an element must not be taken for a client that has gone
       finish();
+    } else if (blocked && state == State.FINISHING && !interrupted) {
+      interrupted = true; // an element that is just being taken is still sent
+      var _ = client.session().unblock(false);
     }
     if (state == State.OPEN && !reader.isEmpty()) {
       advance(false);
@@ -442,7 +459,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
       drop(Dropped.UNAUTHENTICATED);
       return;
     }
-    if (writer.stalledNanos(now) > (waitsForRoom ? DEADLOCK_NANOS : UNREAD_NANOS)) {
+    boolean costly = waitsForRoom || overdraftBytes > 0 || writer.heapBytes() > WINDOW_BYTES;
+    if (writer.stalledNanos(now) > (costly ? COSTLY_UNREAD_NANOS : UNREAD_NANOS)) {
       drop(Dropped.SLOW);
     } else if (state == State.OPEN && reader.isTooSlow(now)) {
       fail(Reply.error("ERR Protocol error: the command arrived too slowly"), Dropped.SLOW);
@@ -485,7 +503,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private void forgetUnanswered() {
     unanswered.clear();
     unansweredBytes = 0;
-    keptBytes = 0;
     endWaiting();
     client.closeSession();
   }

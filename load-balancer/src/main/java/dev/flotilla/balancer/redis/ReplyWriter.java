@@ -44,10 +44,15 @@ final class ReplyWriter implements ChannelFutureListener {
     long maxBytes = clients.spare().maxBytes();
     long bytes = encoder.add(version, reply);
     if (bytes > maxBytes) {
-      encoder.removeLast();
-      encoder.add(version, tooLarge(maxBytes));
+      replaceLast(version, tooLarge(maxBytes));
     }
     return bytes;
+  }
+
+  /** Replaces the reply that has just been added. */
+  void replaceLast(RespVersion version, Reply reply) {
+    encoder.removeLast();
+    encoder.add(version, reply);
   }
 
   private static Reply tooLarge(long maxBytes) {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * loop. There are two such uses:
  *
  * <ul>
- *   <li>A reply has arrived, and cannot be dropped. When these exceed the limit, the connections
- *       with the most are closed.
+ *   <li>A reply has arrived. Beyond the limit, that of a read becomes an error. Any other cannot be
+ *       dropped, so the connections that use the most are closed.
  *   <li>Many large commands have each arrived in part, and wait for each other's memory. One at a
  *       time may then finish without the gate.
  * </ul>
@@ -33,6 +33,10 @@ final class SpareMemory {
 
   long maxBytes() {
     return maxBytes;
+  }
+
+  boolean hasRoom(long bytes) {
+    return usedBytes + bytes <= maxBytes;
   }
 
   /** Records what a connection uses beyond its reservation. This may close it, or others. */

@@ -5,9 +5,10 @@ import static dev.flotilla.testing.RespSocket.CLOSED;
 import static dev.flotilla.testing.RespSocket.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -164,6 +165,38 @@ final class RedisConnectionTest {
   }
 
   @Test
+  void aReadWhoseReplyFindsNoMemoryIsRefusedAndClosesNobody() throws IOException {
+    port.large = ByteString.copyFrom(new byte[12 << 20]);
+    try (Permit _ = fillTheGate()) {
+      List<RespSocket> unread = List.of(narrow(), narrow());
+      for (RespSocket client : unread) {
+        client.write("get large\r\n");
+        await(() -> client.socket().getInputStream().available() > 0);
+      }
+      String third = narrow().call("GET large");
+      assertThat(third.substring(0, Math.min(80, third.length())))
+          .isEqualTo("-TRYAGAIN the balancer has no memory for the reply");
+      assertThat(unread.getFirst().read().length()).isGreaterThan(12 << 20);
+      assertThat(port.dropped("memory")).isZero();
+      port.pass(11);
+      assertThat(port.dropped("slow")).as("the one that still has not read").isEqualTo(1);
+    }
+  }
+
+  @Test
+  void watchedKeysAreCountedUntilTheyAreForgotten() throws IOException {
+    RespSocket client = port.connect();
+    for (int i = 0; i < 50; i++) {
+      assertThat(client.call("WATCH " + i + "k".repeat(4_000))).isEqualTo("+OK");
+    }
+    assertThat(client.call("DISCARD")).isEqualTo("-ERR DISCARD without MULTI");
+    client.call("PING");
+    assertThat(port.gate().memoryBytes()).isGreaterThan(150_000);
+    client.call("UNWATCH");
+    await(() -> port.gate().memoryBytes() == 0);
+  }
+
+  @Test
   void aReplyThatCouldNeverFitBecomesAnError() throws IOException {
     RespSocket client = port.connect();
     client.call("HELLO 3");
@@ -283,6 +316,17 @@ final class RedisConnectionTest {
     busy.close();
     stop.get();
     assertThat(port.requests).hasSize(1);
+  }
+
+  @Test
+  void aStopClosesABlockedConnectionWithoutPretendingATimeout() throws Exception {
+    RespSocket client = port.connect().write("blpop queue 0\r\nset a b\r\n");
+    await(() -> port.gauge("flotilla_balancer_waiting") == 1);
+    Future<?> stop = threads.submit(port.port()::close);
+    assertThat(client.readAll()).isEmpty();
+    client.close();
+    stop.get();
+    assertThat(port.requests).noneMatch(KvRequest.Write.class::isInstance);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.gate.AuditTrail;
@@ -43,7 +44,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
 /**
- * A Redis port on loopback, whose clock the test moves. Behind it is no cluster: every key is
+ * A Redis port on loopback, whose clock the test moves. Behind it is no cluster: keys are
  * absent, and a read of {@code slow} waits for the test.
  */
 final class TestRedisPort implements AutoCloseable {
@@ -59,6 +60,9 @@ final class TestRedisPort implements AutoCloseable {
   int maxConnections = 400;
   Set<String> proxies = Set.of();
 
+  /** The value of the key {@code large}. */
+  volatile ByteString large = ByteString.EMPTY;
+
   volatile int level = Levels.NEWEST;
 
   private final AtomicLong nanos = new AtomicLong();
@@ -72,6 +76,10 @@ final class TestRedisPort implements AutoCloseable {
     public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
       requests.add(request);
       if (request instanceof KvRequest.Read read) {
+        if (read.key().toStringUtf8().endsWith("/large")) {
+          return CompletableFuture.completedFuture(
+              new KvAnswer.Found(1, 1, 1, large, large.size(), 0, 0));
+        }
         return read.key().toStringUtf8().endsWith("/slow")
             ? slow
             : CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));

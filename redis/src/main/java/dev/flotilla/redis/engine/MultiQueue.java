@@ -31,6 +31,10 @@ final class MultiQueue {
     return database;
   }
 
+  long bytes() {
+    return Math.min(bytes, MAX_BYTES);
+  }
+
   /** False if there is no room for it. */
   boolean add(Invocation command) {
     if (spoiled) {

@@ -32,6 +32,9 @@ public final class RedisSession {
   /** Enough to fill one batch while another is in flight. */
   private static final int MAX_STARTED = 512;
 
+  /** Roughly what a watched key takes beside its bytes. */
+  private static final long WATCH_BYTES = 128;
+
   private static final int MAX_WATCHED_BYTES = TxnLimits.MAX_BYTES;
 
   final Lanes.Seat seat = new Lanes.Seat();
@@ -131,6 +134,11 @@ public final class RedisSession {
   /** The number of commands in the open MULTI, or -1 if there is none. */
   public int queuedInMulti() {
     return multi == null ? -1 : multi.commands().size();
+  }
+
+  /** About the memory of the open MULTI and of the watched keys. */
+  public long keptBytes() {
+    return (multi == null ? 0 : multi.bytes()) + watchedBytes + WATCH_BYTES * watched.size();
   }
 
   /** The number of submitted commands without a reply. */
