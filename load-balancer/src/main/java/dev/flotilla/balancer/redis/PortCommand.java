@@ -40,7 +40,8 @@ final class PortCommand {
     this.isExec = name.equals("exec");
     this.needsCluster =
         local == null && spec.group() != CommandGroup.CONNECTION && !name.startsWith("command");
-    this.isOperation = needsCluster && (name.equals("watch") || spec.group() != CommandGroup.TRANSACTIONS);
+    this.isOperation =
+        needsCluster && (name.equals("watch") || spec.group() != CommandGroup.TRANSACTIONS);
     this.writes =
         spec.has(CommandFlag.WRITE)
             || (spec.has(CommandFlag.RUNS_SCRIPT) && !name.endsWith("_ro"))

@@ -5,6 +5,7 @@ import static dev.flotilla.testing.RespSocket.CLOSED;
 import static dev.flotilla.testing.RespSocket.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.KvAnswer;
@@ -25,9 +26,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients that send too much, too slowly or nonsense, that do not read, and that leave. */
+@Tag("slow")
 final class RedisConnectionTest {
   private static final String MEBIBYTE = "v".repeat(1 << 20);
 

@@ -44,8 +44,8 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
 /**
- * A Redis port on loopback, whose clock the test moves. Behind it is no cluster: keys are
- * absent, and a read of {@code slow} waits for the test.
+ * A Redis port on loopback, whose clock the test moves. Behind it is no cluster: keys are absent,
+ * and a read of {@code slow} waits for the test.
  */
 final class TestRedisPort implements AutoCloseable {
   final MeterRegistry registry = new SimpleMeterRegistry();

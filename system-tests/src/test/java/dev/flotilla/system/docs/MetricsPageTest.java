@@ -43,7 +43,8 @@ final class MetricsPageTest {
   }
 
   private String page() throws Exception {
-    try (InJvmCluster cluster = ClusterBuilder.in(temp.resolve("data")).upInThisJvm(1, 3)) {
+    try (InJvmCluster cluster =
+        ClusterBuilder.in(temp.resolve("data")).redisPort().upInThisJvm(1, 3)) {
       ClusterConfig config = cluster.config();
       LiveScrape.addBackupTarget(config);
       // A leader shows more than a follower, and there may be none when its turn comes.

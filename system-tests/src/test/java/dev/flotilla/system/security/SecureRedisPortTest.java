@@ -9,7 +9,6 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
 import dev.flotilla.tls.Credentials;
 import io.netty.handler.ssl.JdkSslContext;
@@ -35,7 +34,7 @@ final class SecureRedisPortTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir private Path folder;
-  private final int port = FreePorts.base();
+  private int port;
   private ClusterConfig config;
 
   private RespSocket withCertificate(String name) throws IOException {
@@ -55,13 +54,8 @@ final class SecureRedisPortTest {
 
   @Test
   void aCertificateOrATokenLetsAClientIn() throws Exception {
-    config =
-        ClusterBuilder.in(folder)
-            .nodes(1)
-            .group("g1", "n1")
-            .balancer("redis: '127.0.0.1:" + port + "'")
-            .tls(true)
-            .write();
+    config = ClusterBuilder.in(folder).nodes(1).group("g1", "n1").redisPort().tls(true).write();
+    port = config.balancer().redis().listen().port();
     Files.createDirectories(config.logDirectory());
     CertificateFolder certificates = new CertificateFolder(folder.resolve("tls"));
     List<CertificateNames> holders = new ArrayList<>(CertificateNames.all(config));
