@@ -41,6 +41,7 @@ final class BenchScriptsIT {
           new Script("bench/scale/run --groups 1 --share 50 --rounds 1" + BRIEFLY, "median"),
           new Script("bench/transfer/run --rate 50 --every 1 --rounds 1" + BRIEFLY, "transfers"),
           new Script("bench/watching/run --clients 4 --rounds 1" + BRIEFLY, "feed"),
+          new Script("bench/run transactions --rivals none --rounds 1" + BRIEFLY, "two groups"),
           new Script("bench/backup/run --keys 2000 --groups 1 --rounds 1" + BRIEFLY, "restore"));
 
   @TempDir private Path folder;
@@ -61,11 +62,11 @@ final class BenchScriptsIT {
         .allMatch(script -> OTHERS.stream().anyMatch(other -> other.command.startsWith(script)));
   }
 
-  /** Each subcommand of the runner has a script that only calls it. */
+  /** The older subcommands of the runner have a script that only calls them. */
   private static String script(String command) {
     return command.equals("bench/run moves")
         ? "bench/compare/run moves"
-        : command.replaceAll("^bench/run ([a-z]+)$", "bench/$1/run");
+        : command.replaceAll("^bench/run (compare|scale|transfer|watching|backup|large)$", "bench/$1/run");
   }
 
   /** The exit code is left alone, because it also depends on processor times. */
