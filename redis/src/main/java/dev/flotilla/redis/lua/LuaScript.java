@@ -12,6 +12,7 @@ import dev.flotilla.redis.lua.vm.ScriptLimitException;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NotReadYet;
 import java.util.List;
 
 /** A script in Lua. LuaJ and the libraries load only when this class is first used. */
@@ -39,6 +40,9 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
     try {
       return ScriptRun.run(code, sha, keys, values, host);
     } catch (ScriptLimitException e) {
+      if (host.isDiscarded()) {
+        throw NotReadYet.INSTANCE;
+      }
       throw new LimitExceeded(
           "ERR the script passed the limit of " + e.limit() + " and had no effect. script: " + sha);
     }

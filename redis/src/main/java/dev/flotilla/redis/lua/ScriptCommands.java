@@ -92,8 +92,7 @@ public final class ScriptCommands {
             KeyPositions.NONE,
             "Tells which scripts are stored.",
             scripts::exists,
-            NOSCRIPT,
-            RUNS_SCRIPT)
+            NOSCRIPT)
         .add(
             "SCRIPT|FLUSH [ASYNC | SYNC]",
             -2,

@@ -14,6 +14,7 @@ import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /** The commands that see a string as bits. Bit 0 is the highest of the first byte. */
@@ -129,9 +130,13 @@ public final class BitCommands {
       return Reply.ZERO;
     }
     Span span = Span.of(value, start, end, unit(arguments, 4));
+    ByteBuffer words = value.asReadOnlyByteBuffer();
     long count = 0;
     for (long at = span.from; at < span.to; ) {
-      if (span.hasByteAt(at)) {
+      if (span.hasByteAt(at) && at + Long.SIZE <= span.to) {
+        count += Long.bitCount(words.getLong(words.position() + (int) (at >> 3)));
+        at += Long.SIZE;
+      } else if (span.hasByteAt(at)) {
         count += Integer.bitCount(value.byteAt((int) (at >> 3)) & 0xff);
         at += 8;
       } else {

@@ -59,11 +59,8 @@ final class RedisLibrary {
       return e.value();
     }
     ScriptRun run = ScriptRun.of(arguments);
-    Reply reply = run.host.call(command);
-    long steps = run.host.commandSteps();
-    run.budget().step(COMMAND_STEPS + steps - run.commandSteps);
-    run.commandSteps = steps;
-    run.host.progress(run.budget().steps());
+    run.budget().step(COMMAND_STEPS);
+    Reply reply = run.command(command);
     Object value = ReplyConversion.toLua(run, reply);
     if (raise && reply instanceof Reply.Failure) {
       throw new LuaError(value);

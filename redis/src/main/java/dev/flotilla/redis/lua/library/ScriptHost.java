@@ -19,6 +19,6 @@ public interface ScriptHost {
   /** Seeds {@code math.random}. It is the same in each repetition of a run. */
   long seed();
 
-  /** Is told after each command how many steps the script has taken, and may end it by throwing. */
-  void progress(long steps);
+  /** Whether the run has met an unread key, and now only serves to find further ones. */
+  boolean isDiscarded();
 }

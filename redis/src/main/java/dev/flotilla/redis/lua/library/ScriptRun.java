@@ -22,6 +22,9 @@ public final class ScriptRun extends LuaMachine {
   /** Leaves smaller numbers to the objects of the libraries. */
   private static final int FIRST_ID = 0x10000;
 
+  /** A script that waits for a key which only seems absent would use all its steps in vain. */
+  private static final long STEPS_ONCE_DISCARDED = 1_000_000;
+
   private static final LuaTable STRING_METATABLE;
   private static final LuaTable GLOBALS;
 
@@ -55,7 +58,7 @@ public final class ScriptRun extends LuaMachine {
   final ScriptHost host;
   final JsonSettings json = new JsonSettings();
   RespVersion protocol = RespVersion.RESP2;
-  long commandSteps;
+  private long commandSteps;
 
   /** The state of {@code math.random}, or -1 before its first use. */
   long random = -1;
@@ -76,6 +79,7 @@ public final class ScriptRun extends LuaMachine {
     LuaTable globals =
         GLOBALS.with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(values, budget));
     ScriptRun run = new ScriptRun(budget, globals, host);
+    run.hurryIfDiscarded();
     try {
       Object results = run.call(LuaClosure.of(budget, code, globals));
       return ReplyConversion.toReply(run, LuaValues.first(results));
@@ -86,6 +90,21 @@ public final class ScriptRun extends LuaMachine {
 
   static ScriptRun of(LuaArguments arguments) {
     return (ScriptRun) arguments.machine();
+  }
+
+  Reply command(List<ByteString> command) {
+    Reply reply = host.call(command);
+    long steps = host.commandSteps();
+    budget().step(steps - commandSteps);
+    commandSteps = steps;
+    hurryIfDiscarded();
+    return reply;
+  }
+
+  private void hurryIfDiscarded() {
+    if (host.isDiscarded()) {
+      budget().leaveAtMost(STEPS_ONCE_DISCARDED);
+    }
   }
 
   private Reply failure(Object error, String sha) {

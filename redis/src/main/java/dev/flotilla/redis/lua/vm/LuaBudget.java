@@ -59,8 +59,8 @@ public final class LuaBudget {
     return bytes;
   }
 
-  public long steps() {
-    return MAX_STEPS - stepsLeft;
+  public void leaveAtMost(long steps) {
+    stepsLeft = Math.min(stepsLeft, steps);
   }
 
   boolean shouldMeasure() {
