@@ -183,7 +183,10 @@ public final class RedisPort implements AutoCloseable {
 
   /** Two at least, so that one long script delays no other. A thread ends when it is idle. */
   private static ExecutorService scriptThreads() {
-    int threads = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 2, 4);
+    Runtime runtime = Runtime.getRuntime();
+    // A script may hold 64 MiB, and all of them together should take a quarter of the heap at most.
+    long fitting = runtime.maxMemory() / (256 << 20);
+    int threads = Math.clamp(Math.min(runtime.availableProcessors() / 2, fitting), 2, 4);
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             threads,
