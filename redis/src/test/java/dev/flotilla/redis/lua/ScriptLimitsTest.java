@@ -108,6 +108,15 @@ final class ScriptLimitsTest {
   }
 
   @Test
+  void aLargeBitmapCanBeCounted() {
+    String script =
+        "redis.call('set', 'b', ('\\7'):rep(2^20)); return {redis.call('bitcount', 'b'),"
+            + " redis.call('bitcount', 'b', 7, 8 * 100 + 5, 'bit')}";
+    assertThat(redis.call("EVAL", script, "0"))
+        .isEqualTo(Reply.array(Reply.integer(3 << 20), Reply.integer(1 + 3 * 99 + 1)));
+  }
+
+  @Test
   void theCompilerHasLimits() {
     assertThat(error(" ".repeat((1 << 20) + 1))).contains("more than 1048576 bytes");
     assertThat(error("return {" + "1,".repeat(125_000) + "}")).contains("more than 250000 tokens");
