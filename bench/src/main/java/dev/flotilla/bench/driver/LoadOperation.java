@@ -1,6 +1,7 @@
 package dev.flotilla.bench.driver;
 
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * One request to the database. Keys and values are bytes, as they are on the wire; callers must not
@@ -29,6 +30,7 @@ public sealed interface LoadOperation {
       case Set _ -> Kind.WRITE;
       case SetIf _, Transfer _ -> Kind.MODIFY;
       case Both both -> both.first().kind();
+      case Pipeline all -> all.operations().getFirst().kind();
       case Scan _ -> Kind.SCAN;
     };
   }
@@ -72,6 +74,14 @@ public sealed interface LoadOperation {
     @Override
     public byte[] key() {
       return first.key();
+    }
+  }
+
+  /** Operations that are sent together, before any answer is read. Few drivers support it. */
+  record Pipeline(List<LoadOperation> operations) implements LoadOperation {
+    @Override
+    public byte[] key() {
+      return operations.getFirst().key();
     }
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.bench.moves;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.flotilla.bench.protocol.RespConnection;
 import dev.flotilla.bench.server.Await;
 import dev.flotilla.bench.server.Processes;
 import dev.flotilla.slot.Slots;

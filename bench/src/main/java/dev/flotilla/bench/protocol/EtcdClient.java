@@ -63,8 +63,8 @@ public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
               stub.range(RangeRequest.newBuilder().setKey(key).build()),
               response -> check(get, response),
               answer);
-      case LoadOperation.Both _, LoadOperation.Transfer _ ->
-          throw new IllegalArgumentException("this driver sends no transactions on two keys");
+      case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
+          throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan scan ->
           answer(stub.range(range(key, scan)), response -> check(scan, response), answer);
     }

@@ -49,8 +49,8 @@ final class NativeClient implements CallbackDriver.Client {
               get.key(),
               Math.max(KvRequest.INLINE_BYTES, get.expectedLength()),
               Consistency.LINEARIZABLE);
-      case LoadOperation.Both _, LoadOperation.Transfer _ ->
-          throw new IllegalArgumentException("this driver sends no transactions on two keys");
+      case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
+          throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan _ ->
           throw new IllegalArgumentException("a scan goes over all groups; streams go to one");
     };

@@ -41,8 +41,8 @@ public final class RestProtocol extends HttpProtocol {
               BYTES + "If-Match: \"" + set.revision() + "\"\r\n",
               set.value());
       case LoadOperation.Get _ -> write(out, "GET /v1/kv/" + key, "", NO_BODY);
-      case LoadOperation.Both _, LoadOperation.Transfer _ ->
-          throw new IllegalArgumentException("this driver sends no transactions on two keys");
+      case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
+          throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan scan -> {
         String from = scan.cursor().isEmpty() ? "" : "&cursor=" + scan.cursor();
         write(out, "GET /v1/kv?prefix=" + key + "&limit=" + scan.limit() + from, "", NO_BODY);
@@ -65,8 +65,8 @@ public final class RestProtocol extends HttpProtocol {
             case 404 -> CheckedAnswer.mismatch("the key is absent");
             default -> answer.refused();
           };
-      case LoadOperation.Both _, LoadOperation.Transfer _ ->
-          throw new IllegalArgumentException("this driver sends no transactions on two keys");
+      case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
+          throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan scan ->
           answer.status() == 200 ? listed(scan, answer) : answer.refused();
     };

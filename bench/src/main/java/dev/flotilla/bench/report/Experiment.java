@@ -38,7 +38,16 @@ public enum Experiment {
   TXN_LATENCY("writes, alone and two in a transaction, one at a time"),
   TXN_READS("reads, alone and two in a snapshot"),
   TXN_CONTENTION("additions to pairs of ten accounts"),
-  TXN_TRANSFERS("transfers between accounts");
+  TXN_TRANSFERS("transfers between accounts"),
+  REDIS_WRITES("writes"),
+  REDIS_READS("reads"),
+  REDIS_JOBS("BullMQ's jobs"),
+  REDIS_WAKING("a write, and a push to a blocked worker, one at a time"),
+  REDIS_AGING("pops, one at a time"),
+  REDIS_DISK("elements that pass through a queue"),
+  REDIS_SIZES("writes to one collection"),
+  REDIS_BLOCKED("an idle cluster"),
+  REDIS_FAILOVER("writes during a failover");
 
   private final String title;
 

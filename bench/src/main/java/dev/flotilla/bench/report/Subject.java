@@ -8,6 +8,7 @@ public enum Subject {
   RATIS("Ratis"),
   REDIS("Redis"),
   VALKEY("Valkey"),
+  KVROCKS("Kvrocks"),
   MONGODB("MongoDB"),
   BASELINE("commit `1f050935`"),
   SMALL_DATA("300,000 keys"),

@@ -3,6 +3,7 @@ package dev.flotilla.bench.runner;
 import dev.flotilla.bench.compare.CompareBenchmark;
 import dev.flotilla.bench.large.LargeBenchmark;
 import dev.flotilla.bench.moves.MovesBenchmark;
+import dev.flotilla.bench.redis.RedisBenchmark;
 import dev.flotilla.bench.scenarios.BackupBenchmark;
 import dev.flotilla.bench.scenarios.ScaleBenchmark;
 import dev.flotilla.bench.scenarios.TransferBenchmark;
@@ -45,6 +46,7 @@ public final class RunnerMain {
         .addSubcommand(new WatchingBenchmark(workspace))
         .addSubcommand(new BackupBenchmark(workspace))
         .addSubcommand(new TransactionsBenchmark(workspace))
+        .addSubcommand(new RedisBenchmark(workspace))
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setOverwrittenOptionsAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)

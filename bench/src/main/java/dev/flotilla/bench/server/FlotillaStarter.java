@@ -75,7 +75,8 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
     return servers(data);
   }
 
-  private static Servers servers(Path data) throws IOException {
+  /** Of the cluster that runs in this data directory. */
+  public static Servers servers(Path data) throws IOException {
     ClusterDirectory cluster = ClusterDirectory.read(data);
     List<Long> pids = new ArrayList<>(List.of(cluster.balancer().pid()));
     List<String> addresses = new ArrayList<>(List.of(cluster.balancer().http()));

@@ -66,7 +66,12 @@ public final class Deployment {
   }
 
   private void signal(String name) throws IOException, InterruptedException {
-    String pids = pids().stream().map(String::valueOf).collect(Collectors.joining(" "));
+    signal(name, pids());
+  }
+
+  /** Sends a signal, such as STOP, to some of this system's processes. */
+  public void signal(String name, List<Long> some) throws IOException, InterruptedException {
+    String pids = some.stream().map(String::valueOf).collect(Collectors.joining(" "));
     processes.run(
         "kill", List.of("sh", "-c", "kill -" + name + " " + pids), Map.of(), ELECTION_LIMIT);
   }

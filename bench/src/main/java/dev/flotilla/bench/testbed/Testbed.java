@@ -35,6 +35,9 @@ public final class Testbed implements AutoCloseable {
     ETCD(0),
     RHEAKV(0),
     MONGODB(0),
+    VALKEY(250),
+    KVROCKS(260),
+    SECOND_BALANCER(270),
     KUBERNETES_ON_FLOTILLA(340),
     KUBERNETES_ON_ETCD(341),
     /** Any system that has the testbed to itself. */
@@ -80,7 +83,13 @@ public final class Testbed implements AutoCloseable {
       case MANY_GROUPS -> flotilla(kind, "--groups=128", "--nodes=3");
       case ETCD -> new PlainServers.Etcd();
       case RHEAKV -> PlainServers.Java.RHEAKV;
-      case MONGODB, KUBERNETES_ON_FLOTILLA, KUBERNETES_ON_ETCD, SERVERS ->
+      case MONGODB,
+          VALKEY,
+          KVROCKS,
+          SECOND_BALANCER,
+          KUBERNETES_ON_FLOTILLA,
+          KUBERNETES_ON_ETCD,
+          SERVERS ->
           throw new IllegalArgumentException(kind + " needs a starter");
     };
   }

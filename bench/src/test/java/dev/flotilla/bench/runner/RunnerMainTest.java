@@ -32,6 +32,7 @@ final class RunnerMainTest {
         "transfer --rate 5 --every 0.5 --seconds 1 --warmup 1 --rounds 1 --base-port 1",
         "watching --clients 1 --seconds 1 --warmup 1 --rounds 1 --scrape 1 --browser x",
         "transactions --only writes,transfers --rivals etcd --nodes 9 --keys 100 --timeout 5s",
+        "redis --only set,incr-two,sizes --alone --cluster x --members 1000 --collection hash",
         "backup --keys 100 --value-bytes 4 --groups 1 --clients 1 --seconds 1 --rounds 1 --save x"
       })
   void theDocumentedOptionsAreKnown(String arguments) {
@@ -68,6 +69,8 @@ final class RunnerMainTest {
           transactions --keys 10     | --keys: from 100
           transactions --nodes 2     | --nodes: from 3 to 9
           transactions --rivals tikv | --rivals knows etcd, mongodb and none
+          redis --rivals garnet      | --rivals knows valkey, kvrocks and none
+          redis --only failover --cluster x | failover kills nodes
           backup --rounds 0          | --rounds: at least 1
           """)
   void aWrongOptionIsAUsageError(String arguments, String message) {

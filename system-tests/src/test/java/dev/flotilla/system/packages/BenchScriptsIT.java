@@ -42,6 +42,7 @@ final class BenchScriptsIT {
           new Script("bench/transfer/run --rate 50 --every 1 --rounds 1" + BRIEFLY, "transfers"),
           new Script("bench/watching/run --clients 4 --rounds 1" + BRIEFLY, "feed"),
           new Script("bench/run transactions --rivals none --rounds 1" + BRIEFLY, "two groups"),
+          new Script("bench/run redis --only set,waking --rivals none --rounds 1" + BRIEFLY, "SET"),
           new Script("bench/backup/run --keys 2000 --groups 1 --rounds 1" + BRIEFLY, "restore"));
 
   @TempDir private Path folder;
@@ -66,7 +67,8 @@ final class BenchScriptsIT {
   private static String script(String command) {
     return command.equals("bench/run moves")
         ? "bench/compare/run moves"
-        : command.replaceAll("^bench/run (compare|scale|transfer|watching|backup|large)$", "bench/$1/run");
+        : command.replaceAll(
+            "^bench/run (compare|scale|transfer|watching|backup|large)$", "bench/$1/run");
   }
 
   /** The exit code is left alone, because it also depends on processor times. */

@@ -1,4 +1,4 @@
-package dev.flotilla.bench.moves;
+package dev.flotilla.bench.protocol;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
@@ -11,14 +11,14 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A blocking connection to a Valkey server on this machine, for ASCII text. */
-final class RespConnection implements AutoCloseable {
+/** A blocking connection to a Redis port on this machine, for ASCII text. */
+public final class RespConnection implements AutoCloseable {
   private static final int TIMEOUT_MILLIS = 10_000;
 
   private final Socket socket;
   private final InputStream in;
 
-  RespConnection(int port) throws IOException {
+  public RespConnection(int port) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(TIMEOUT_MILLIS);
@@ -28,16 +28,31 @@ final class RespConnection implements AutoCloseable {
   /**
    * Returns the reply as text: an error begins with "-", and an array's items are joined by spaces.
    */
-  String call(List<String> command) throws IOException {
+  public String call(List<String> command) throws IOException {
+    send(command);
+    return reply();
+  }
+
+  /** Like {@link #call}, but an error is thrown. */
+  public String require(String... command) throws IOException {
+    String reply = call(List.of(command));
+    if (reply.startsWith("-")) {
+      throw new IOException(command[0] + " was refused: " + reply);
+    }
+    return reply;
+  }
+
+  /** Does not wait for the reply. */
+  public void send(List<String> command) throws IOException {
     StringBuilder request = new StringBuilder("*").append(command.size()).append("\r\n");
     for (String word : command) {
       request.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
     }
     socket.getOutputStream().write(request.toString().getBytes(US_ASCII));
-    return reply();
   }
 
-  private String reply() throws IOException {
+  /** The next reply, as {@link #call} returns it. */
+  public String reply() throws IOException {
     String line = line();
     return switch (line.charAt(0)) {
       case '$' -> {

@@ -1,4 +1,4 @@
-package dev.flotilla.bench.client;
+package dev.flotilla.bench.protocol;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,15 +9,16 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What Redis is sent, and how its answers are read. */
-final class RedisDriversTest {
+final class RespProtocolTest {
 
   private static final LoadOperation SET = new LoadOperation.Set(bytes("key"), bytes("value"));
   private static final LoadOperation GET = new LoadOperation.Get(bytes("key"), bytes("va"), 5);
 
-  private final RedisDrivers.Resp resp = new RedisDrivers.Resp();
+  private final RespProtocol resp = new RespProtocol(1, false);
   private final EmbeddedChannel channel =
       new EmbeddedChannel(
           new ChannelInitializer<>() {
@@ -66,6 +67,35 @@ final class RedisDriversTest {
     assertThat(code(GET, "$5\r\nother\r\n")).isEqualTo("MISMATCH");
     assertThat(code(GET, "$-1\r\n")).isEqualTo("MISMATCH");
     assertThat(code(GET, "$5\r\nvalue\r\n")).isEmpty();
+  }
+
+  @Test
+  void aPipelineSucceedsOnlyIfAllItsWritesAndTheWaitDo() {
+    RespProtocol durable = new RespProtocol(2, true);
+    LoadOperation both = new LoadOperation.Pipeline(List.of(SET, SET));
+    ByteBuf out = Unpooled.buffer();
+    durable.encode(both, out);
+
+    assertThat(out.toString(US_ASCII).replace(sent(SET), "SET ").replace("\r\n", " "))
+        .isEqualTo("SET SET *4 $7 WAITAOF $1 1 $1 1 $1 0 ");
+    assertThat(succeeds(durable, both, "+OK +OK *2 :1 :2 ")).isTrue();
+    assertThat(succeeds(durable, both, "+OK -OOM *2 :1 :2 ")).isFalse();
+    assertThat(succeeds(durable, both, "+OK +OK *2 :1 :0 ")).isFalse();
+  }
+
+  @Test
+  void otherWritesAreAnsweredWithANumber() {
+    RespProtocol incr = new RespProtocol(set -> List.of(bytes("INCR"), set.key()), 1, false);
+
+    assertThat(succeeds(incr, SET, ":7 ")).isTrue();
+    assertThat(succeeds(incr, SET, "+OK ")).isFalse();
+  }
+
+  private static boolean succeeds(RespProtocol protocol, LoadOperation operation, String lines) {
+    EmbeddedChannel connection = new EmbeddedChannel();
+    protocol.addDecoder(connection.pipeline());
+    connection.writeInbound(Unpooled.wrappedBuffer(bytes(lines.replace(" ", "\r\n"))));
+    return protocol.check(operation, connection.readInbound()).failure() == null;
   }
 
   @Test

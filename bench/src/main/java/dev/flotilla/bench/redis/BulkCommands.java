@@ -1,0 +1,85 @@
+package dev.flotilla.bench.redis;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import dev.flotilla.bench.protocol.RespConnection;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+
+/** Fills and reads a server with large commands in pipelines. */
+final class BulkCommands implements AutoCloseable {
+  static final int ELEMENTS = 1_000;
+  static final int DEPTH = 4;
+
+  private static final int MAX_ATTEMPTS = 20;
+  private static final Duration PAUSE = Duration.ofMillis(500);
+
+  private final RespConnection connection;
+
+  BulkCommands(int port) throws IOException {
+    connection = new RespConnection(port);
+  }
+
+  /**
+   * Sends a command for each thousand elements, and returns the replies.
+   *
+   * @param head the words that each command begins with
+   * @param element makes the words of an element from its number
+   */
+  List<String> each(List<String> head, int count, IntFunction<List<String>> element)
+      throws IOException, InterruptedException {
+    List<String> replies = new ArrayList<>();
+    List<List<String>> commands = new ArrayList<>();
+    for (int from = 0; from < count; from += ELEMENTS) {
+      int to = Math.min(count, from + ELEMENTS);
+      List<String> command = new ArrayList<>(head);
+      for (int number = from; number < to; number++) {
+        command.addAll(element.apply(number));
+      }
+      commands.add(command);
+      if (commands.size() == DEPTH || to == count) {
+        replies.addAll(pipeline(commands));
+        commands.clear();
+      }
+    }
+    return replies;
+  }
+
+  String call(String... command) throws IOException, InterruptedException {
+    return pipeline(List.of(List.of(command))).getFirst();
+  }
+
+  /** A command that had no effect is sent again, after the others. */
+  List<String> pipeline(List<List<String>> commands) throws IOException, InterruptedException {
+    for (List<String> command : commands) {
+      connection.send(command);
+    }
+    List<String> replies = new ArrayList<>();
+    while (replies.size() < commands.size()) {
+      replies.add(connection.reply());
+    }
+    for (int i = 0; i < commands.size(); i++) {
+      for (int left = MAX_ATTEMPTS; left > 1 && replies.get(i).startsWith("-TRYAGAIN"); left--) {
+        Thread.sleep(PAUSE);
+        replies.set(i, connection.call(commands.get(i)));
+      }
+      // Generated values begin with a digit.
+      if (replies.get(i).startsWith("-")) {
+        throw new IOException(commands.get(i).getFirst() + " was refused: " + replies.get(i));
+      }
+    }
+    return replies;
+  }
+
+  static String text(byte[] ascii) {
+    return new String(ascii, US_ASCII);
+  }
+
+  @Override
+  public void close() throws IOException {
+    connection.close();
+  }
+}

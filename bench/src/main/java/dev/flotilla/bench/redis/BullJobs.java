@@ -1,0 +1,44 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.Testbed;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** BullMQ's producers and workers, in a process of Node that stays warm between its turns. */
+record BullJobs(Processes processes, Process node) implements RedisLoad.Generator {
+
+  static BullJobs start(Testbed testbed, int port, boolean waitsForDisks) throws IOException {
+    Path script = testbed.environment.root().resolve("bench/bullmq/jobs.mjs");
+    List<String> command = new ArrayList<>(List.of("node", script.toString(), "" + port));
+    if (waitsForDisks) {
+      command.add("waitaof");
+    }
+    Processes processes = testbed.processes("bullmq");
+    return new BullJobs(processes, processes.startToRead("bullmq", command));
+  }
+
+  /** The script ends itself if a turn takes too long. */
+  @Override
+  public Reading run(double leadIn, double seconds) throws IOException {
+    String line = null;
+    if (node.isAlive()) {
+      Writer turns = node.outputWriter();
+      turns.write(leadIn + " " + seconds + "\n");
+      turns.flush();
+      line = node.inputReader().readLine();
+    }
+    if (line == null) {
+      throw new IOException("BullMQ has ended:\n" + processes.tails());
+    }
+    double[] figures =
+        Arrays.stream(line.split(" ", -1)).mapToDouble(Double::parseDouble).toArray();
+    return new Reading(
+        figures[0] / figures[1], figures[1], leadIn, figures[2], figures[3], (long) figures[4]);
+  }
+}

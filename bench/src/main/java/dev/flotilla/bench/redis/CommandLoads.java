@@ -1,0 +1,183 @@
+package dev.flotilla.bench.redis;
+
+import static dev.flotilla.bench.protocol.RespProtocol.word;
+import static dev.flotilla.bench.redis.BulkCommands.text;
+
+import dev.flotilla.bench.driver.LoadOperation;
+import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.protocol.FormProtocol;
+import dev.flotilla.bench.protocol.Protocol;
+import dev.flotilla.bench.protocol.RespProtocol;
+import dev.flotilla.bench.testbed.RunLog;
+import dev.flotilla.bench.testbed.Scale;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+
+/** The loads that repeat one command, and the data that they need. */
+final class CommandLoads {
+  private static final int PIPELINE_DEPTH = 16;
+  private static final int ELEMENT_BYTES = 16;
+  private static final int PROGRESS_ELEMENTS = 1_000_000;
+
+  /** The types of a large collection. */
+  enum CollectionType {
+    ZSET("ZADD", "ZCARD"),
+    HASH("HSET", "HLEN");
+
+    final String write;
+    final String length;
+
+    CollectionType(String write, String length) {
+      this.write = write;
+      this.length = length;
+    }
+  }
+
+  private final Dataset strings;
+  private final RunLog log;
+  private final Set<Integer> filled = new HashSet<>();
+
+  CommandLoads(int keys, RunLog log) {
+    this.strings = new Dataset("bench-", keys, Scale.VALUE_BYTES);
+    this.log = log;
+  }
+
+  CommandLoop set(int port, boolean waitsForDisks) throws IOException, InterruptedException {
+    fillStrings(port);
+    return loop(port, new RespProtocol(1, waitsForDisks), writes(strings));
+  }
+
+  CommandLoop get(int port) throws IOException, InterruptedException {
+    fillStrings(port);
+    return loop(port, new RespProtocol(1, false), reads(strings));
+  }
+
+  /** On the same keys as SET and GET. */
+  CommandLoop forms(String http, int port, boolean writes)
+      throws IOException, InterruptedException {
+    fillStrings(port);
+    Dataset same = new Dataset("redis/0/bench-", strings.initialCount(), Scale.VALUE_BYTES);
+    return loop(
+        RedisServers.port(http), new FormProtocol(http), writes ? writes(same) : reads(same));
+  }
+
+  CommandLoop pipelines(int port) {
+    Function<SplittableRandom, LoadOperation> single = writes(strings);
+    return loop(
+        port,
+        new RespProtocol(PIPELINE_DEPTH, false),
+        random -> {
+          List<LoadOperation> all = new ArrayList<>(PIPELINE_DEPTH);
+          while (all.size() < PIPELINE_DEPTH) {
+            all.add(single.apply(random));
+          }
+          return new LoadOperation.Pipeline(all);
+        });
+  }
+
+  CommandLoop hset(int port) {
+    byte[] name = word("HSET");
+    byte[] field = word("field");
+    return loop(
+        port,
+        new RespProtocol(set -> List.of(name, set.key(), field, set.value()), 1, false),
+        writes(new Dataset("bench-hash-", strings.initialCount(), Scale.VALUE_BYTES)));
+  }
+
+  CommandLoop incr(List<Integer> ports) {
+    List<byte[]> words = List.of(word("INCR"), word("bench-counter"));
+    return new CommandLoop(ports, new RespProtocol(_ -> words, 1, false), writes(strings), log);
+  }
+
+  CommandLoop lpush(List<Integer> ports) {
+    byte[] name = word("LPUSH");
+    byte[] key = word("bench-list");
+    RespProtocol protocol = new RespProtocol(set -> List.of(name, key, set.value()), 1, false);
+    return new CommandLoop(ports, protocol, writes(strings), log);
+  }
+
+  /** Gives random elements of one collection a new score or value, so its size stays. */
+  CommandLoop collection(int port, CollectionType type, int size)
+      throws IOException, InterruptedException {
+    // The tag keeps collections of all sizes in one group.
+    String key = "{bench}" + RunLog.label(type) + "-" + size;
+    Dataset elements = new Dataset("member-", size, ELEMENT_BYTES);
+    fill(port, key, type, elements);
+    byte[] name = word(type.write);
+    byte[] keyBytes = word(key);
+    Function<LoadOperation.Set, List<byte[]>> words =
+        type == CollectionType.ZSET
+            ? set -> List.of(name, keyBytes, word(score(size)), set.key())
+            : set -> List.of(name, keyBytes, set.key(), set.value());
+    return loop(port, new RespProtocol(words, 1, false), writes(elements));
+  }
+
+  private static String score(int size) {
+    return Integer.toString(ThreadLocalRandom.current().nextInt(size));
+  }
+
+  /** An earlier run may have filled it. Ascending scores are cheaper to load than random ones. */
+  private void fill(int port, String key, CollectionType type, Dataset elements)
+      throws IOException, InterruptedException {
+    int size = elements.initialCount();
+    SplittableRandom random = new SplittableRandom(1);
+    try (BulkCommands bulk = new BulkCommands(port)) {
+      if (bulk.call(type.length, key).equals("" + size)) {
+        return;
+      }
+      for (int done = 0; done < size; done += PROGRESS_ELEMENTS) {
+        log.print("filling %s, from element %,d", key, done);
+        int first = done;
+        bulk.each(
+            List.of(type.write, key),
+            Math.min(PROGRESS_ELEMENTS, size - done),
+            i -> {
+              LoadOperation.Set element = elements.set(first + i, random);
+              return type == CollectionType.ZSET
+                  ? List.of("" + (first + i), text(element.key()))
+                  : List.of(text(element.key()), text(element.value()));
+            });
+      }
+      String length = bulk.call(type.length, key);
+      if (!length.equals("" + size)) {
+        throw new IOException(key + " has " + length + " elements");
+      }
+    }
+  }
+
+  private void fillStrings(int port) throws IOException, InterruptedException {
+    if (filled.contains(port)) {
+      return;
+    }
+    SplittableRandom random = new SplittableRandom(1);
+    try (BulkCommands bulk = new BulkCommands(port)) {
+      bulk.each(
+          List.of("MSET"),
+          strings.initialCount(),
+          number -> {
+            LoadOperation.Set set = strings.set(number, random);
+            return List.of(text(set.key()), text(set.value()));
+          });
+    }
+    filled.add(port);
+  }
+
+  private CommandLoop loop(
+      int port, Protocol<?> protocol, Function<SplittableRandom, LoadOperation> operations) {
+    return new CommandLoop(List.of(port), protocol, operations, log);
+  }
+
+  private static Function<SplittableRandom, LoadOperation> writes(Dataset data) {
+    return random -> data.set(random.nextInt(data.initialCount()), random);
+  }
+
+  private static Function<SplittableRandom, LoadOperation> reads(Dataset data) {
+    return random -> data.get(random.nextInt(data.initialCount()));
+  }
+}

@@ -1,0 +1,102 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.client.SystemDrivers;
+import dev.flotilla.bench.client.Trial;
+import dev.flotilla.bench.driver.Driver;
+import dev.flotilla.bench.driver.LoadOperation;
+import dev.flotilla.bench.load.LoadPlan;
+import dev.flotilla.bench.load.LoadResult;
+import dev.flotilla.bench.load.LoadRun;
+import dev.flotilla.bench.load.OperationSource;
+import dev.flotilla.bench.load.Pace;
+import dev.flotilla.bench.protocol.Protocol;
+import dev.flotilla.bench.protocol.RespProtocol;
+import dev.flotilla.bench.testbed.RunLog;
+import dev.flotilla.bench.testbed.Scale;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+
+/**
+ * A closed loop of 64 connections, which are divided among the ports. Each port has a thread.
+ *
+ * @param operations makes the next one, for any thread
+ */
+record CommandLoop(
+    List<Integer> ports,
+    Protocol<?> protocol,
+    Function<SplittableRandom, LoadOperation> operations,
+    RunLog log)
+    implements RedisLoad.Generator {
+
+  /** Counts the failures outside the measured time too, as a timeout tends to come after it. */
+  @Override
+  public Reading run(double leadIn, double seconds) throws IOException, InterruptedException {
+    AtomicLong failures = new AtomicLong();
+    LoadResult result = run(ports, protocol, (_, _) -> source(failures), leadIn, seconds);
+    result
+        .stats()
+        .failures()
+        .forEach((code, all) ->
+            log.print("%d failed with %s: %s", all.count(), code, all.first().sample()));
+    Reading reading = Trial.reading(result, leadIn);
+    int depth = protocol instanceof RespProtocol resp ? resp.depth() : 1;
+    return new Reading(
+        reading.perSecond() * depth,
+        reading.seconds(),
+        leadIn,
+        reading.p50Millis(),
+        reading.p99Millis(),
+        failures.get(),
+        reading.details());
+  }
+
+  private OperationSource source(AtomicLong failures) {
+    // With the same seed, a turn would find the keys of the one before in the caches.
+    SplittableRandom random = new SplittableRandom();
+    return new OperationSource() {
+      @Override
+      public LoadOperation next(int connection) {
+        return operations.apply(random);
+      }
+
+      @Override
+      public void failed(int connection, LoadOperation operation) {
+        failures.incrementAndGet();
+      }
+    };
+  }
+
+  static LoadResult run(
+      List<Integer> ports,
+      Protocol<?> protocol,
+      OperationSource.Factory source,
+      double leadIn,
+      double seconds)
+      throws IOException, InterruptedException {
+    AtomicInteger opened = new AtomicInteger();
+    Driver.Factory drivers =
+        connections -> {
+          int port = ports.get(opened.getAndIncrement());
+          InetSocketAddress server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+          return protocol.drivers(server, SystemDrivers.TIMEOUT).open(connections);
+        };
+    LoadPlan plan =
+        new LoadPlan(
+            drivers,
+            Scale.CLIENTS,
+            ports.size(),
+            source,
+            Pace.CLOSED,
+            0,
+            (long) (leadIn * 1e9),
+            Math.max(1, (long) (seconds * 1e9)));
+    return new LoadRun(_ -> {}, System::nanoTime).run(plan);
+  }
+}

@@ -1,0 +1,210 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.driver.CheckedAnswer;
+import dev.flotilla.bench.driver.LoadOperation;
+import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.load.OperationSource;
+import dev.flotilla.bench.protocol.RespProtocol;
+import dev.flotilla.bench.report.RedisRow;
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/** Kills a leader under writes to new keys, and counts the acknowledged ones that are gone. */
+final class LostWrites {
+  private static final Duration BEFORE = Duration.ofSeconds(1);
+  private static final Duration STALL = Duration.ofSeconds(2);
+
+  /** Finds the port that has the data after the failover. */
+  private interface Successor {
+    int port() throws IOException, InterruptedException;
+  }
+
+  private final Testbed testbed;
+  private final Deployment cluster;
+  private final int port;
+
+  /** Of Flotilla's nodes, by their names. A node that was killed has a new one. */
+  private final Map<String, Long> pids = new LinkedHashMap<>();
+
+  private final List<JsonNode> nodes;
+  private @Nullable JsonNode killed;
+
+  LostWrites(Testbed testbed, Deployment cluster, int port) throws IOException {
+    this.testbed = testbed;
+    this.cluster = cluster;
+    this.port = port;
+    this.nodes = cluster.clusterFile().path("nodes").valueStream().toList();
+    nodes.forEach(node -> pids.put(name(node), node.path("pid").asLong()));
+  }
+
+  Reading ofFlotilla(RedisRow fault) throws IOException, InterruptedException {
+    restartKilled();
+    JsonNode leader = leader();
+    killed = leader;
+    long victim = pids.getOrDefault(name(leader), 0L);
+    List<Long> followers = pids.values().stream().filter(pid -> pid != victim).toList();
+    return count(fault, cluster, port, victim, followers, () -> port);
+  }
+
+  /** Promotes the replica that has the most, as Sentinel would. */
+  static Reading ofValkey(RedisRow fault, Deployment valkey)
+      throws IOException, InterruptedException {
+    List<Integer> ports = valkey.servers.addresses().stream().map(RedisServers::port).toList();
+    List<Long> pids = valkey.pids();
+    return count(
+        fault,
+        valkey,
+        ports.getFirst(),
+        pids.getFirst(),
+        pids.subList(1, pids.size()),
+        () -> {
+          int best = lastOffset(ports.get(1)) >= lastOffset(ports.get(2)) ? 1 : 2;
+          RedisServers.ask(ports.get(best), "REPLICAOF", "NO", "ONE");
+          return ports.get(best);
+        });
+  }
+
+  /** Waits until the replica has read all that its socket still held. */
+  private static long lastOffset(int replica) throws IOException, InterruptedException {
+    Await.until(
+        "a replica has lost its primary",
+        RedisServers.LIMIT,
+        () -> RedisServers.info(replica, "replication", "master_link_status").equals("down"));
+    return Long.parseLong(RedisServers.info(replica, "replication", "master_repl_offset"));
+  }
+
+  private static Reading count(
+      RedisRow fault,
+      Deployment system,
+      int port,
+      long leader,
+      List<Long> followers,
+      Successor successor)
+      throws IOException, InterruptedException {
+    NewKeys keys = new NewKeys("bench-" + fault.name() + "-");
+    long startNanos = System.nanoTime();
+    try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+      double limit = RedisServers.LIMIT.toSeconds();
+      Future<?> load =
+          thread.submit(() ->
+              CommandLoop.run(List.of(port), new RespProtocol(1, false), (_, _) -> keys, 0, limit));
+      try {
+        Await.until("a write succeeds", RedisServers.LIMIT, () -> keys.successes.get() > 0);
+        Thread.sleep(BEFORE);
+        if (fault == RedisRow.STALL) {
+          system.signal("STOP", followers);
+          Thread.sleep(STALL);
+        }
+        system.signal("KILL", List.of(leader));
+      } finally {
+        keys.stopped = true;
+        system.signal("CONT", followers);
+      }
+      load.get();
+    } catch (ExecutionException e) {
+      throw new IOException("the writers have failed: " + e.getCause(), e);
+    }
+    return Reading.of(keys.successes.get(), startNanos, 0)
+        .with(RedisRow.ACKNOWLEDGED, keys.successes.get())
+        .with(RedisRow.LOST, keys.missingAt(successor.port()));
+  }
+
+  private JsonNode leader() throws IOException, InterruptedException {
+    Await.until("a node leads g1", RedisServers.LIMIT, () -> findLeader() != null);
+    JsonNode leader = findLeader();
+    if (leader == null) {
+      throw new IOException("no node leads g1");
+    }
+    return leader;
+  }
+
+  private @Nullable JsonNode findLeader() throws IOException, InterruptedException {
+    for (JsonNode node : nodes) {
+      JsonNode replica = LocalHttp.replicaStatus(node.path("http").asString());
+      if (replica.path("state").asString("").equalsIgnoreCase("leader")) {
+        return node;
+      }
+    }
+    return null;
+  }
+
+  private void restartKilled() throws IOException, InterruptedException {
+    JsonNode node = killed;
+    if (node != null) {
+      String name = name(node);
+      Process process =
+          cluster.processes.start(
+              name,
+              testbed.environment.flotilla("node", name, "--cluster=" + cluster.data()),
+              testbed.variables());
+      pids.put(name, process.pid());
+      RedisServers.awaitReady(process, name, () -> LocalHttp.isReady(node.path("http").asString()));
+    }
+  }
+
+  private static String name(JsonNode node) {
+    return node.path("name").asString();
+  }
+
+  /** Writes each key once, and remembers which writes were acknowledged. */
+  private static final class NewKeys implements OperationSource {
+    final AtomicInteger successes = new AtomicInteger();
+    volatile boolean stopped;
+
+    private final Dataset data;
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final int[] inFlight = new int[Scale.CLIENTS];
+    private final BitSet acknowledged = new BitSet();
+    private int next;
+
+    NewKeys(String prefix) {
+      data = new Dataset(prefix, Dataset.MAX_LOADED, Scale.VALUE_BYTES);
+    }
+
+    @Override
+    public @Nullable LoadOperation next(int connection) {
+      if (stopped || next == Dataset.MAX_LOADED) {
+        return null;
+      }
+      inFlight[connection] = next;
+      return data.set(next++, random);
+    }
+
+    @Override
+    public @Nullable LoadOperation succeeded(int connection, CheckedAnswer answer) {
+      acknowledged.set(inFlight[connection]);
+      successes.incrementAndGet();
+      return null;
+    }
+
+    long missingAt(int port) throws IOException, InterruptedException {
+      int[] numbers = acknowledged.stream().toArray();
+      try (BulkCommands bulk = new BulkCommands(port)) {
+        List<String> found =
+            bulk.each(
+                List.of("EXISTS"),
+                numbers.length,
+                i -> List.of(BulkCommands.text(data.key(numbers[i]))));
+        return numbers.length - found.stream().mapToLong(Long::parseLong).sum();
+      }
+    }
+  }
+}

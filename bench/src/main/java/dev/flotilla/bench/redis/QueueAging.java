@@ -1,0 +1,113 @@
+package dev.flotilla.bench.redis;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.report.RedisRow;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.testbed.Timing;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Passes many elements through a queue that is never empty, and makes a new one as long.
+ *
+ * @param nodes the host:port at which each serves its metrics
+ */
+record QueueAging(int port, List<String> nodes, int pushes) {
+  static final int ELEMENT_BYTES = 64;
+  static final String OLD = "{bench}old";
+  static final String NEW = "{bench}new";
+
+  private static final int COPIES = 3;
+  private static final double MIB = 1 << 20;
+  private static final String STATE = "flotilla_state_disk_bytes";
+  private static final String LOG = "flotilla_wal_size_bytes";
+
+  /** The queues hold a hundredth of the pushes. */
+  private int length() {
+    return pushes / 100;
+  }
+
+  /**
+   * @param settleSeconds how long the nodes get to give the space back
+   */
+  Reading age(double settleSeconds) throws IOException, InterruptedException {
+    double stateBefore = sum(STATE);
+    double logBefore = sum(LOG);
+    Reading reading = pushAndPop();
+    double stateAtOnce = sum(STATE);
+    Thread.sleep(Timing.duration(settleSeconds));
+    double state = sum(STATE);
+    double pushed = (double) pushes * ELEMENT_BYTES * COPIES;
+    return reading
+        .with("state before, MiB", stateBefore / MIB)
+        .with("state at once, MiB", stateAtOnce / MIB)
+        .with("state later, MiB", state / MIB)
+        .with("log before, MiB", logBefore / MIB)
+        .with("log later, MiB", sum(LOG) / MIB)
+        .with(RedisRow.KEPT, 100 * Math.max(0, state - stateBefore) / pushed);
+  }
+
+  private Reading pushAndPop() throws IOException, InterruptedException {
+    try (BulkCommands bulk = new BulkCommands(port)) {
+      bulk.call("DEL", OLD, NEW);
+      push(bulk, OLD, length());
+      long startNanos = System.nanoTime();
+      int step = BulkCommands.DEPTH * BulkCommands.ELEMENTS;
+      for (int done = 0; done < pushes; done += step) {
+        int count = Math.min(step, pushes - done);
+        push(bulk, OLD, count);
+        List<List<String>> pops =
+            new ArrayList<>(
+                Collections.nCopies(
+                    count / BulkCommands.ELEMENTS,
+                    List.of("LPOP", OLD, "" + BulkCommands.ELEMENTS)));
+        if (count % BulkCommands.ELEMENTS > 0) {
+          pops.add(List.of("LPOP", OLD, "" + count % BulkCommands.ELEMENTS));
+        }
+        bulk.pipeline(pops);
+      }
+      Reading reading = Reading.of(pushes, startNanos, 0);
+      String left = bulk.call("LLEN", OLD);
+      if (!left.equals("" + length())) {
+        throw new IOException("the queue has " + left + " elements in place of " + length());
+      }
+      push(bulk, NEW, length());
+      return reading;
+    }
+  }
+
+  private static void push(BulkCommands bulk, String queue, int count)
+      throws IOException, InterruptedException {
+    Dataset jobs = new Dataset("", count, ELEMENT_BYTES);
+    SplittableRandom random = new SplittableRandom();
+    bulk.each(
+        List.of("RPUSH", queue),
+        count,
+        i -> List.of(BulkCommands.text(jobs.set(i, random).value())));
+  }
+
+  /** Of all nodes and groups. */
+  private double sum(String metric) throws IOException, InterruptedException {
+    double sum = 0;
+    for (String node : nodes) {
+      List<String> lines =
+          new String(LocalHttp.call("GET", node, "/metrics", ""), UTF_8)
+              .lines()
+              .filter(line -> line.startsWith(metric))
+              .toList();
+      if (lines.isEmpty()) {
+        throw new IOException(node + " has no metric " + metric);
+      }
+      for (String line : lines) {
+        sum += Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1));
+      }
+    }
+    return sum;
+  }
+}

@@ -1,0 +1,161 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.protocol.RespConnection;
+import dev.flotilla.bench.report.RedisRow;
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.ProcessUsage;
+import dev.flotilla.bench.testbed.Timing;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.HdrHistogram.Histogram;
+
+/** Times single commands on lists, and measures what blocked workers cost. */
+record QueueLoads(int port) {
+  private static final int WORKERS = 1_000;
+  private static final String QUEUE = "{bench}waking";
+  private static final String JOB = "0".repeat(QueueAging.ELEMENT_BYTES);
+  private static final Duration QUIET_LIMIT = Duration.ofSeconds(30);
+
+  /** Lets the followers and the worker's first read finish. A SET gets the same pause. */
+  private static final Duration PAUSE = Duration.ofMillis(5);
+
+  /** Returns the nanoseconds of its timed part. */
+  private interface Step {
+    long run() throws IOException, InterruptedException;
+  }
+
+  /** A SET in the queue's group. */
+  Reading commits(double leadIn, double seconds) throws IOException, InterruptedException {
+    try (RespConnection client = new RespConnection(port)) {
+      return repeat(
+          leadIn,
+          seconds,
+          () -> {
+            Thread.sleep(PAUSE);
+            return timed(client, "SET", "{bench}commit", JOB);
+          });
+    }
+  }
+
+  Reading wakings(double leadIn, double seconds) throws IOException, InterruptedException {
+    Histogram afterReply = new Histogram(3);
+    try (RespConnection producer = new RespConnection(port);
+        RespConnection worker = new RespConnection(port)) {
+      producer.require("DEL", QUEUE);
+      Step wake =
+          () -> {
+            worker.send(List.of("BLPOP", QUEUE, "0"));
+            Thread.sleep(PAUSE);
+            Await.until(
+                "the worker is blocked",
+                QUIET_LIMIT,
+                () -> !producer.require("INFO", "clients").contains("\nblocked_clients:0"));
+            long sentNanos = System.nanoTime();
+            producer.require("RPUSH", QUEUE, JOB);
+            long repliedNanos = System.nanoTime();
+            expectJob(worker, QUEUE);
+            long endNanos = System.nanoTime();
+            afterReply.recordValue(endNanos - repliedNanos);
+            return endNanos - sentNanos;
+          };
+      repeat(0, leadIn, wake);
+      afterReply.reset();
+      return repeat(0, seconds, wake)
+          .with(RedisRow.AFTER_REPLY, afterReply.getValueAtPercentile(50) / 1e6);
+    }
+  }
+
+  /** A push that is not timed keeps the queue's length. */
+  RedisLoad.Generator pops(String queue) {
+    return (leadIn, seconds) -> {
+      try (RespConnection client = new RespConnection(port)) {
+        return repeat(
+            leadIn,
+            seconds,
+            () -> {
+              client.require("RPUSH", queue, JOB);
+              return timed(client, "LPOP", queue);
+            });
+      }
+    };
+  }
+
+  /** Each worker waits for a list of its own, and must get a job from it at the end. */
+  Reading blocked(List<Long> pids, double seconds) throws IOException, InterruptedException {
+    double without = percentOfACore(pids, seconds);
+    List<RespConnection> workers = new ArrayList<>();
+    try (BulkCommands producer = new BulkCommands(port)) {
+      List<List<String>> pushes = new ArrayList<>();
+      for (int i = 0; i < WORKERS; i++) {
+        workers.add(new RespConnection(port));
+        workers.getLast().send(List.of("BLPOP", "bench-idle-" + i, "0"));
+        pushes.add(List.of("RPUSH", "bench-idle-" + i, JOB));
+      }
+      Await.until(
+          "all workers are blocked",
+          RedisServers.LIMIT,
+          () -> RedisServers.info(port, "clients", "blocked_clients").equals("" + WORKERS));
+      double with = percentOfACore(pids, seconds);
+      producer.pipeline(pushes);
+      for (int i = 0; i < WORKERS; i++) {
+        expectJob(workers.get(i), "bench-idle-" + i);
+      }
+      return new Reading(0, seconds, 0, 0, 0, 0)
+          .with(RedisRow.WITHOUT_WORKERS, without)
+          .with(RedisRow.WITH_WORKERS, with);
+    } finally {
+      for (RespConnection worker : workers) {
+        worker.close();
+      }
+    }
+  }
+
+  private static double percentOfACore(List<Long> pids, double seconds)
+      throws InterruptedException {
+    ProcessUsage.awaitQuiet(() -> ProcessUsage.of(pids), QUIET_LIMIT);
+    ProcessUsage before = ProcessUsage.of(pids);
+    long startNanos = System.nanoTime();
+    Thread.sleep(Timing.duration(seconds));
+    return 100.0
+        * ProcessUsage.of(pids).since(before).cpuNanos()
+        / (System.nanoTime() - startNanos);
+  }
+
+  private static void expectJob(RespConnection worker, String queue) throws IOException {
+    String reply = worker.reply();
+    if (!reply.equals(queue + " " + JOB)) {
+      throw new IOException("a worker got this in place of its job: " + reply);
+    }
+  }
+
+  private static long timed(RespConnection client, String... command) throws IOException {
+    long startNanos = System.nanoTime();
+    if (client.require(command).isEmpty()) {
+      throw new IOException(command[0] + " has found nothing");
+    }
+    return System.nanoTime() - startNanos;
+  }
+
+  private static Reading repeat(double leadIn, double seconds, Step step)
+      throws IOException, InterruptedException {
+    for (long start = System.nanoTime(); System.nanoTime() - start < leadIn * 1e9; ) {
+      step.run();
+    }
+    Histogram nanos = new Histogram(3);
+    long startNanos = System.nanoTime();
+    do {
+      nanos.recordValue(step.run());
+    } while (System.nanoTime() - startNanos < seconds * 1e9);
+    double took = (System.nanoTime() - startNanos) / 1e9;
+    return new Reading(
+        nanos.getTotalCount() / took,
+        took,
+        leadIn,
+        nanos.getValueAtPercentile(50) / 1e6,
+        nanos.getValueAtPercentile(99) / 1e6,
+        0);
+  }
+}

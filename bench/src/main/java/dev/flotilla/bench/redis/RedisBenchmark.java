@@ -1,0 +1,353 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.redis.CommandLoads.CollectionType;
+import dev.flotilla.bench.report.RedisPage;
+import dev.flotilla.bench.report.RedisRow;
+import dev.flotilla.bench.report.StoredRun;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.BenchWorkspace;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Converters;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.RunLog;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The targets for the speed of the Redis port. */
+@Command(
+    name = "redis",
+    description = {
+      "Measures the Redis port against HTTP, Valkey and Kvrocks.",
+      "Three groups get --warmup of the chosen loads in rotation. A rival that is not installed is left out; the variables VALKEY_SERVER and KVROCKS may name these programs."
+    })
+public final class RedisBenchmark extends Benchmark {
+  private static final String VALKEY = "valkey";
+  private static final String KVROCKS = "kvrocks";
+  private static final int LARGE_TIMES = 10;
+
+  /** Linux counts processor time in steps of 10 ms, so an idle cluster needs longer turns. */
+  private static final int IDLE_TIMES = 5;
+
+  @Mixin private Timing timing = new Timing(3, 2, 90);
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "PART",
+      showDefaultValue = CommandLine.Help.Visibility.NEVER,
+      description =
+          "These parts only: ${COMPLETION-CANDIDATES}. The last three do not run by default.")
+  private List<RedisPart> only = List.of();
+
+  @Option(
+      names = "--rivals",
+      split = ",",
+      defaultValue = VALKEY + "," + KVROCKS,
+      paramLabel = "SYSTEM",
+      description = "Those that get the loads too, or none.")
+  private List<String> rivals = List.of();
+
+  @Option(
+      names = "--alone",
+      description = "Leaves out the rivals, and the parts that the chosen ones are compared with.")
+  private boolean alone;
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "DIRECTORY",
+      description = "Writes to the running flotilla up with this data directory, and starts none.")
+  private @Nullable Path running;
+
+  @Option(names = "--keys", paramLabel = "N", description = "Strings, and hashes.")
+  private int keys = Scale.KEYS;
+
+  @Option(
+      names = "--members",
+      paramLabel = "N",
+      description = "Of the sorted set. The part sizes compares ten times as many with it.")
+  private int members = 1_000_000;
+
+  @Option(
+      names = "--collection",
+      paramLabel = "TYPE",
+      description = "In the part sizes: zset or hash.")
+  private CollectionType collection = CollectionType.ZSET;
+
+  @Option(names = "--pushes", paramLabel = "N", description = "And pops, in the part aging.")
+  private int pushes = 5_000_000;
+
+  @Option(
+      names = "--settle",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "For the disk space to come back, in the part aging.")
+  private double settle = 60;
+
+  private final Starter valkey =
+      new RedisServers.Valkey(System.getenv().getOrDefault("VALKEY_SERVER", "valkey-server"));
+  private final Starter kvrocks =
+      new RedisServers.Kvrocks(System.getenv().getOrDefault("KVROCKS", "kvrocks"));
+  private Set<String> installed = Set.of();
+
+  public RedisBenchmark(BenchWorkspace workspace) {
+    super(workspace, 30_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(keys >= 100 && keys <= Dataset.MAX_LOADED, "--keys: from 100 to 10,000,000");
+    require(
+        members >= 100 && members <= Dataset.MAX_LOADED / LARGE_TIMES,
+        "--members: from 100 to 1,000,000");
+    require(pushes >= 1_000 && pushes <= 1_000_000_000, "--pushes: from 1,000 to a billion");
+    require(
+        List.of(VALKEY, KVROCKS, "none").containsAll(rivals),
+        "--rivals knows valkey, kvrocks and none, not " + rivals);
+    require(
+        running == null || !only.contains(RedisPart.FAILOVER),
+        "--cluster: the part failover kills nodes, and needs a cluster of its own");
+    require(running == null || against == null, "--cluster and --against exclude each other");
+    return timing.scale();
+  }
+
+  private boolean isChosen(RedisPart part) {
+    return only.isEmpty()
+        ? part.isDefault() && (running == null || part != RedisPart.FAILOVER)
+        : only.contains(part);
+  }
+
+  private Set<RedisPart> withBaselines() {
+    Set<RedisPart> parts = EnumSet.noneOf(RedisPart.class);
+    for (RedisPart part : Arrays.stream(RedisPart.values()).filter(this::isChosen).toList()) {
+      parts.add(part);
+      parts.addAll(alone ? List.of() : part.baselines());
+    }
+    return parts;
+  }
+
+  @Override
+  protected Map<String, Starter> programs() {
+    Map<String, Starter> programs = new TreeMap<>(Map.of(VALKEY, valkey, KVROCKS, kvrocks));
+    programs.keySet().retainAll(alone ? List.of() : rivals);
+    return programs;
+  }
+
+  /** A system that has no version is not installed. */
+  @Override
+  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
+    StoredRun empty = super.begin(testbed);
+    installed = empty.conditions().versions().keySet();
+    return empty;
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    return run(builds, (testbed, turns) -> new Run(testbed, turns).measure());
+  }
+
+  @Override
+  protected String remarks(StoredRun run) {
+    return RedisPage.targets(run);
+  }
+
+  /** The servers and loads of one build. */
+  private final class Run {
+    private final Testbed testbed;
+    private final Turns turns;
+    private final RedisTurns loads;
+    private final CommandLoads commands;
+    private final QueueLoads queues;
+    private final Deployment cluster;
+    private final Path data;
+    private final List<String> nodes;
+    private final int port;
+    private final Map<Kind, Deployment> others = new EnumMap<>(Kind.class);
+
+    Run(Testbed testbed, Turns turns) throws IOException, InterruptedException {
+      this.testbed = testbed;
+      this.turns = turns;
+      this.loads = new RedisTurns(turns, timing, testbed.log);
+      this.commands = new CommandLoads(keys, testbed.log);
+      if (running == null) {
+        cluster = testbed.up("--groups=3", "--nodes=3");
+        data = cluster.data();
+      } else {
+        data = running.toAbsolutePath();
+        cluster = testbed.start(Kind.SERVERS, new RedisServers.Running(data));
+      }
+      JsonNode file = JsonMapper.shared().readTree(Files.readString(data.resolve("cluster.json")));
+      JsonNode address = file.path("balancer").path("redis");
+      if (!address.isString()) {
+        throw new IOException("the balancer has no Redis port: " + file.path("balancer"));
+      }
+      port = RedisServers.port(address.asString());
+      nodes = file.path("nodes").valueStream().map(node -> node.path("http").asString()).toList();
+      queues = new QueueLoads(port);
+    }
+
+    void measure() throws IOException, InterruptedException {
+      for (RedisPart part : withBaselines()) {
+        loads.attempt(part.toString(), () -> prepare(part));
+        if (isChosen(part) && installed.contains(VALKEY)) {
+          loads.attempt(part + " on valkey", () -> prepareRival(part, Subject.VALKEY));
+        }
+        if (isChosen(part) && installed.contains(KVROCKS) && part != RedisPart.BULLMQ) {
+          loads.attempt(part + " on kvrocks", () -> prepareRival(part, Subject.KVROCKS));
+        }
+      }
+      loads.warmUp();
+      loads.measure(this::pids);
+      if (isChosen(RedisPart.BLOCKED)) {
+        loads.attempt("blocked", () -> turns.repeat(timing.rounds, this::blocked));
+      }
+      if (isChosen(RedisPart.FAILOVER)) {
+        failovers();
+      }
+      loads.requireNoFailures();
+    }
+
+    private void prepare(RedisPart part) throws IOException, InterruptedException {
+      switch (part) {
+        case SET -> add(RedisRow.SET, commands.set(port, false));
+        case HTTP_SET -> add(RedisRow.HTTP_SET, commands.forms(cluster.address(), port, true));
+        case HSET -> add(RedisRow.HSET, commands.hset(port));
+        case PIPELINE -> add(RedisRow.PIPELINE, commands.pipelines(port));
+        case INCR -> add(RedisRow.INCR, commands.incr(List.of(port)));
+        case LPUSH -> add(RedisRow.LPUSH, commands.lpush(List.of(port)));
+        case INCR_TWO -> add(RedisRow.INCR_TWO, commands.incr(bothBalancers()));
+        case LPUSH_TWO -> add(RedisRow.LPUSH_TWO, commands.lpush(bothBalancers()));
+        case ZADD -> add(RedisRow.ZADD, commands.collection(port, CollectionType.ZSET, members));
+        case GET -> add(RedisRow.GET, commands.get(port));
+        case HTTP_GET -> add(RedisRow.HTTP_GET, commands.forms(cluster.address(), port, false));
+        case BULLMQ -> add(RedisRow.JOBS, BullJobs.start(testbed, port, false));
+        case WAKING -> {
+          if (!alone) {
+            add(RedisRow.COMMIT, queues::commits);
+          }
+          add(RedisRow.WAKING, queues::wakings);
+        }
+        case AGING -> {
+          testbed.log.print("pushing and popping %,d elements", pushes);
+          store(
+              RedisRow.DISK, 1, Subject.FLOTILLA, new QueueAging(port, nodes, pushes).age(settle));
+          add(RedisRow.NEW_QUEUE, queues.pops(QueueAging.NEW));
+          add(RedisRow.OLD_QUEUE, queues.pops(QueueAging.OLD));
+        }
+        case SIZES -> {
+          add(RedisRow.SMALL, commands.collection(port, collection, members));
+          add(RedisRow.LARGE, commands.collection(port, collection, LARGE_TIMES * members));
+        }
+        case BLOCKED, FAILOVER -> {} // they follow the turns
+      }
+    }
+
+    private void add(RedisRow row, RedisLoad.Generator generator) {
+      loads.add(new RedisLoad(row, generator));
+    }
+
+    private void prepareRival(RedisPart part, Subject rival)
+        throws IOException, InterruptedException {
+      boolean waits = rival == Subject.VALKEY;
+      switch (part) {
+        case SET ->
+            loads.add(new RedisLoad(RedisRow.SET, rival, commands.set(portOf(rival), waits)));
+        case GET -> loads.add(new RedisLoad(RedisRow.GET, rival, commands.get(portOf(rival))));
+        case BULLMQ ->
+            loads.add(
+                new RedisLoad(RedisRow.JOBS, rival, BullJobs.start(testbed, portOf(rival), waits)));
+        default -> {} // it has no target against a rival
+      }
+    }
+
+    private int portOf(Subject rival) throws IOException, InterruptedException {
+      return portOf(kindOf(rival), rival == Subject.VALKEY ? valkey : kvrocks);
+    }
+
+    private static Kind kindOf(Subject subject) {
+      return switch (subject) {
+        case VALKEY -> Kind.VALKEY;
+        case KVROCKS -> Kind.KVROCKS;
+        default -> Kind.SECOND_BALANCER;
+      };
+    }
+
+    private List<Integer> bothBalancers() throws IOException, InterruptedException {
+      Starter second = new RedisServers.SecondBalancer(data, testbed.variables());
+      return List.of(port, portOf(Kind.SECOND_BALANCER, second));
+    }
+
+    private int portOf(Kind kind, Starter starter) throws IOException, InterruptedException {
+      Deployment servers = others.get(kind);
+      if (servers == null) {
+        servers = testbed.start(kind, starter);
+        others.put(kind, servers);
+      }
+      return RedisServers.port(servers.address());
+    }
+
+    /** The second balancer counts as one of Flotilla's servers, also while it has no load. */
+    private List<Long> pids(Subject subject) {
+      List<Long> pids = new ArrayList<>(subject == Subject.FLOTILLA ? cluster.pids() : List.of());
+      Deployment more = others.get(kindOf(subject));
+      if (more != null) {
+        pids.addAll(more.pids());
+      }
+      return pids;
+    }
+
+    private void blocked(int round) throws IOException, InterruptedException {
+      Reading reading = queues.blocked(cluster.pids(), IDLE_TIMES * timing.seconds);
+      store(RedisRow.BLOCKED, round, Subject.FLOTILLA, reading);
+    }
+
+    private void failovers() throws IOException, InterruptedException {
+      LostWrites flotilla = new LostWrites(testbed, cluster, port);
+      for (RedisRow fault : List.of(RedisRow.KILL, RedisRow.STALL)) {
+        loads.attempt(
+            RunLog.label(fault),
+            () -> store(fault, 1, Subject.FLOTILLA, flotilla.ofFlotilla(fault)));
+      }
+      for (RedisRow fault : List.of(RedisRow.KILL, RedisRow.STALL)) {
+        if (installed.contains(VALKEY)) {
+          loads.attempt(RunLog.label(fault) + " on valkey", () -> failValkey(fault));
+        }
+      }
+    }
+
+    private void failValkey(RedisRow fault) throws IOException, InterruptedException {
+      testbed.keepOnly(Set.of());
+      Reading reading = LostWrites.ofValkey(fault, testbed.start(Kind.VALKEY, valkey));
+      store(fault, 1, Subject.VALKEY, reading);
+    }
+
+    private void store(RedisRow row, int round, Subject subject, Reading reading)
+        throws IOException {
+      turns.add(row.experiment, round, subject, row.title, reading);
+    }
+  }
+}

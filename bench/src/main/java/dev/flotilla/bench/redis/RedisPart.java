@@ -1,0 +1,47 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.testbed.RunLog;
+import java.util.List;
+
+/** What {@code --only} chooses from. */
+enum RedisPart {
+  SET,
+  HTTP_SET,
+  HSET,
+  PIPELINE,
+  INCR,
+  LPUSH,
+  INCR_TWO,
+  LPUSH_TWO,
+  ZADD,
+  GET,
+  HTTP_GET,
+  BULLMQ,
+  WAKING,
+  FAILOVER,
+  AGING,
+  SIZES,
+  BLOCKED;
+
+  boolean isDefault() {
+    return compareTo(FAILOVER) <= 0;
+  }
+
+  /** The loads on Flotilla that its targets are measured against. */
+  List<RedisPart> baselines() {
+    return switch (this) {
+      case SET -> List.of(HTTP_SET);
+      case GET -> List.of(HTTP_GET);
+      case HTTP_GET -> List.of(GET);
+      case HTTP_SET, HSET, PIPELINE, INCR, LPUSH, ZADD -> List.of(SET);
+      case INCR_TWO -> List.of(SET, INCR);
+      case LPUSH_TWO -> List.of(SET, LPUSH);
+      case BULLMQ, WAKING, FAILOVER, AGING, SIZES, BLOCKED -> List.of();
+    };
+  }
+
+  @Override
+  public String toString() {
+    return RunLog.label(this);
+  }
+}

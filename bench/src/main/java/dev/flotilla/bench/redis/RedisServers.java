@@ -1,0 +1,200 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.client.SystemDrivers;
+import dev.flotilla.bench.protocol.RespConnection;
+import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.BenchEnvironment;
+import dev.flotilla.bench.server.FlotillaStarter;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.server.Loopback;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Starts the servers that speak Redis's protocol. The first address of each takes the load. */
+final class RedisServers {
+  static final Duration LIMIT = Duration.ofMinutes(2);
+
+  private RedisServers() {}
+
+  /** A primary and two replicas, which all sync their append-only files before they answer. */
+  record Valkey(String program) implements Starter {
+    @Override
+    public String version(BenchEnvironment environment) throws IOException, InterruptedException {
+      return versionOf(program, "VALKEY_SERVER");
+    }
+
+    @Override
+    public Servers start(BenchEnvironment environment, Processes processes)
+        throws IOException, InterruptedException {
+      List<String> addresses =
+          Loopback.addresses(environment.basePort() + Kind.VALKEY.portOffset, 3);
+      int primary = port(addresses.getFirst());
+      List<Long> pids = new ArrayList<>();
+      for (String address : addresses) {
+        List<String> options = new ArrayList<>(List.of("--save", "", "--appendonly", "yes"));
+        options.addAll(List.of("--appendfsync", "always", "--repl-diskless-sync-delay", "0"));
+        if (!pids.isEmpty()) {
+          options.addAll(List.of("--replicaof", "127.0.0.1", "" + primary));
+        }
+        pids.add(launch(processes, program, port(address), options));
+      }
+      try (RespConnection connection = new RespConnection(primary)) {
+        Await.until(
+            "Valkey's replicas sync its writes",
+            LIMIT,
+            () -> {
+              connection.require("SET", "bench-first", "");
+              return connection.require("WAITAOF", "1", "2", "200").equals("1 2");
+            });
+      }
+      return new Servers("", addresses, pids);
+    }
+  }
+
+  /** One server that syncs its log before it answers. */
+  record Kvrocks(String program) implements Starter {
+    @Override
+    public String version(BenchEnvironment environment) throws IOException, InterruptedException {
+      return versionOf(program, "KVROCKS");
+    }
+
+    @Override
+    public Servers start(BenchEnvironment environment, Processes processes)
+        throws IOException, InterruptedException {
+      List<String> addresses =
+          Loopback.addresses(environment.basePort() + Kind.KVROCKS.portOffset, 1);
+      int port = port(addresses.getFirst());
+      String sync = "rocksdb.write_options.sync";
+      long pid =
+          launch(processes, program, port, List.of("--" + sync, "yes", "--log-dir", "stdout"));
+      if (!ask(port, "CONFIG", "GET", sync).endsWith(" yes")) {
+        throw new IOException("Kvrocks does not sync its writes");
+      }
+      return new Servers("", addresses, List.of(pid));
+    }
+  }
+
+  /** Another balancer for the cluster in this data directory. */
+  record SecondBalancer(Path data, Map<String, String> variables) implements Starter {
+    @Override
+    public String version(BenchEnvironment environment) {
+      return "";
+    }
+
+    @Override
+    public Servers start(BenchEnvironment environment, Processes processes)
+        throws IOException, InterruptedException {
+      List<String> addresses =
+          Loopback.addresses(environment.basePort() + Kind.SECOND_BALANCER.portOffset, 2);
+      List<String> command =
+          environment.flotilla(
+              "balancer",
+              "--cluster=" + data,
+              "--set=balancer.etcd=",
+              "--set=balancer.redis=" + addresses.getFirst(),
+              "--set=balancer.http=" + addresses.getLast());
+      Process balancer = processes.start("balancer", command, variables);
+      awaitReady(balancer, "the second balancer", () -> LocalHttp.isReady(addresses.getLast()));
+      return new Servers("", addresses, List.of(balancer.pid()));
+    }
+  }
+
+  /** A cluster of {@code flotilla up --processes} that the user has started, and will stop. */
+  record Running(Path data) implements Starter {
+    @Override
+    public String version(BenchEnvironment environment) {
+      return "";
+    }
+
+    @Override
+    public Servers start(BenchEnvironment environment, Processes processes) throws IOException {
+      Servers servers = FlotillaStarter.servers(data);
+      if (servers.pids().stream().anyMatch(pid -> ProcessHandle.of(pid).isEmpty())) {
+        throw new IOException("the cluster in " + data + " does not run");
+      }
+      // Without --processes, one process has all roles.
+      return new Servers(
+          servers.cluster(), servers.addresses(), servers.pids().stream().distinct().toList());
+    }
+  }
+
+  private static String versionOf(String program, String variable)
+      throws IOException, InterruptedException {
+    String line;
+    try {
+      line = Loopback.firstLine("", program, "--version");
+    } catch (IOException e) {
+      throw new IOException(
+          "%s is left out: put it on the PATH, or name it in the variable %s"
+              .formatted(Path.of(program).getFileName(), variable),
+          e);
+    }
+    Matcher number = Pattern.compile("\\d+(\\.\\d+)+").matcher(line);
+    return number.find() ? number.group() : line;
+  }
+
+  private static long launch(Processes processes, String program, int port, List<String> options)
+      throws IOException, InterruptedException {
+    Path data = Files.createDirectory(processes.directory().resolve("data-" + port));
+    List<String> command = new ArrayList<>(List.of(program, "--bind", "127.0.0.1"));
+    command.addAll(List.of("--port", "" + port, "--dir", data.toString()));
+    command.addAll(options);
+    Process server = processes.start("server-" + port, command, Map.of());
+    // Only the server that was started here may get load, not another one on its port.
+    awaitReady(
+        server,
+        program,
+        () -> {
+          try {
+            return info(port, "server", "process_id").equals("" + server.pid());
+          } catch (ConnectException e) {
+            return false;
+          }
+        });
+    return server.pid();
+  }
+
+  static void awaitReady(Process process, String name, Await.Condition isReady)
+      throws IOException, InterruptedException {
+    Await.until(
+        name + " is ready",
+        LIMIT,
+        () -> {
+          if (!process.isAlive()) {
+            throw new IOException(name + " did not start");
+          }
+          return isReady.holds();
+        });
+  }
+
+  static int port(String address) {
+    return SystemDrivers.address(address).getPort();
+  }
+
+  static String ask(int port, String... command) throws IOException {
+    try (RespConnection connection = new RespConnection(port)) {
+      return connection.require(command);
+    }
+  }
+
+  /** A field of INFO; empty if there is none. */
+  static String info(int port, String section, String field) throws IOException {
+    return ask(port, "INFO", section)
+        .lines()
+        .filter(line -> line.startsWith(field + ":"))
+        .map(line -> line.substring(field.length() + 1))
+        .findFirst()
+        .orElse("");
+  }
+}

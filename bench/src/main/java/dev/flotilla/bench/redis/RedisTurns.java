@@ -1,0 +1,113 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.testbed.RunLog;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/** Gives loads their turns. Each turn is stored at once, and a load that fails only ends itself. */
+final class RedisTurns {
+  private static final double LEAD_IN_SECONDS = 0.3;
+  private static final double WARM_UP_SLICE_SECONDS = 3;
+
+  /** Their servers compile nothing, but their clients do. */
+  private static final double RIVALS_WARM_UP_SECONDS = 2;
+
+  /** A piece of work that may fail by itself. */
+  interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private final Turns turns;
+  private final Timing timing;
+  private final RunLog log;
+  private final List<RedisLoad> loads = new ArrayList<>();
+  private final List<String> failed = new ArrayList<>();
+
+  RedisTurns(Turns turns, Timing timing, RunLog log) {
+    this.turns = turns;
+    this.timing = timing;
+    this.log = log;
+  }
+
+  void add(RedisLoad load) {
+    loads.add(load);
+  }
+
+  /** Returns whether it has succeeded. */
+  boolean attempt(String name, Step step) throws InterruptedException {
+    try {
+      step.run();
+      return true;
+    } catch (IOException | RuntimeException e) {
+      log.print("error: %s has failed: %s", name, e);
+      failed.add(name);
+      return false;
+    }
+  }
+
+  private void attempt(RedisLoad load, Step step) throws InterruptedException {
+    if (loads.contains(load) && !attempt(name(load), step)) {
+      loads.remove(load);
+    }
+  }
+
+  private static String name(RedisLoad load) {
+    return RunLog.label(load.row()) + " on " + RunLog.label(load.subject());
+  }
+
+  /** In rotation, because a new kind of load makes the JVMs compile shared code again. */
+  void warmUp() throws InterruptedException {
+    long ours = loads.stream().filter(load -> load.subject() == Subject.FLOTILLA).count();
+    int passes = ours == 0 ? 0 : (int) Math.ceil(timing.warmup / (ours * WARM_UP_SLICE_SECONDS));
+    for (int pass = 1; pass <= passes; pass++) {
+      for (RedisLoad load : List.copyOf(loads)) {
+        double slice = timing.warmup / (ours * passes);
+        if (load.subject() == Subject.FLOTILLA) {
+          warmUp(load, slice);
+        } else if (pass == passes) {
+          warmUp(load, Math.min(slice, RIVALS_WARM_UP_SECONDS));
+        }
+      }
+    }
+  }
+
+  private void warmUp(RedisLoad load, double seconds) throws InterruptedException {
+    attempt(
+        load,
+        () -> {
+          double rate = load.generator().run(0, seconds).perSecond();
+          log.print("warmed up by %s, %,.0f a second", name(load), rate);
+        });
+  }
+
+  /**
+   * @param pids those of a subject's servers
+   */
+  void measure(Function<Subject, List<Long>> pids) throws IOException, InterruptedException {
+    turns.rotate(
+        List.copyOf(loads),
+        (round, load) -> attempt(load, () -> take(round, load, pids.apply(load.subject()))));
+  }
+
+  private void take(int round, RedisLoad load, List<Long> pids)
+      throws IOException, InterruptedException {
+    Turns.Entrant entrant =
+        new Turns.Entrant(
+            load.subject(),
+            load.row().title,
+            pids,
+            _ -> load.generator().run(LEAD_IN_SECONDS, timing.seconds));
+    turns.add(List.of(turns.take(load.row().experiment, round, timing.wholeSeconds(), entrant)));
+  }
+
+  void requireNoFailures() throws IOException {
+    if (!failed.isEmpty()) {
+      throw new IOException("these have failed: " + String.join(", ", failed));
+    }
+  }
+}

@@ -1,0 +1,43 @@
+package dev.flotilla.bench.report;
+
+/** A load of {@code bench/run redis}. Stored results hold its title as their variant. */
+public enum RedisRow {
+  SET(Experiment.REDIS_WRITES, "SET"),
+  HTTP_SET(Experiment.REDIS_WRITES, "form posts"),
+  HSET(Experiment.REDIS_WRITES, "HSET"),
+  PIPELINE(Experiment.REDIS_WRITES, "SET in pipelines"),
+  INCR(Experiment.REDIS_WRITES, "INCR"),
+  LPUSH(Experiment.REDIS_WRITES, "LPUSH"),
+  INCR_TWO(Experiment.REDIS_WRITES, "INCR through two balancers"),
+  LPUSH_TWO(Experiment.REDIS_WRITES, "LPUSH through two balancers"),
+  ZADD(Experiment.REDIS_WRITES, "ZADD"),
+  GET(Experiment.REDIS_READS, "GET"),
+  HTTP_GET(Experiment.REDIS_READS, "form posts"),
+  JOBS(Experiment.REDIS_JOBS, "one queue"),
+  COMMIT(Experiment.REDIS_WAKING, "SET"),
+  WAKING(Experiment.REDIS_WAKING, "from the push to the worker"),
+  NEW_QUEUE(Experiment.REDIS_AGING, "a new queue"),
+  OLD_QUEUE(Experiment.REDIS_AGING, "an old queue"),
+  DISK(Experiment.REDIS_DISK, "pushed and popped"),
+  SMALL(Experiment.REDIS_SIZES, "the smaller one"),
+  LARGE(Experiment.REDIS_SIZES, "ten times the elements"),
+  BLOCKED(Experiment.REDIS_BLOCKED, "1,000 blocked workers"),
+  KILL(Experiment.REDIS_FAILOVER, "the leader is killed"),
+  STALL(Experiment.REDIS_FAILOVER, "the followers stall and the leader is killed");
+
+  // The heads of further columns that targets are computed from.
+  public static final String AFTER_REPLY = "p50 from the push's reply, ms";
+  public static final String KEPT = "% of the pushed bytes kept";
+  public static final String WITH_WORKERS = "% of a core with them";
+  public static final String WITHOUT_WORKERS = "% of a core without";
+  public static final String ACKNOWLEDGED = "acknowledged";
+  public static final String LOST = "lost";
+
+  public final Experiment experiment;
+  public final String title;
+
+  RedisRow(Experiment experiment, String title) {
+    this.experiment = experiment;
+    this.title = title;
+  }
+}
