@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.pubsub.Subscriber;
@@ -51,6 +52,7 @@ public final class RedisSession {
   private long watchedBytes;
   private @Nullable MultiQueue multi;
   private @Nullable Subscriber subscriber;
+  private @Nullable CompletableFuture<?> beforePublish;
 
   /** Later commands wait until this one is answered. */
   private @Nullable Job barrier;
@@ -228,7 +230,7 @@ public final class RedisSession {
     boolean local = peer.isLocal(command);
     boolean queued = multi != null && !SessionCommands.runsInMulti(spec);
     boolean isBarrier = !queued && (local || SessionCommands.isBarrier(spec));
-    if (isBarrier && !started.isEmpty()) {
+    if ((isBarrier && !started.isEmpty()) || (!queued && awaitsSubscribers(spec, command))) {
       return false;
     }
     waiting.remove();
@@ -249,6 +251,22 @@ public final class RedisSession {
       start(spec, command, isBarrier);
     }
     return true;
+  }
+
+  /** Holds a PUBLISH back until this balancer's earlier changes of its subscribers are done. */
+  private boolean awaitsSubscribers(CommandSpec spec, List<ByteString> command) {
+    if (spec.group() != CommandGroup.PUBSUB || !spec.name().equals("publish")) {
+      return false;
+    }
+    CompletableFuture<?> changes = beforePublish;
+    if (changes == null) {
+      changes = engine.broker.changesOf(command.get(1));
+      if (changes != null) {
+        var unused = changes.thenRun(() -> engine.loop.execute(this::advance));
+      }
+    }
+    beforePublish = changes == null || changes.isDone() ? null : changes;
+    return beforePublish != null;
   }
 
   private void start(CommandSpec spec, List<ByteString> command, boolean isBarrier) {

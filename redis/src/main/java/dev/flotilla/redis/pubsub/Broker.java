@@ -1,18 +1,23 @@
 package dev.flotilla.redis.pubsub;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.KvService;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.waiting.Watches;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The subscribers of one balancer, and their two sources. It is confined to the engine's loop. */
 public final class Broker {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   final Subscriptions subscriptions = new Subscriptions();
+  private final PendingChanges pending = new PendingChanges();
   private final TaskLoop loop;
   private final MessageFeed messages;
   private final KeyEvents keyEvents;
@@ -34,11 +39,22 @@ public final class Broker {
     return new Subscriber(this, connection);
   }
 
+  /** What a PUBLISH to this channel should wait for, which takes some seconds at most; or null. */
+  public @Nullable CompletableFuture<?> changesOf(ByteString channel) {
+    return pending.of(channel);
+  }
+
   /**
    * Calls back with true at a moment when all earlier messages have been delivered and all later
    * ones will be, or with false after some seconds.
    */
-  void catchUp(boolean withKeyEvents, Consumer<Boolean> then) {
+  void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> change) {
+    Runnable end = pending.begin(changing);
+    Consumer<Boolean> then =
+        caughtUp -> {
+          end.run();
+          change.accept(caughtUp);
+        };
     if (withKeyEvents) {
       within(
           keyEvents::begin,

@@ -87,10 +87,11 @@ public final class Subscriber {
     Reply kind = Reply.bulk(name);
     if (!name.endsWith("unsubscribe")) {
       subscribe(kind, named, answer);
-    } else if (topics.isEmpty()) {
-      answer.accept(unsubscribe(kind, named, ofPatterns));
+    } else if (named.isEmpty()) {
+      unsubscribe(
+          kind, topics.stream().filter(topic -> topic.isPattern() == ofPatterns).toList(), answer);
     } else {
-      broker.catchUp(false, _ -> answer.accept(unsubscribe(kind, named, ofPatterns)));
+      unsubscribe(kind, named, answer);
     }
   }
 
@@ -101,6 +102,7 @@ public final class Subscriber {
       return;
     }
     broker.catchUp(
+        named,
         named.stream().anyMatch(KeyEvents::concerns),
         caughtUp -> {
           if (closed) {
@@ -141,12 +143,13 @@ public final class Subscriber {
     return null;
   }
 
-  private Reply unsubscribe(Reply kind, List<Topic> named, boolean ofPatterns) {
-    List<Topic> leaving =
-        named.isEmpty()
-            ? topics.stream().filter(topic -> topic.isPattern() == ofPatterns).toList()
-            : named;
-    return leaving.isEmpty() ? confirmation(kind, null) : confirm(kind, leaving, this::remove);
+  private void unsubscribe(Reply kind, List<Topic> named, Consumer<Reply> answer) {
+    List<Topic> held = named.stream().filter(topics::contains).toList();
+    if (held.isEmpty()) {
+      answer.accept(named.isEmpty() ? confirmation(kind, null) : confirm(kind, named, _ -> {}));
+    } else {
+      broker.catchUp(held, false, _ -> answer.accept(confirm(kind, named, this::remove)));
+    }
   }
 
   /** Applies a change to each topic, pushes the confirmations, and returns the last one instead. */

@@ -181,6 +181,21 @@ class PubSubTest {
   }
 
   @Test
+  void aPublishDoesNotOvertakeWhatALibraryHasSentWithoutWaiting() {
+    Client client = other.connect();
+    Client publisher = other.connect();
+
+    client.send("PSUBSCRIBE c*");
+    assertThat(run(publisher, "PUBLISH c first")).containsExactly(":1");
+    assertThat(received(client))
+        .containsExactly("[psubscribe, c*, :1]", "[pmessage, c*, c, first]");
+    client.send("PUNSUBSCRIBE");
+    assertThat(run(publisher, "PUBLISH c second")).containsExactly(":0");
+    client.send("SUBSCRIBE c");
+    assertThat(run(publisher, "PUBLISH c third")).containsExactly(":1");
+  }
+
+  @Test
   void theFirstSubscriberDoesNotWaitForMessagesFromBeforeTheWatch() {
     redis.run("PUBLISH c early");
     Client client = subscriber("SUBSCRIBE c");
