@@ -4,12 +4,12 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.ListingCommands;
 import dev.flotilla.redis.engine.SessionCommands;
 import dev.flotilla.redis.hash.HashCommands;
-import dev.flotilla.redis.keys.ExpiryCommands;
-import dev.flotilla.redis.keys.KeyCommands;
+import dev.flotilla.redis.keys.GenericCommands;
+import dev.flotilla.redis.keys.LifetimeCommands;
 import dev.flotilla.redis.list.ListCommands;
 import dev.flotilla.redis.lua.ScriptCommands;
 import dev.flotilla.redis.pubsub.PubSubCommands;
-import dev.flotilla.redis.set.SetCommands;
+import dev.flotilla.redis.set.SetMemberCommands;
 import dev.flotilla.redis.stream.StreamCommands;
 import dev.flotilla.redis.string.BitCommands;
 import dev.flotilla.redis.string.StringCommands;
@@ -25,12 +25,12 @@ public final class RedisCommands {
     // Strings and keys
     StringCommands.register(table);
     BitCommands.register(table);
-    KeyCommands.register(table);
-    ExpiryCommands.register(table);
+    GenericCommands.register(table);
+    LifetimeCommands.register(table);
 
     // Collections
     HashCommands.register(table);
-    SetCommands.register(table);
+    SetMemberCommands.register(table);
     ListCommands.register(table);
     ZSetCommands.register(table);
     StreamCommands.register(table);

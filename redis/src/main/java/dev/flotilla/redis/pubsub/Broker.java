@@ -17,7 +17,7 @@ public final class Broker {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   final Subscriptions subscriptions = new Subscriptions();
-  private final PendingChanges pending = new PendingChanges();
+  private final UnconfirmedChanges pending = new UnconfirmedChanges();
   private final TaskLoop loop;
   private final MessageFeed messages;
   private final KeyEvents keyEvents;
@@ -70,8 +70,8 @@ public final class Broker {
     }
   }
 
-  private void within(Consumer<Outcome> step, Consumer<Boolean> then) {
-    Outcome outcome = new Outcome(then);
+  private void within(Consumer<ChangeOutcome> step, Consumer<Boolean> then) {
+    ChangeOutcome outcome = new ChangeOutcome(then);
     loop.after(TIMEOUT_NANOS, () -> outcome.complete(false));
     step.accept(outcome);
   }

@@ -34,7 +34,7 @@ final class KeyEvents implements StandingWatch.User {
 
   private final Subscriptions subscriptions;
   private final StandingWatch watch;
-  private List<Outcome> waiting = new ArrayList<>();
+  private List<ChangeOutcome> waiting = new ArrayList<>();
 
   KeyEvents(Watches watches, TaskLoop loop, KeyInterval keys, Subscriptions subscriptions) {
     this.subscriptions = subscriptions;
@@ -51,7 +51,7 @@ final class KeyEvents implements StandingWatch.User {
   }
 
   /** Completes the outcome with true, on the loop, once the watch has begun. */
-  void begin(Outcome done) {
+  void begin(ChangeOutcome done) {
     waiting.add(done);
     watch.need();
     if (watch.isLive()) {
@@ -67,7 +67,7 @@ final class KeyEvents implements StandingWatch.User {
 
   @Override
   public void begun() {
-    List<Outcome> served = waiting;
+    List<ChangeOutcome> served = waiting;
     waiting = new ArrayList<>();
     served.forEach(done -> done.complete(true));
   }
@@ -98,6 +98,6 @@ final class KeyEvents implements StandingWatch.User {
 
   @Override
   public void stillInterrupted() {
-    waiting.removeIf(Outcome::isDone);
+    waiting.removeIf(ChangeOutcome::isDone);
   }
 }

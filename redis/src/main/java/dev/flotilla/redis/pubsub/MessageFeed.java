@@ -30,10 +30,10 @@ final class MessageFeed implements StandingWatch.User {
   private final StandingWatch watch;
 
   /** Callers of {@link #catchUp} that wait for the next read. */
-  private List<Outcome> queued = new ArrayList<>();
+  private List<ChangeOutcome> queued = new ArrayList<>();
 
   /** Those that share the read in flight, or wait for the watch to reach its result. */
-  private List<Outcome> served = List.of();
+  private List<ChangeOutcome> served = List.of();
 
   private boolean reading;
   private long target;
@@ -53,7 +53,7 @@ final class MessageFeed implements StandingWatch.User {
    * have been delivered and all later ones will be, and with false if the cluster does not answer.
    * The caller may complete it earlier.
    */
-  void catchUp(Outcome done) {
+  void catchUp(ChangeOutcome done) {
     queued.add(done);
     watch.need();
     advance();
@@ -66,7 +66,7 @@ final class MessageFeed implements StandingWatch.User {
     if (delivered >= target) {
       finish(true);
     }
-    if (!reading && !queued.isEmpty() && served.stream().allMatch(Outcome::isDone)) {
+    if (!reading && !queued.isEmpty() && served.stream().allMatch(ChangeOutcome::isDone)) {
       served = queued;
       queued = new ArrayList<>();
       read();
@@ -91,7 +91,7 @@ final class MessageFeed implements StandingWatch.User {
   }
 
   private void finish(boolean caughtUp) {
-    List<Outcome> finished = served;
+    List<ChangeOutcome> finished = served;
     served = List.of();
     finished.forEach(done -> done.complete(caughtUp));
   }
@@ -131,6 +131,6 @@ final class MessageFeed implements StandingWatch.User {
 
   @Override
   public void stillInterrupted() {
-    queued.removeIf(Outcome::isDone);
+    queued.removeIf(ChangeOutcome::isDone);
   }
 }

@@ -29,7 +29,7 @@ public abstract sealed class StoredCollection<T>
 
   final TreeReader<T> reader;
 
-  StoredCollection(Tree tree, EntryReader<T> entries) {
+  StoredCollection(Tree tree, PageEntryReader<T> entries) {
     this.store = tree.store;
     this.tree = tree;
     this.reader = new TreeReader<>(tree, entries);
@@ -92,7 +92,7 @@ public abstract sealed class StoredCollection<T>
    * @throws LimitExceeded if the range passes the {@link ReplyLimit}
    */
   public final List<T> range(long from, long to) {
-    return reader.range(from, to, ReadAhead.RANGE);
+    return reader.range(from, to, PagePrefetch.RANGE);
   }
 
   /**

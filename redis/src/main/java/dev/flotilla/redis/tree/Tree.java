@@ -43,7 +43,7 @@ final class Tree {
   /**
    * @param rank at least 0; from the size on it means the place after the last element
    */
-  TreePath at(long rank, ReadAhead ahead) {
+  TreePath at(long rank, PagePrefetch ahead) {
     Page page = top();
     TreePath path = new TreePath(page);
     long rest = rank;
@@ -100,7 +100,7 @@ final class Tree {
   }
 
   void append(byte[] key, ByteString value) {
-    insert(at(Long.MAX_VALUE, ReadAhead.NONE), key, value);
+    insert(at(Long.MAX_VALUE, PagePrefetch.NONE), key, value);
   }
 
   /** Tells whether the path had found an element. */
@@ -134,7 +134,7 @@ final class Tree {
       } else if (start < to) {
         Page child = store.child(page, index);
         if (child == null) {
-          ReadAhead.POP.around(store, page, index);
+          PagePrefetch.POP.around(store, page, index);
         } else {
           removeRange(child, Math.max(from, start) - start, Math.min(to, end) - start);
           store.markChanged(child);

@@ -29,18 +29,18 @@ public final class TreeList extends StoredCollection<ByteString> {
   }
 
   public @Nullable ByteString get(long index) {
-    return tree.at(index, ReadAhead.RANGE).read(Page::value);
+    return tree.at(index, PagePrefetch.RANGE).read(Page::value);
   }
 
   public void set(long index, ByteString element) {
-    tree.put(tree.at(index, ReadAhead.NONE), PageBytes.NONE, element);
+    tree.put(tree.at(index, PagePrefetch.NONE), PageBytes.NONE, element);
   }
 
   /**
    * @param index the size appends
    */
   public void insert(long index, ByteString element) {
-    tree.insert(tree.at(index, ReadAhead.NONE), PageBytes.NONE, element);
+    tree.insert(tree.at(index, PagePrefetch.NONE), PageBytes.NONE, element);
   }
 
   public void addFirst(ByteString element) {
@@ -52,7 +52,7 @@ public final class TreeList extends StoredCollection<ByteString> {
   }
 
   public @Nullable ByteString remove(long index) {
-    TreePath path = tree.at(index, ReadAhead.POP);
+    TreePath path = tree.at(index, PagePrefetch.POP);
     ByteString element = path.read(Page::value);
     tree.remove(path);
     return element;
@@ -68,7 +68,7 @@ public final class TreeList extends StoredCollection<ByteString> {
 
   /** Removes a range and returns it. */
   public List<ByteString> poll(long from, long to) {
-    List<ByteString> elements = reader.range(from, to, ReadAhead.POP);
+    List<ByteString> elements = reader.range(from, to, PagePrefetch.POP);
     cut(from, to);
     return elements;
   }

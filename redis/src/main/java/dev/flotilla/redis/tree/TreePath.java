@@ -39,7 +39,7 @@ final class TreePath {
     return indexes[0];
   }
 
-  <T> @Nullable T read(EntryReader<T> reader) {
+  <T> @Nullable T read(PageEntryReader<T> reader) {
     return found ? reader.read(leaf(), index()) : null;
   }
 

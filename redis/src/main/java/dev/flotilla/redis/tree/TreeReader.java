@@ -9,14 +9,14 @@ final class TreeReader<T> {
   static final long SLICE_BYTES = 1 << 20;
 
   private final Tree tree;
-  private final EntryReader<T> reader;
+  private final PageEntryReader<T> reader;
 
-  TreeReader(Tree tree, EntryReader<T> reader) {
+  TreeReader(Tree tree, PageEntryReader<T> reader) {
     this.tree = tree;
     this.reader = reader;
   }
 
-  List<T> range(long from, long to, ReadAhead ahead) {
+  List<T> range(long from, long to, PagePrefetch ahead) {
     long end = Math.min(to, tree.size());
     if (from >= end) {
       return List.of();
@@ -46,7 +46,7 @@ final class TreeReader<T> {
     List<T> items = new ArrayList<>(ranks.length);
     long bytes = 0;
     for (long rank : ranks) {
-      TreePath path = tree.at(rank, ReadAhead.NONE);
+      TreePath path = tree.at(rank, PagePrefetch.NONE);
       if (path.found) {
         bytes += path.leaf().entryBytes(path.index());
         ReplyLimit.require(ranks.length, bytes);
@@ -66,7 +66,7 @@ final class TreeReader<T> {
   Slice<T> scan(long cursor, long count) {
     PageStore store = tree.store;
     if (store.root.seed == 0) {
-      return new Slice<>(0, range(0, Long.MAX_VALUE, ReadAhead.NONE));
+      return new Slice<>(0, range(0, Long.MAX_VALUE, PagePrefetch.NONE));
     }
     List<T> items = new ArrayList<>();
     if (cursor >>> PageStore.HASH_BITS != 0) {
@@ -89,7 +89,8 @@ final class TreeReader<T> {
           return true;
         };
     new TreeWalk(tree, from, from + Math.min(count, tree.size()), wholeLeaves).upTo(SLICE_BYTES);
-    return new Slice<>(store.incomplete() ? 0 : tree.at(last[0], ReadAhead.NONE).nextHash(), items);
+    return new Slice<>(
+        store.incomplete() ? 0 : tree.at(last[0], PagePrefetch.NONE).nextHash(), items);
   }
 
   /** The bytes of the leaves that lie wholly in the range. It reads no leaf. */

@@ -22,7 +22,7 @@ final class TreeWalk {
   private final EntryVisitor visitor;
   private boolean backwards;
   private boolean mayEndEarly;
-  private ReadAhead ahead = ReadAhead.NONE;
+  private PagePrefetch ahead = PagePrefetch.NONE;
 
   /** The walk ends with the leaf in which it has passed this many bytes. */
   private long maxBytes = Long.MAX_VALUE;
@@ -38,7 +38,7 @@ final class TreeWalk {
   }
 
   /** For a visitor that takes the whole range. */
-  void all(ReadAhead neighbours) {
+  void all(PagePrefetch neighbours) {
     ahead = neighbours;
     run();
   }

@@ -77,7 +77,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
 
   /** Counts among the members with the lowest score, which for a range by name should be all. */
   public long countBelow(ByteString member, boolean orEqual) {
-    Scored first = tree.at(0, ReadAhead.NONE).read(TreeZSet::scored);
+    Scored first = tree.at(0, PagePrefetch.NONE).read(TreeZSet::scored);
     if (first == null) {
       return 0;
     }
@@ -88,14 +88,14 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   public void removeRange(long from, long to) {
     long end = Math.min(to, size());
     if (!rebuildWithout(from, end)) {
-      removeKnown(from, end, reader.range(from, end, ReadAhead.POP));
+      removeKnown(from, end, reader.range(from, end, PagePrefetch.POP));
     }
   }
 
   /** Removes a range and returns it. */
   public List<Scored> poll(long from, long to) {
     long end = Math.min(to, size());
-    List<Scored> range = reader.range(from, end, ReadAhead.POP);
+    List<Scored> range = reader.range(from, end, PagePrefetch.POP);
     if (!rebuildWithout(from, end)) {
       removeKnown(from, end, range);
     }

@@ -63,7 +63,9 @@ final class ScoreUpdate {
       result = put(set, StoredCollection.requireStorable(context, pairs.get(2 * i + 1)), scores[i]);
     }
     set.save();
-    return increments ? Scores.reply(result) : Reply.integer(added + (countsChanges ? changed : 0));
+    return increments
+        ? ScoreSyntax.reply(result)
+        : Reply.integer(added + (countsChanges ? changed : 0));
   }
 
   private void checkOptions(int remainingArguments) {
@@ -91,7 +93,7 @@ final class ScoreUpdate {
         return null;
       }
     }
-    Double old = set.put(member, Scores.stored(score));
+    Double old = set.put(member, ScoreSyntax.stored(score));
     if (old == null) {
       added++;
     } else if (old.doubleValue() != score.doubleValue()) {

@@ -25,7 +25,7 @@ final class ZSetAlgebra {
       " numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE (SUM | MIN | MAX)]";
 
   private static final Comparator<Scored> BY_SCORE =
-      Comparator.<Scored>comparingDouble(scored -> Scores.stored(scored.score()))
+      Comparator.<Scored>comparingDouble(scored -> ScoreSyntax.stored(scored.score()))
           .thenComparing(Scored::member, ByteString.unsignedLexicographicalComparator());
 
   private enum Operation {
@@ -142,8 +142,8 @@ final class ZSetAlgebra {
     }
     members.sort(BY_SCORE);
     return output == Output.STORE
-        ? Scores.store(context, arguments.get(1), members)
-        : Scores.reply(members, withScores);
+        ? ScoreSyntax.store(context, arguments.get(1), members)
+        : ScoreSyntax.reply(members, withScores);
   }
 
   private static int numberOfKeys(List<ByteString> arguments, int index) {

@@ -119,14 +119,14 @@ public final class ZSetCommands {
   }
 
   private static Reply zscore(CommandContext context, List<ByteString> arguments) {
-    return Scores.reply(TreeZSet.open(context, arguments.get(1)).score(arguments.get(2)));
+    return ScoreSyntax.reply(TreeZSet.open(context, arguments.get(1)).score(arguments.get(2)));
   }
 
   private static Reply zmscore(CommandContext context, List<ByteString> arguments) {
     TreeZSet set = TreeZSet.open(context, arguments.get(1));
     List<Reply> scores = new ArrayList<>(arguments.size() - 2);
     for (int i = 2; i < arguments.size(); i++) {
-      scores.add(Scores.reply(set.score(arguments.get(i))));
+      scores.add(ScoreSyntax.reply(set.score(arguments.get(i))));
     }
     return Reply.array(scores);
   }
@@ -143,7 +143,7 @@ public final class ZSetCommands {
       return picked.isEmpty() ? Reply.NULL : Reply.bulk(picked.getFirst().member());
     }
     long count = Picks.count(arguments, "WITHSCORES");
-    return Scores.reply(pick(context, arguments.get(1), count), arguments.size() == 4);
+    return ScoreSyntax.reply(pick(context, arguments.get(1), count), arguments.size() == 4);
   }
 
   private static List<Scored> pick(CommandContext context, ByteString key, long count) {

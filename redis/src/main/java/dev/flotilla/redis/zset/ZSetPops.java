@@ -88,7 +88,7 @@ final class ZSetPops {
     }
     if (arguments.size() == 3) {
       long count = Arguments.count(arguments.get(2));
-      return Scores.reply(take(context, arguments.get(1), count, highest), true);
+      return ScoreSyntax.reply(take(context, arguments.get(1), count, highest), true);
     }
     List<Scored> taken = take(context, arguments.get(1), 1, highest);
     return taken.isEmpty() ? Reply.EMPTY_ARRAY : pair(taken.getFirst());

@@ -121,14 +121,15 @@ final class ZSetRanges {
     return (context, arguments) -> {
       Selection selection = new Selection(by, reverse, false);
       List<Scored> members = selection.read(context, arguments.subList(1, arguments.size()));
-      return Scores.reply(selection.reverse ? members.reversed() : members, selection.withScores);
+      return ScoreSyntax.reply(
+          selection.reverse ? members.reversed() : members, selection.withScores);
     };
   }
 
   private static Reply zrangestore(CommandContext context, List<ByteString> arguments) {
     List<Scored> members =
         new Selection(null, false, true).read(context, arguments.subList(2, arguments.size()));
-    return Scores.store(context, arguments.get(1), members);
+    return ScoreSyntax.store(context, arguments.get(1), members);
   }
 
   private static CommandHandler count(By by) {

@@ -4,11 +4,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Passes on the first of several results, such as a success and a timeout. */
-final class Outcome {
+final class ChangeOutcome {
   /** Dropped at the first result, because a timer may keep this object for long. */
   private @Nullable Consumer<Boolean> then;
 
-  Outcome(Consumer<Boolean> then) {
+  ChangeOutcome(Consumer<Boolean> then) {
     this.then = then;
   }
 

@@ -1,44 +1,106 @@
 package dev.flotilla.redis.keys;
 
-import dev.flotilla.redis.tree.TreeCopy;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
 
-import dev.flotilla.redis.command.Arguments;
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.view.CommandContext;
-import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.TreeCopy;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
-import java.util.List;
 import dev.flotilla.redis.view.NotReadYet;
-import dev.flotilla.redis.resp.Reply;
-import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandFlag.READONLY;
-import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
-import static dev.flotilla.redis.command.CommandFlag.FAST;
+import java.util.List;
 
 /** The commands that find, delete, rename and copy keys. */
-public final class KeyCommands {
+public final class GenericCommands {
   private static final Reply NONE = Reply.status("none");
   private static final String SAME_KEY = "ERR source and destination objects are the same";
 
-  private KeyCommands() {}
+  private GenericCommands() {}
 
   public static void register(CommandTable.Builder table) {
-    table.group(CommandGroup.GENERIC)
-        .add("DEL key [key ...]", -2, KeyPositions.ALL, "Deletes keys.", KeyCommands::delete, WRITE)
-        .add("UNLINK key [key ...]", -2, KeyPositions.ALL, "Deletes keys, as DEL does.", KeyCommands::delete, WRITE, FAST)
-        .add("EXISTS key [key ...]", -2, KeyPositions.ALL, "Counts the keys that are present.", KeyCommands::exists, READONLY, FAST)
-        .add("TOUCH key [key ...]", -2, KeyPositions.ALL, "Counts the keys that are present, as EXISTS does.", KeyCommands::exists, READONLY, FAST)
-        .add("TYPE key", 2, KeyPositions.FIRST, "Returns the type of a key.", KeyCommands::type, READONLY, FAST)
-        .add("RENAME key newkey", 3, KeyPositions.FIRST_TWO, "Renames a key, and replaces what had that name.", KeyCommands::rename, WRITE)
-        .add("RENAMENX key newkey", 3, KeyPositions.FIRST_TWO, "Renames a key if the new name is free.", KeyCommands::renamenx, WRITE, FAST)
-        .add("COPY source destination [DB destination-db] [REPLACE]", -3, KeyPositions.FIRST_TWO, "Copies a key with its expiry.", KeyCommands::copy, WRITE, DENYOOM)
-        .add("MOVE key db", 3, KeyPositions.FIRST, "Moves a key to another database.", KeyCommands::move, WRITE, FAST);
+    table
+        .group(CommandGroup.GENERIC)
+        .add(
+            "DEL key [key ...]",
+            -2,
+            KeyPositions.ALL,
+            "Deletes keys.",
+            GenericCommands::delete,
+            WRITE)
+        .add(
+            "UNLINK key [key ...]",
+            -2,
+            KeyPositions.ALL,
+            "Deletes keys, as DEL does.",
+            GenericCommands::delete,
+            WRITE,
+            FAST)
+        .add(
+            "EXISTS key [key ...]",
+            -2,
+            KeyPositions.ALL,
+            "Counts the keys that are present.",
+            GenericCommands::exists,
+            READONLY,
+            FAST)
+        .add(
+            "TOUCH key [key ...]",
+            -2,
+            KeyPositions.ALL,
+            "Counts the keys that are present, as EXISTS does.",
+            GenericCommands::exists,
+            READONLY,
+            FAST)
+        .add(
+            "TYPE key",
+            2,
+            KeyPositions.FIRST,
+            "Returns the type of a key.",
+            GenericCommands::type,
+            READONLY,
+            FAST)
+        .add(
+            "RENAME key newkey",
+            3,
+            KeyPositions.FIRST_TWO,
+            "Renames a key, and replaces what had that name.",
+            GenericCommands::rename,
+            WRITE)
+        .add(
+            "RENAMENX key newkey",
+            3,
+            KeyPositions.FIRST_TWO,
+            "Renames a key if the new name is free.",
+            GenericCommands::renamenx,
+            WRITE,
+            FAST)
+        .add(
+            "COPY source destination [DB destination-db] [REPLACE]",
+            -3,
+            KeyPositions.FIRST_TWO,
+            "Copies a key with its expiry.",
+            GenericCommands::copy,
+            WRITE,
+            DENYOOM)
+        .add(
+            "MOVE key db",
+            3,
+            KeyPositions.FIRST,
+            "Moves a key to another database.",
+            GenericCommands::move,
+            WRITE,
+            FAST);
   }
 
   private static Reply delete(CommandContext context, List<ByteString> arguments) {
@@ -80,7 +142,8 @@ public final class KeyCommands {
     if (context.get(from) == null) {
       throw Errors.noSuchKey();
     }
-    return Reply.flag(copyKey(context, from, context, arguments.get(2), false) && context.delete(from));
+    return Reply.flag(
+        copyKey(context, from, context, arguments.get(2), false) && context.delete(from));
   }
 
   private static Reply copy(CommandContext context, List<ByteString> arguments) {
@@ -109,11 +172,13 @@ public final class KeyCommands {
     if (database == context.database()) {
       throw new CommandError(SAME_KEY);
     }
-    return Reply.flag(copyKey(context, key, context.inDatabase(database), key, false) && context.delete(key));
+    return Reply.flag(
+        copyKey(context, key, context.inDatabase(database), key, false) && context.delete(key));
   }
 
   /** Copies a key with its expiry, unless it is absent or would replace one without leave. */
-  private static boolean copyKey(CommandContext source, ByteString from, KeyView target, ByteString to, boolean replace) {
+  private static boolean copyKey(
+      CommandContext source, ByteString from, KeyView target, ByteString to, boolean replace) {
     Item item = source.get(from);
     if (item == null || (!replace && target.get(to) != null)) {
       return false;

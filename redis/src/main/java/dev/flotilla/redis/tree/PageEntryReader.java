@@ -2,6 +2,6 @@ package dev.flotilla.redis.tree;
 
 /** Turns an entry of a leaf into an element. */
 @FunctionalInterface
-interface EntryReader<T> {
+interface PageEntryReader<T> {
   T read(Page leaf, int index);
 }

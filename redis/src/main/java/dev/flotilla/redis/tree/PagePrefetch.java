@@ -1,7 +1,7 @@
 package dev.flotilla.redis.tree;
 
 /** How many neighbours are read along with a missing page, because they are likely to be next. */
-enum ReadAhead {
+enum PagePrefetch {
   NONE(0),
   RANGE(4),
   /** The pops of one batch find a missing page one after the other, so each would cost a round. */
@@ -9,7 +9,7 @@ enum ReadAhead {
 
   private final int pages;
 
-  ReadAhead(int pages) {
+  PagePrefetch(int pages) {
     this.pages = pages;
   }
 

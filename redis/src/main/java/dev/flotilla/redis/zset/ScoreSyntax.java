@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Answers or stores members with their scores. */
-final class Scores {
-  private Scores() {}
+final class ScoreSyntax {
+  private ScoreSyntax() {}
 
   /** A negative zero is stored as zero, as Redis does in small sets. */
   static double stored(double score) {

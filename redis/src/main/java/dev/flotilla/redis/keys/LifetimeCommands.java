@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Set;
 
 /** The commands that set, read and remove a key's expiry. */
-public final class ExpiryCommands {
+public final class LifetimeCommands {
   private static final String CONDITIONS = " [NX | XX | GT | LT]";
   private static final Reply ABSENT = Reply.integer(-2);
   private static final Reply NEVER = Reply.integer(-1);
@@ -62,7 +62,7 @@ public final class ExpiryCommands {
     }
   }
 
-  private ExpiryCommands() {}
+  private LifetimeCommands() {}
 
   public static void register(CommandTable.Builder table) {
     KeyPositions key = KeyPositions.FIRST;
@@ -137,7 +137,7 @@ public final class ExpiryCommands {
             2,
             key,
             "Removes the expiry of a key.",
-            ExpiryCommands::persist,
+            LifetimeCommands::persist,
             WRITE,
             FAST);
   }

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class SetCommandsTest {
+class SetMemberCommandsTest {
   private static final Reply SYNTAX = error("ERR syntax error");
 
   private final RedisFixture redis = new RedisFixture();

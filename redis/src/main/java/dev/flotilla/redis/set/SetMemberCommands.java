@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /** The family of sets, and those of its commands that deal with single members. */
-public final class SetCommands {
-  private SetCommands() {}
+public final class SetMemberCommands {
+  private SetMemberCommands() {}
 
   public static void register(CommandTable.Builder table) {
     table
@@ -33,7 +33,7 @@ public final class SetCommands {
             -3,
             FIRST,
             "Adds members.",
-            SetCommands::sadd,
+            SetMemberCommands::sadd,
             WRITE,
             DENYOOM,
             FAST)
@@ -42,7 +42,7 @@ public final class SetCommands {
             -3,
             FIRST,
             "Removes members.",
-            SetCommands::srem,
+            SetMemberCommands::srem,
             WRITE,
             FAST)
         .add(
@@ -50,7 +50,7 @@ public final class SetCommands {
             -2,
             FIRST,
             "Removes and returns random members.",
-            SetCommands::spop,
+            SetMemberCommands::spop,
             WRITE,
             FAST)
         .add(
@@ -58,16 +58,16 @@ public final class SetCommands {
             4,
             FIRST_TWO,
             "Moves a member to another set.",
-            SetCommands::smove,
+            SetMemberCommands::smove,
             WRITE,
             FAST)
-        .add("SCARD key", 2, FIRST, "Counts the members.", SetCommands::scard, READONLY, FAST)
+        .add("SCARD key", 2, FIRST, "Counts the members.", SetMemberCommands::scard, READONLY, FAST)
         .add(
             "SISMEMBER key member",
             3,
             FIRST,
             "Tells whether a member is present.",
-            SetCommands::sismember,
+            SetMemberCommands::sismember,
             READONLY,
             FAST)
         .add(
@@ -75,23 +75,24 @@ public final class SetCommands {
             -3,
             FIRST,
             "Tells which members are present.",
-            SetCommands::smismember,
+            SetMemberCommands::smismember,
             READONLY,
             FAST)
-        .add("SMEMBERS key", 2, FIRST, "Returns all members.", SetCommands::smembers, READONLY)
+        .add(
+            "SMEMBERS key", 2, FIRST, "Returns all members.", SetMemberCommands::smembers, READONLY)
         .add(
             "SRANDMEMBER key [count]",
             -2,
             FIRST,
             "Returns random members.",
-            SetCommands::srandmember,
+            SetMemberCommands::srandmember,
             READONLY)
         .add(
             "SSCAN key cursor [MATCH pattern] [COUNT count]",
             -3,
             FIRST,
             "Returns the next members.",
-            SetCommands::sscan,
+            SetMemberCommands::sscan,
             READONLY);
     SetAlgebra.register(table);
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The latest unconfirmed SUBSCRIBE or UNSUBSCRIBE of each topic. Libraries such as redis-py do not
  * wait for the confirmation, and rely on a later PUBLISH of another connection not being faster.
  */
-final class PendingChanges {
+final class UnconfirmedChanges {
   private record Pending(Predicate<ByteString> matcher, CompletableFuture<Boolean> done) {}
 
   private final Map<ByteString, Pending> channels = new HashMap<>();

@@ -1,18 +1,18 @@
 package dev.flotilla.redis.keys;
 
-import java.util.ArrayList;
-import java.time.Duration;
-import java.util.List;
-import dev.flotilla.redis.engine.RedisFixture;
-import dev.flotilla.redis.resp.Reply;
-import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.error;
 import static dev.flotilla.redis.resp.Reply.integer;
+import static org.assertj.core.api.Assertions.assertThat;
 
-class KeyCommandsTest {
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.resp.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class GenericCommandsTest {
   private final RedisFixture redis = new RedisFixture();
 
   private void check(String line, Reply expected) {
