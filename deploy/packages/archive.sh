@@ -49,6 +49,7 @@ install -m 755 -t "$home" "$root/flotilla" "$root"/deploy/docker/{start,probe}
 install -m 644 -t "$home" "$root"/{LICENSE,CHANGELOG.md}
 install -D -m 644 -t "$home/share" "$here/cluster.yaml"
 install -D -m 644 -t "$home/share/systemd" "$root"/deploy/systemd/*
+install -D -m 644 -t "$home/share/haproxy" "$root"/deploy/haproxy/*
 install -D -m 644 -t "$home/share/prometheus" "$root"/deploy/prometheus/rules/*
 install -D -m 644 -t "$home/share/grafana" "$root"/deploy/grafana/dashboards/*
 env -u FLOTILLA_PREPARED "$home/flotilla" completion bash >"$home/share/completion.bash"

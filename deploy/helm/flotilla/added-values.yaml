@@ -3,7 +3,13 @@
 pools: []
 retiredGroups: []
 tls: {certManager: false, secret: "", insecure: false}
-balancer: {hostNames: [], proxies: [], jwt: {}, audit: "", auditRequired: false}
+balancer:
+  hostNames: []
+  proxies: []
+  jwt: {}
+  audit: ""
+  auditRequired: false
+  redis: {enabled: false, service: {type: ClusterIP, port: 6379, annotations: {}}}
 backup:
   enabled: false
   target: ""

@@ -114,6 +114,14 @@ balancer:
     type: ClusterIP
     port: 8080
     annotations: {}
+  # The port for Redis's clients, with the Service RELEASE-redis. The balancers' certificate must have that name: with a
+  # Secret of your own, enable this before you make the certificates, or make that one again.
+  redis:
+    enabled: false
+    service:
+      type: ClusterIP
+      port: 6379
+      annotations: {}
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""

@@ -116,7 +116,13 @@ secret
 {{- define "flotilla.hostNames" -}}
 {{- $service := printf "%s-balancer" (include "flotilla.fullname" .) -}}
 {{- $short := printf "%s.%s" $service .Release.Namespace -}}
-{{- concat (list $service $short (printf "%s.svc" $short)) .Values.balancer.hostNames | toJson -}}
+{{- $names := list $service $short (printf "%s.svc" $short) -}}
+{{- if .Values.balancer.redis.enabled -}}
+{{- $redis := printf "%s-redis" (include "flotilla.fullname" .) -}}
+{{- $inNamespace := printf "%s.%s" $redis .Release.Namespace -}}
+{{- $names = concat $names (list $redis $inNamespace (printf "%s.svc" $inNamespace) (printf "%s.svc.%s" $inNamespace .Values.clusterDomain)) -}}
+{{- end -}}
+{{- concat $names .Values.balancer.hostNames | toJson -}}
 {{- end -}}
 
 {{/* Compares the shape of the installed release with the values. Takes root and installed. */}}

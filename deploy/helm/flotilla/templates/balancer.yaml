@@ -80,6 +80,9 @@ spec:
             {{- if include "flotilla.etcd" . }}
             - {name: etcd, containerPort: 2379}
             {{- end }}
+            {{- if .Values.balancer.redis.enabled }}
+            - {name: redis, containerPort: 6379}
+            {{- end }}
           {{- if .Values.balancer.drainSeconds }}
           lifecycle:
             # Serves requests until Kubernetes has removed the pod from the service.

@@ -84,6 +84,11 @@ data:
         listen: {{ include "flotilla.listen" (dict "root" $root "port" 2379) | quote }}
         advertise: "{{ $fullname }}-balancer.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:2379"
       {{- end }}
+      {{- if .Values.balancer.redis.enabled }}
+      redis:
+        listen: {{ include "flotilla.listen" (dict "root" $root "port" 6379) | quote }}
+        advertise: "{{ $fullname }}-redis.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ int .Values.balancer.redis.service.port }}"
+      {{- end }}
     {{- range $section := list "timings" "limits" "reads" }}
     {{- with index $root.Values $section }}
 

@@ -1,6 +1,8 @@
 {{- include "flotilla.completeValues" . -}}
 {{- if .Values.networkPolicy.enabled }}
-{{- if and (ne .Values.balancer.service.type "ClusterIP") (not .Values.networkPolicy.clients) }}
+{{- $redis := .Values.balancer.redis }}
+{{- $outside := or (ne .Values.balancer.service.type "ClusterIP") (and $redis.enabled (ne $redis.service.type "ClusterIP")) }}
+{{- if and $outside (not .Values.networkPolicy.clients) }}
 {{- fail "networkPolicy.clients: name who may connect from outside, for instance [{ipBlock: {cidr: 10.0.0.0/8}}]" }}
 {{- end }}
 {{- $fullname := include "flotilla.fullname" . }}
@@ -69,6 +71,9 @@ spec:
         - {protocol: TCP, port: 8080}
         {{- if include "flotilla.etcd" . }}
         - {protocol: TCP, port: 2379}
+        {{- end }}
+        {{- if $redis.enabled }}
+        - {protocol: TCP, port: 6379}
         {{- end }}
     - from:
         - podSelector:

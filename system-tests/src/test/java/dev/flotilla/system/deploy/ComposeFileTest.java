@@ -81,6 +81,24 @@ class ComposeFileTest {
   }
 
   @Test
+  void onlyTheSecondFileOpensTheRedisPort() throws IOException {
+    assertThat(cluster().balancer().redis()).isNull();
+    assertThat(services().get("balancer").toString()).doesNotContain("6379");
+
+    JsonNode added = read(COMPOSE.resolve("compose.redis.yaml")).path("services");
+    assertThat(added.propertyNames()).containsExactly("balancer");
+    Overrides variables =
+        Overrides.of(List.of(), Manifests.texts(added.path("balancer").path("environment")));
+    ClusterConfig.Endpoint redis =
+        ClusterYaml.read(COMPOSE.resolve("config/cluster.yaml"), variables).balancer().redis();
+    assertThat(variables.unusedVariables()).isEmpty();
+    assertThat(redis.listen()).hasToString("0.0.0.0:6379");
+    assertThat(redis.advertise()).hasToString("balancer:6379");
+    assertThat(list(added.path("balancer").path("ports")))
+        .containsExactly("${FLOTILLA_PUBLISH:-127.0.0.1}:${FLOTILLA_REDIS_PORT:-6379}:6379");
+  }
+
+  @Test
   void noServiceMayDoMoreThanItNeeds() throws IOException {
     services()
         .forEach((name, service) -> {

@@ -1,0 +1,91 @@
+package dev.flotilla.system.deploy;
+
+import static dev.flotilla.system.deploy.Manifests.containerOf;
+import static dev.flotilla.system.deploy.Manifests.list;
+import static dev.flotilla.system.deploy.Manifests.podOf;
+import static dev.flotilla.system.deploy.Manifests.texts;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.launcher.certs.CertificateNames;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** The chart's port and Service for Redis's clients. */
+@EnabledOnOs(OS.LINUX)
+final class HelmRedisTest {
+  @TempDir private Path directory;
+
+  private Manifests render(String values) throws IOException {
+    return Manifests.parse(Chart.copy(directory).render(values));
+  }
+
+  private static ClusterConfig cluster(Manifests manifests) {
+    String file =
+        manifests.the("ConfigMap", "flotilla").path("data").path("cluster.yaml").asString("");
+    return ClusterYaml.parse("cluster.yaml", file, Path.of("/etc/flotilla"), Overrides.none());
+  }
+
+  @Test
+  void thePortIsClosedUnlessItIsAskedFor() throws IOException {
+    assertThat(render("{}").all().toString()).doesNotContain("6379", "flotilla-redis");
+  }
+
+  @Test
+  void theServiceLeadsToTheBalancersAndTheirCertificateHasItsNames() throws IOException {
+    Manifests manifests =
+        render(
+            """
+            tls: {certManager: true}
+            limits: {redis-connections: 50000}
+            balancer: {redis: {enabled: true, service: {port: 6380}}}
+            """);
+    ClusterConfig cluster = cluster(manifests);
+    assertThat(cluster.balancer().redis().listen()).hasToString("0.0.0.0:6379");
+    assertThat(cluster.balancer().redis().advertise())
+        .hasToString("flotilla-redis.db.svc.cluster.local:6380");
+
+    JsonNode service = manifests.the("Service", "flotilla-redis").path("spec");
+    JsonNode balancers = manifests.the("Deployment", "flotilla-balancer");
+    assertThat(texts(service.path("selector")))
+        .isEqualTo(texts(podOf(balancers).path("metadata").path("labels")));
+    assertThat(service.path("ports"))
+        .hasToString("[{\"name\":\"redis\",\"port\":6380,\"targetPort\":\"redis\"}]");
+    assertThat(containerOf(balancers).path("ports").toString())
+        .contains("{\"name\":\"redis\",\"containerPort\":6379}");
+    JsonNode ingress =
+        manifests.the("NetworkPolicy", "flotilla-balancer").path("spec").path("ingress");
+    assertThat(ingress.path(0).toString()).as("for clients").contains("6379");
+    assertThat(ingress.path(1).toString()).as("for Prometheus").doesNotContain("6379");
+
+    List<String> names =
+        List.of("flotilla-redis", "flotilla-redis.db", "flotilla-redis.db.svc.cluster.local");
+    JsonNode certificate = manifests.the("Certificate", "flotilla-balancer");
+    assertThat(list(certificate.path("spec").path("dnsNames"))).containsAll(names);
+    assertThat(CertificateNames.of(cluster, "balancer").addresses()).containsAll(names);
+  }
+
+  @Test
+  void aServiceForOutsidersNeedsTheirAddresses() {
+    assertThatThrownBy(
+            () -> render("balancer: {redis: {enabled: true, service: {type: LoadBalancer}}}"))
+        .hasMessageContaining("networkPolicy.clients");
+  }
+
+  @Test
+  void theServiceTakesNoGroupsName() {
+    assertThatThrownBy(() ->
+            render(
+                "{groups: [{name: redis, id: 1, founders: 3}], balancer: {redis: {enabled: true}}}"))
+        .hasMessageContaining("a group or pool named redis");
+  }
+}
