@@ -4,19 +4,23 @@
 readonly JDK=25
 readonly CACHE="${XDG_CACHE_HOME:-$HOME/.cache}/flotilla"
 readonly RELEASES="$CACHE/releases"
-# dockerd, nft and tc are in sbin, and install_redis puts a link into the cache.
-export PATH="$PATH:/usr/sbin:/sbin:$CACHE/bin"
+readonly NODE_PACKAGES=system-tests/src/test/resources/redis/package.json
+# dockerd, haproxy, nft and tc are in sbin, and install_redis puts a link into the cache.
+export PATH="$PATH:/usr/sbin:/sbin:$CACHE/bin:$CACHE/nodejs/bin"
 
 # Whether a tool is ready for use.
 has_tool() {
   case "$1" in
-  shellcheck | promtool) on_path "$1" ;;
+  shellcheck | promtool | haproxy) on_path "$1" ;;
   network) on_path nft ip tc ;;
   strace) on_path strace ;;
   faketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null ;;
   browser) on_path chromium chromedriver ;;
   etcd) on_path etcd etcdctl openssl curl && /usr/bin/python3 -c 'import etcd3' 2>/dev/null ;;
   redis) on_path redis-server redis-cli ;;
+  redis-libraries)
+    on_path node && cmp -s "$NODE_PACKAGES" "$REDIS_LIBRARIES/installed.json" && /usr/bin/python3 -c 'import redis' 2>/dev/null
+    ;;
   cc) on_path cc && compgen -G '/usr/include/*/curl/curl.h' >/dev/null ;;
   zip) on_path zip unzip curl dpkg-deb ;;
   kube-apiserver) [[ -x "$KUBE_APISERVER" ]] ;;
@@ -30,13 +34,14 @@ has_tool() {
 
 install_tool() {
   case "$1" in
-  shellcheck | strace) install_packages "$1" ;;
+  shellcheck | strace | haproxy) install_packages "$1" ;;
   promtool) install_packages prometheus ;;
   network) install_packages nftables iproute2 ;;
   faketime) install_packages libfaketime ;;
   browser) install_packages chromium chromium-driver ;;
   etcd) install_packages etcd-client etcd-server openssl curl python3-etcd3 ;;
   redis) install_redis ;;
+  redis-libraries) install_redis_libraries ;;
   cc) install_packages gcc libc6-dev libcurl4-openssl-dev ;;
   zip) install_packages zip unzip curl ;;
   kube-apiserver) install_from_conda kubernetes-1.34 'kubernetes-server=1.34' ;;
@@ -65,6 +70,7 @@ tool_seconds() {
 
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
 export SEAWEEDFS=${SEAWEEDFS:-$CACHE/seaweedfs/bin/weed}
+export REDIS_LIBRARIES=${REDIS_LIBRARIES:-$CACHE/redis-libraries}
 export JAVA_21_HOME=${JAVA_21_HOME:-$CACHE/openjdk-21/lib/jvm}
 
 # The tools that this run has installed or made, and those for which that has failed.
@@ -107,6 +113,15 @@ install_packages() {
 # one of redis-tools.
 install_redis() {
   install_packages redis-tools && mkdir -p "$CACHE/bin" && ln -sf /usr/bin/redis-check-rdb "$CACHE/bin/redis-server"
+}
+
+# redis-py, ioredis and BullMQ. Debian's Node.js is too old for ioredis.
+install_redis_libraries() {
+  install_packages python3-redis || return 1
+  on_path node npm || install_from_conda nodejs 'nodejs=22' || return 1
+  install -D -m 644 "$NODE_PACKAGES" "$REDIS_LIBRARIES/package.json" &&
+    run_job 300 npm install --prefix "$REDIS_LIBRARIES" --ignore-scripts --no-audit --no-fund --no-package-lock &&
+    cp "$NODE_PACKAGES" "$REDIS_LIBRARIES/installed.json"
 }
 
 # Arguments: a folder in the cache, then what to install.

@@ -1,0 +1,57 @@
+package dev.flotilla.system.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.awaitility.Awaitility;
+
+/** The recipe of {@code deploy/haproxy} before a cluster's balancers. */
+final class HaProxy implements AutoCloseable {
+  private static final String PROGRAM = "/usr/sbin/haproxy";
+
+  private final int port = FreePorts.base();
+  private final Process process;
+
+  HaProxy(RedisCluster cluster) throws IOException {
+    assumeTrue(Files.exists(Path.of(PROGRAM)), "HAProxy is missing; .ci/full installs it");
+    String recipe =
+        Files.readString(Path.of("../deploy/haproxy/haproxy.cfg"))
+            .replaceAll("(?m)^ *(#|user |group ).*\n", "")
+            .replace("10.0.0.9:6379", "127.0.0.1:" + port);
+    for (int i = 0; i < 2; i++) {
+      String http = cluster.balancerAddresses().get(i).replace("127.0.0.1:", "");
+      recipe =
+          recipe.replace(
+              "10.0.0." + (i + 1) + ":6379 port 8080",
+              "127.0.0.1:" + cluster.port(i) + " port " + http);
+    }
+    assertThat(recipe).doesNotContain("10.0.0.");
+    String file = Files.writeString(cluster.directory().resolve("haproxy.cfg"), recipe).toString();
+    HostTools.run(PROGRAM, "-c", "-dW", "-f", file); // a warning is an error
+    process =
+        new ProcessBuilder("setpriv", "--pdeathsig", "KILL", PROGRAM, "-db", "-f", file)
+            .redirectErrorStream(true)
+            .redirectOutput(cluster.directory().resolve("haproxy.out").toFile())
+            .start();
+    Awaitility.await("HAProxy listens")
+        .atMost(RedisCluster.PATIENCE)
+        .ignoreException(ConnectException.class)
+        .untilAsserted(() -> new Socket("127.0.0.1", port).close());
+  }
+
+  int port() {
+    return port;
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+  }
+}

@@ -1,0 +1,74 @@
+package dev.flotilla.system.redis;
+
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.TwoBalancerCluster;
+import dev.flotilla.testing.FreePorts;
+import dev.flotilla.testing.RespSocket;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Nodes that all have the groups g1 and g2, and two balancers with a Redis port each. */
+final class RedisCluster extends TwoBalancerCluster {
+  static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  private final List<Integer> ports;
+
+  private RedisCluster(ClusterBuilder builder, List<Integer> ports) throws IOException {
+    super(
+        builder.balancer("redis: '127.0.0.1:" + ports.getFirst() + "'"),
+        "--set",
+        "balancer.redis=127.0.0.1:" + ports.getLast());
+    this.ports = ports;
+  }
+
+  static ClusterBuilder describe(Path directory, int nodes) {
+    String members =
+        IntStream.rangeClosed(1, nodes).mapToObj(id -> "n" + id).collect(Collectors.joining(", "));
+    return ClusterBuilder.in(directory)
+        .nodes(nodes)
+        .group("g1", members)
+        .group("g2", members)
+        // A fault is aimed at a node for what it leads.
+        .with("placement: {paused: true}");
+  }
+
+  static RedisCluster start(ClusterBuilder builder) throws IOException {
+    int port = FreePorts.base();
+    RedisCluster cluster = new RedisCluster(builder, List.of(port, port + 1));
+    cluster.found();
+    return cluster;
+  }
+
+  /** The Redis port of balancer 0 or 1. */
+  int port(int balancer) {
+    return ports.get(balancer);
+  }
+
+  RespSocket connect(int balancer) throws IOException {
+    return new RespSocket(new Socket(), port(balancer));
+  }
+
+  /**
+   * Kills each group's leader and each balancer in turn, and then adds a group. {@code
+   * -Dflotilla.redis.rounds=N} repeats the kills.
+   *
+   * @param awaitProgress runs between the faults, while both balancers serve
+   */
+  void suffer(Runnable awaitProgress) {
+    awaitProgress.run();
+    for (int i = 0; i < 2 * Integer.getInteger("flotilla.redis.rounds", 1); i++) {
+      node(awaitLeaderOf("g" + (1 + i % 2))).kill();
+      awaitProgress.run();
+      balancers().get(i % 2).kill();
+      bringBack();
+      awaitProgress.run();
+    }
+    run("groups", "add", "g3");
+    awaitProgress.run();
+  }
+}
