@@ -57,6 +57,7 @@ public final class RedisSession {
   /** Later commands wait until this one is answered. */
   private @Nullable Job barrier;
 
+  private long submitted;
   private int database;
   private boolean advancing;
   private boolean closed;
@@ -73,6 +74,7 @@ public final class RedisSession {
    */
   public void submit(List<ByteString> command) {
     if (!closed) {
+      submitted++;
       waiting.add(command);
     }
   }
@@ -80,7 +82,7 @@ public final class RedisSession {
   /** Takes the place of a command that the connection has dropped. It also spoils a MULTI. */
   public void refuse(Reply error) {
     if (!closed) {
-      waiting.add(List.of());
+      submit(List.of());
       refusals.add(error);
     }
   }
@@ -345,6 +347,8 @@ public final class RedisSession {
     barrier = job;
     subscriber.run(
         command,
+        submitted - waiting.size(),
+        waiting.size(),
         reply -> {
           job.result.reply = reply;
           job.done = true;

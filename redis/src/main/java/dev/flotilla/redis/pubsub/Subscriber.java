@@ -55,6 +55,14 @@ public final class Subscriber {
   private int patterns;
   private boolean closed;
 
+  /** The numbers of the running command, and of the last one that its connection has received. */
+  private long running;
+
+  private long received;
+
+  /** While the feed has just caught up, the last command that had arrived before it began to. */
+  private long caughtUpFor;
+
   Subscriber(Broker broker, Connection connection) {
     this.broker = broker;
     this.connection = connection;
@@ -76,10 +84,14 @@ public final class Subscriber {
    * Runs SUBSCRIBE, UNSUBSCRIBE or their forms for patterns. The connection's next command must
    * wait for the answer.
    *
+   * @param number of this command on its connection, from 1
+   * @param behind how many more commands have arrived
    * @param answer gets the last confirmation or an error, and must write it at once, so that no
    *     message overtakes it. Earlier confirmations are pushed
    */
-  public void run(List<ByteString> command, Consumer<Reply> answer) {
+  public void run(List<ByteString> command, long number, int behind, Consumer<Reply> answer) {
+    running = number;
+    received = number + behind;
     String name = Arguments.keyword(command.getFirst()).toLowerCase(Locale.ROOT);
     boolean ofPatterns = name.startsWith("p");
     List<Topic> named =
@@ -101,7 +113,7 @@ public final class Subscriber {
       answer.accept(refusal);
       return;
     }
-    broker.catchUp(
+    catchUp(
         named,
         named.stream().anyMatch(KeyEvents::concerns),
         caughtUp -> {
@@ -115,6 +127,26 @@ public final class Subscriber {
                   : Reply.error(
                       "TRYAGAIN the subscription did not begin, because a group does not answer");
           answer.accept(late != null ? late : confirm(kind, named, this::add));
+        });
+  }
+
+  /**
+   * Commands that have arrived together share one read. Celery sends hundreds without waiting, and
+   * would miss a result if its SUBSCRIBE began only after a read for each of them.
+   */
+  private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> then) {
+    if (running <= caughtUpFor && !withKeyEvents) {
+      then.accept(true);
+      return;
+    }
+    long arrived = received;
+    broker.catchUp(
+        changing,
+        withKeyEvents,
+        caughtUp -> {
+          caughtUpFor = caughtUp ? arrived : 0;
+          then.accept(caughtUp); // runs the next commands, until one has to wait
+          caughtUpFor = 0;
         });
   }
 
@@ -148,7 +180,7 @@ public final class Subscriber {
     if (held.isEmpty()) {
       answer.accept(named.isEmpty() ? confirmation(kind, null) : confirm(kind, named, _ -> {}));
     } else {
-      broker.catchUp(held, false, _ -> answer.accept(confirm(kind, named, this::remove)));
+      catchUp(held, false, _ -> answer.accept(confirm(kind, named, this::remove)));
     }
   }
 

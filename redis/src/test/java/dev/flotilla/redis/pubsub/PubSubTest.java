@@ -206,6 +206,36 @@ class PubSubTest {
   }
 
   @Test
+  void aSubscriptionBehindManyOthersIsInTimeForTheNextMessage() {
+    Client client = subscriber("SUBSCRIBE first");
+    Stream<String> others =
+        IntStream.range(0, 200).mapToObj(i -> (i % 2 == 0 ? "" : "UN") + "SUBSCRIBE t" + i / 2);
+
+    client.send(Stream.concat(others, Stream.of("SUBSCRIBE result")).toArray(String[]::new));
+    redis.run("SET job done");
+    redis.run("PUBLISH result 42");
+
+    assertThat(received(client)).endsWith("[subscribe, result, :2]", "[message, result, 42]");
+  }
+
+  @Test
+  void aLaterCommandDoesNotShareAnEarlierRead() {
+    Client client = subscriber("SUBSCRIBE c");
+    redis.groups.holdEvents(true);
+    redis.run("PUBLISH c 1");
+    client.send("SUBSCRIBE a");
+    assertThat(received(client)).isEmpty();
+    redis.run("PUBLISH c 2");
+    client.send("UNSUBSCRIBE c");
+    redis.groups.holdEvents(false);
+    assertThat(received(client)).contains("[message, c, 2]").endsWith("[unsubscribe, c, :1]");
+
+    client.version = RespVersion.RESP3;
+    assertThat(run(client, "SUBSCRIBE d", "PUBLISH d own", "UNSUBSCRIBE d"))
+        .contains("[message, d, own]");
+  }
+
+  @Test
   void aSubscriberThatMayHaveMissedAMessageIsDisconnected() {
     Client client = subscriber("SUBSCRIBE c");
     redis.groups.holdEvents(true);
