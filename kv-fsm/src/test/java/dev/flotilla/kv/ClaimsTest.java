@@ -75,6 +75,22 @@ final class ClaimsTest {
   }
 
   @Test
+  void aBatchThatKeepsTryingClaimsForLongerButDoesNotProlongOthers() {
+    claim(OLD, "k");
+    replica.waitMillis(5_000);
+    claim(OLD, "k");
+    claim(MIDDLE, "other");
+    replica.waitMillis(999);
+    assertThat(isRefused(of(YOUNG, put("k", "v")))).isTrue();
+    assertThat(isRefused(of(YOUNG, put("other", "v")))).isFalse();
+
+    replica.waitMillis(1);
+
+    assertThat(isRefused(of(YOUNG, put("k", "v")))).isFalse();
+    assertThat(replica.machine.screensCommands()).isFalse();
+  }
+
+  @Test
   void claimsEndWithTheirBatchButNotWithItsConflict() {
     Command.Builder prepare = prepare(attempt(1, "a"), delete("x")).toBuilder();
     prepare.getPrepareBuilder().setClaim(OLD);

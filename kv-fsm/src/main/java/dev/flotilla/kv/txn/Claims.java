@@ -20,8 +20,14 @@ import java.util.Objects;
  * lost, or that finds no room, costs a retry. Thread-safe.
  */
 public final class Claims {
-  /** After the last read of its batch. */
-  private static final long LIFE_MILLIS = 100;
+  /**
+   * After the last read of its batch, a claim lasts as long as the batch has been claiming, within
+   * these bounds. So a balancer that is too slow for the shortest life still gets its turn.
+   */
+  private static final long MIN_LIFE_MILLIS = 100;
+
+  private static final long MAX_LIFE_MILLIS = 1_000;
+  private static final int MAX_REMEMBERED_BATCHES = 4_096;
 
   private static final int MAX_BYTES = 8 << 20;
 
@@ -44,8 +50,11 @@ public final class Claims {
   /** The oldest batch that claims each key. */
   private final Map<ByteString, Holder> byKey = new HashMap<>();
 
-  /** In the order in which they end. */
+  /** In the order of their last reads. One that has ended may stay behind one that has not. */
   private final LinkedHashMap<Claim, Holder> holders = new LinkedHashMap<>();
+
+  /** When each batch first claimed a key, the earliest first. It outlasts the batch's claims. */
+  private final LinkedHashMap<Claim, Long> firstMillis = new LinkedHashMap<>();
 
   private long bytes;
   private volatile boolean isEmpty = true;
@@ -59,11 +68,13 @@ public final class Claims {
   synchronized void add(Claim claim, Part part, long nowMillis) {
     expire(nowMillis);
     Holder holder = Objects.requireNonNullElseGet(holders.remove(claim), () -> new Holder(claim));
-    holder.untilMillis = nowMillis + LIFE_MILLIS;
+    holder.untilMillis = nowMillis + lifeMillis(claim, nowMillis);
     for (Command op : part.getOpsList()) {
       ByteString key = CommandOperation.of(op).key(op);
       Holder other = byKey.get(key);
-      if ((other == null || isOlder(claim, other.claim)) && bytes + sizeOf(key) <= MAX_BYTES) {
+      boolean mayTake =
+          other == null || other.untilMillis <= nowMillis || isOlder(claim, other.claim);
+      if (mayTake && bytes + sizeOf(key) <= MAX_BYTES) {
         byKey.put(key, holder);
         holder.keys.add(key);
         bytes += sizeOf(key);
@@ -73,6 +84,14 @@ public final class Claims {
       holders.put(claim, holder);
       isEmpty = false;
     }
+  }
+
+  private long lifeMillis(Claim claim, long nowMillis) {
+    long first = firstMillis.computeIfAbsent(claim, _ -> nowMillis);
+    if (firstMillis.size() > MAX_REMEMBERED_BATCHES) {
+      firstMillis.pollFirstEntry();
+    }
+    return Math.clamp(nowMillis - first, MIN_LIFE_MILLIS, MAX_LIFE_MILLIS);
   }
 
   /** Ends all claims of a batch. */
@@ -92,7 +111,7 @@ public final class Claims {
     for (Command op : CommandOperation.of(step).inner(step)) {
       CommandOperation operation = CommandOperation.of(op);
       Holder holder = operation.isOnKey() ? byKey.get(operation.key(op)) : null;
-      if (holder != null && isOlder(holder.claim, own)) {
+      if (holder != null && holder.untilMillis > nowMillis && isOlder(holder.claim, own)) {
         return true;
       }
     }
