@@ -1,0 +1,222 @@
+package dev.flotilla.system.comparison;
+
+import org.junit.jupiter.api.AfterAll;
+import java.util.ArrayList;
+import org.junit.jupiter.api.BeforeAll;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
+
+import dev.flotilla.testing.FreePorts;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
+
+/**
+ * Sends the same random commands to the Redis port of two groups and to Redis 7.0, and compares the
+ * replies. The long form is {@code -Dflotilla.comparison.rounds=20}.
+ */
+@Tag("slow")
+class RedisComparisonTest {
+  private static final long SEED = Long.getLong("flotilla.comparison.seed", 1);
+  private static final int ROUNDS = Integer.getInteger("flotilla.comparison.rounds", 1);
+
+  /** The commands that are not drawn at random, each with the reason. */
+  private static final Map<String, String> NOT_DRAWN =
+      Map.of(
+          "auth|hello|quit|reset", "They change the connection, and passwords are tokens here.",
+          "info|config\\|get|client\\|(list|info|kill|unblock)", "They describe or change this server and its clients.",
+          "client\\|setinfo", "Redis 7.0 does not have it.",
+          "command(\\|(count|list|docs))?|.*\\|help", "They list the commands that exist.",
+          "command\\|info", "theTableSaysOfEachCommandWhatRedisSays compares it.",
+          "p?(un)?subscribe", "subscribersHearTheSame compares them.");
+
+  @TempDir private static Path temp;
+  private static ReferenceRedis redis;
+  private static InJvmCluster cluster;
+  private static int port;
+
+  @BeforeAll
+  static void start() throws IOException, InterruptedException {
+    redis = new ReferenceRedis(temp);
+    port = FreePorts.base();
+    cluster = ClusterBuilder.in(temp).nodes(1).group("g1", "n1").group("g2", "n1").balancer("redis: '127.0.0.1:" + port + "'").inThisJvm();
+    cluster.awaitReady();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (redis != null) {
+      redis.close();
+    }
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  private static ServerPair connect(int protocol) throws IOException {
+    ServerPair servers = new ServerPair(redis.port(), port, protocol);
+    servers.flushAll();
+    return servers;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void everyCommandAnswersAsRedisDoes(int protocol) throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED * 10 + protocol);
+    RandomOperands operands = new RandomOperands(random, false);
+    List<String> sections = RandomCommands.sections();
+    try (ServerPair servers = connect(protocol)) {
+      for (int round = 0; round < ROUNDS * 2 * sections.size() && !servers.hasSeenEnough(); round++) {
+        // A round for one type lets its keys grow, and one for all types mixes them up.
+        List<String> drawn = round % 2 == 0 ? List.of(sections.get(round / 2 % sections.size())) : sections;
+        RandomCommands commands = new RandomCommands(random.nextLong(), false, drawn);
+        for (int i = 0; i < 70; i++) {
+          servers.run(commands.pipeline());
+        }
+        servers.compareKeys(operands.draw("pattern").getFirst());
+        if (round % 2 == 1) {
+          servers.flushAll();
+        }
+      }
+      servers.assertAgreed(SEED);
+      List<String> all = servers.ours.call("COMMAND", "LIST").texts();
+      assertThat(all).hasSizeGreaterThan(150);
+      assertThat(all.stream().filter(name -> NOT_DRAWN.keySet().stream().noneMatch(name::matches)))
+          .as("commands that have neither succeeded, nor a reason in NOT_DRAWN")
+          .isSubsetOf(servers.succeeded);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"hash", "list", "set", "zset", "lex", "stream"})
+  void largeCollectionsAnswerAsRedisDoes(String type) throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED * 10 + type.hashCode());
+    for (int round = 0; round < ROUNDS; round++) {
+      try (ServerPair servers = connect(random.nextInt(2, 4))) {
+        List<String> sections = type.equals("lex") ? List.of(type) : List.of(type, "any");
+        RandomCommands commands = new RandomCommands(random.nextLong(), true, sections);
+        for (int i = 0; i < 100 && !servers.hasSeenEnough(); i++) {
+          fill(servers, type);
+          servers.run(commands.pipeline());
+        }
+        fill(servers, type);
+        servers.run("RENAME", type + 0, "renamed");
+        servers.compareKeys("*1*");
+        servers.assertAgreed(SEED);
+      }
+    }
+  }
+
+  /** Builds the type's first key again if it has lost half of its elements. */
+  private static void fill(ServerPair servers, String type) throws IOException {
+    String key = type + 0;
+    List<String> sizeAndAdd =
+        switch (type) {
+          case "hash" -> List.of("HLEN", "HSET");
+          case "list" -> List.of("LLEN", "RPUSH");
+          case "set" -> List.of("SCARD", "SADD");
+          case "stream" -> List.of("XLEN", "XADD");
+          default -> List.of("ZCARD", "ZADD");
+        };
+    Frame size = servers.redis.call(sizeAndAdd.getFirst(), key);
+    if (!size.isError() && Long.parseLong(size.text()) > RandomOperands.LARGE * 2 / 3) {
+      return;
+    }
+    servers.run("DEL", key);
+    for (int first = 0; first < RandomOperands.LARGE; first += 2000) {
+      List<List<String>> pipeline = new ArrayList<>();
+      for (int i = first; i < first + 2000; i++) {
+        if (pipeline.isEmpty() || type.equals("stream")) {
+          pipeline.add(new ArrayList<>(List.of(sizeAndAdd.getLast(), key)));
+        }
+        String element = RandomOperands.element(i);
+        pipeline.getLast().addAll(
+            switch (type) {
+              case "hash" -> List.of(element, "" + i);
+              case "zset" -> List.of("" + (i * 7919 % 9001 - 4500), element);
+              case "lex" -> List.of("0", element);
+              case "stream" -> List.of((i + 1) + "-0", "field", element);
+              default -> List.of(element);
+            });
+      }
+      if (!servers.run(pipeline)) {
+        servers.assertAgreed(SEED);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void subscribersHearTheSame(int protocol) throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED * 10 + protocol);
+    List<String> names = List.of("SUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE");
+    List<String> channels = List.of("a", "b", "ab", "a*", "?", "[ab]*");
+    try (ServerPair publishers = connect(protocol);
+        ServerPair subscribers = connect(protocol)) {
+      for (int i = 0; i < 200 * ROUNDS; i++) {
+        String channel = channels.get(random.nextInt(channels.size()));
+        List<String> command = List.of(names.get(random.nextInt(4)), channel, channels.get(random.nextInt(channels.size())));
+        switch (random.nextInt(8)) {
+          case 0 -> hear(subscribers, List.of("GET", channel), 1);
+          case 1 -> hear(subscribers, List.of("PING", channel).subList(0, random.nextInt(1, 3)), 1);
+          case 2, 3 -> {
+            List<String> publish = List.of("PUBLISH", channel, "message " + i);
+            Frame receivers = publishers.redis.call(publish);
+            assertThat(publishers.ours.call(publish)).as("%s", publish).isEqualTo(receivers);
+            hear(subscribers, List.of(), Integer.parseInt(receivers.text()));
+          }
+          default -> hear(subscribers, command, 2);
+        }
+        publishers.run(List.of(List.of("PUBSUB", "NUMSUB", channel), List.of("PUBSUB", "NUMPAT")));
+      }
+      publishers.assertAgreed(SEED);
+    }
+  }
+
+  /** Sends the command, if there is one, and compares so many replies and messages in any order. */
+  private static void hear(ServerPair subscribers, List<String> command, int count) throws IOException {
+    List<List<Frame>> heard = new ArrayList<>();
+    for (FrameSocket server : List.of(subscribers.redis, subscribers.ours)) {
+      server.send(command.isEmpty() ? List.of() : List.of(command));
+      heard.add(new ArrayList<>());
+      for (int i = 0; i < count; i++) {
+        heard.getLast().add(server.read());
+      }
+    }
+    assertThat(heard.getLast()).as("%s", command).containsExactlyInAnyOrderElementsOf(heard.getFirst());
+  }
+
+  @Test
+  void theTableSaysOfEachCommandWhatRedisSays() throws IOException {
+    try (ServerPair servers = connect(3)) {
+      for (String name : servers.ours.call("COMMAND", "LIST").texts()) {
+        List<String> command = List.of("COMMAND", "INFO", name);
+        if (!name.equals("client|setinfo")) {
+          servers.note(command, ReplyRules.difference(facts(servers.redis.call(command)), facts(servers.ours.call(command))));
+        }
+      }
+      servers.assertAgreed(SEED);
+    }
+  }
+
+  /** The name, the arity, the flags that mean something here, and the positions of keys. */
+  private static Frame facts(Frame reply) {
+    Frame info = reply.items().getFirst();
+    if (info.items().isEmpty()) {
+      return info;
+    }
+    List<Frame> facts = new ArrayList<>(info.items().subList(0, 6));
+    Frame flags = facts.get(2);
+    facts.set(2, flags.with(flags.items().stream().filter(flag -> !flag.text().matches("skip_.*|allow_busy|no_mandatory_keys")).toList()));
+    return info.with(facts);
+  }
+}

@@ -1,0 +1,56 @@
+package dev.flotilla.system.comparison;
+
+import java.time.Duration;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+/** A Redis 7.0 of our own on loopback, which stores nothing. {@code REDIS_SERVER} names its program. */
+final class ReferenceRedis implements AutoCloseable {
+  private final Process process;
+  private final int port;
+
+  ReferenceRedis(Path directory) throws IOException {
+    String program = System.getenv().getOrDefault("REDIS_SERVER", "redis-server");
+    assumeTrue(version(program).contains(" v=7.0."), "this is not Redis 7.0: " + program);
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = free.getLocalPort();
+    }
+    Path log = directory.resolve("redis.log");
+    // Redis looks for timeouts of blocking commands so many times a second.
+    process =
+        new ProcessBuilder(program, "--bind", "127.0.0.1", "--port", "" + port, "--save", "", "--hz", "500")
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+    Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
+    // Its own log shows that the port is this process's.
+    await().atMost(Duration.ofMinutes(1)).until(() -> Files.readString(log).contains("Ready to accept connections"));
+  }
+
+  private static String version(String program) {
+    try (InputStream out = new ProcessBuilder(program, "--version").start().getInputStream()) {
+      return new String(out.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      return abort("Redis 7.0 is missing: " + e.getMessage());
+    }
+  }
+
+  int port() {
+    return port;
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+  }
+}

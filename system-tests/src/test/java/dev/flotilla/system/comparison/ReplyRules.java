@@ -1,0 +1,86 @@
+package dev.flotilla.system.comparison;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import java.util.TreeMap;
+
+/** Says whether two replies agree, apart from order, cursors, clocks and random picks. */
+final class ReplyRules {
+  private ReplyRules() {}
+
+  /** Null if they agree, and otherwise the place where they first differ. */
+  static @Nullable String difference(List<String> sent, Frame expected, Frame actual) {
+    List<String> command = RandomCommands.unwrapped(sent);
+    String name = command.getFirst().toUpperCase(Locale.ROOT);
+    if (name.matches("P?TTL|P?EXPIRETIME") && isTime(expected) && isTime(actual)) {
+      long apart = Math.abs(time(expected) - time(actual));
+      // Random expiries are multiples of 1,000 seconds.
+      if (apart < (name.startsWith("P") ? 300_000 : 300)) {
+        return null;
+      }
+    }
+    return difference(comparable(name, command, expected), comparable(name, command, actual));
+  }
+
+  /** A group stores no expiry beyond 2^62 milliseconds, so times near that count as the same. */
+  private static long time(Frame reply) {
+    return Math.min(Long.parseLong(reply.text()), (1L << 61) / 1000);
+  }
+
+  private static boolean isTime(Frame reply) {
+    return reply.type() == ':' && !reply.text().startsWith("-");
+  }
+
+  static @Nullable String difference(Frame expected, Frame actual) {
+    if (expected.equals(actual)) {
+      return null;
+    }
+    if (expected.type() == actual.type() && expected.items().size() > 8) {
+      for (int i = 0; i < Math.min(expected.items().size(), actual.items().size()); i++) {
+        if (difference(expected.items().get(i), actual.items().get(i)) instanceof String found) {
+          return "item %d of %d and %d: %s".formatted(i, expected.items().size(), actual.items().size(), found);
+        }
+      }
+    }
+    return "Redis " + printable(expected) + ", but we " + printable(actual);
+  }
+
+  static String printable(Object value) {
+    String text = value.toString().replaceAll("x{100,}", "x...").replaceAll("[^ -~]", "?");
+    return text.length() > 400 ? text.substring(0, 400) + "..." : text;
+  }
+
+  private static Frame comparable(String name, List<String> command, Frame reply) {
+    if (reply.isError()) {
+      return reply.with(reply.text().replace("(proto-max-bulk-len)", "(limits.value-bytes)"));
+    }
+    return switch (name) {
+      case "KEYS", "HKEYS", "HVALS", "SMEMBERS", "SINTER", "SUNION", "SDIFF" -> sorted(reply, 1);
+      case "HGETALL" -> sorted(reply, 2);
+      case "SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "TIME" -> shape(reply);
+      case "XADD" -> command.contains("*") ? shape(reply) : reply;
+      case "CLIENT" -> command.size() == 2 && command.get(1).equalsIgnoreCase("ID") ? shape(reply) : reply;
+      case "SCAN", "HSCAN", "SSCAN", "ZSCAN" ->
+          reply.with(reply.items().stream().map(item -> new Frame(item.type(), "", List.of())).toList());
+      default -> reply;
+    };
+  }
+
+  /** Sorts runs of so many items. */
+  static Frame sorted(Frame reply, int run) {
+    Map<String, List<Frame>> runs = new TreeMap<>();
+    for (int i = 0; i < reply.items().size(); i += run) {
+      List<Frame> items = reply.items().subList(i, Math.min(i + run, reply.items().size()));
+      runs.computeIfAbsent(items.toString(), _ -> new ArrayList<>()).addAll(items);
+    }
+    return reply.with(runs.values().stream().flatMap(List::stream).toList());
+  }
+
+  /** Types and lengths. */
+  private static Frame shape(Frame reply) {
+    return reply.type() == '_' || reply.type() == '+' ? reply : reply.with("").with(reply.items().stream().map(ReplyRules::shape).toList());
+  }
+}

@@ -1,0 +1,5 @@
+/** Compares the Redis port with a real Redis. */
+@NullMarked
+package dev.flotilla.system.comparison;
+
+import org.jspecify.annotations.NullMarked;
