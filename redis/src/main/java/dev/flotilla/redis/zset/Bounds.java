@@ -5,7 +5,9 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.syntax.Floats;
 import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandError;
+import java.util.List;
 import java.util.function.ToLongFunction;
 
 /** Two ends of a range of members. They are parsed before the key is read, as in Redis. */
@@ -64,11 +66,31 @@ interface Bounds {
   private static ToLongFunction<TreeZSet> member(ByteString text, boolean upper) {
     int mark = text.isEmpty() ? 0 : text.byteAt(0);
     if (mark == '(' || mark == '[') {
-      return set -> set.countBelow(text.substring(1), upper == (mark == '['));
+      return set -> countBelow(set, text.substring(1), upper == (mark == '['));
     }
     if (text.size() == 1 && (mark == '-' || mark == '+')) {
       return set -> mark == '+' ? set.size() : 0;
     }
     throw new CommandError("ERR min or max not valid string range item");
+  }
+
+  /** Scores may differ, as in Redis, if they put the members into the order of their names. */
+  private static long countBelow(TreeZSet set, ByteString bound, boolean orEqual) {
+    long low = set.countBelow(bound, orEqual);
+    long high = set.size();
+    // With equal scores, the first look ends the search.
+    for (long rank = low; low < high && !set.incomplete(); rank = (low + high) >>> 1) {
+      List<Scored> found = set.at(new long[] {rank});
+      if (found.isEmpty()) {
+        break;
+      }
+      int order = ByteString.unsignedLexicographicalComparator().compare(found.getFirst().member(), bound);
+      if (order < 0 || (order == 0 && orEqual)) {
+        low = rank + 1;
+      } else {
+        high = rank;
+      }
+    }
+    return low;
   }
 }

@@ -55,18 +55,31 @@ final class ReplyRules {
 
   private static Frame comparable(String name, List<String> command, Frame reply) {
     if (reply.isError()) {
-      return reply.with(reply.text().replace("(proto-max-bulk-len)", "(limits.value-bytes)"));
+      // The settings have different names.
+      return reply.with(reply.text().replaceFirst("(?<=maximum allowed size) \\(.*?\\)", ""));
     }
     return switch (name) {
       case "KEYS", "HKEYS", "HVALS", "SMEMBERS", "SINTER", "SUNION", "SDIFF" -> sorted(reply, 1);
       case "HGETALL" -> sorted(reply, 2);
       case "SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "TIME" -> shape(reply);
       case "XADD" -> command.contains("*") ? shape(reply) : reply;
+      case "XINFO" -> sorted(withoutLayout(reply), 2);
       case "CLIENT" -> command.size() == 2 && command.get(1).equalsIgnoreCase("ID") ? shape(reply) : reply;
       case "SCAN", "HSCAN", "SSCAN", "ZSCAN" ->
           reply.with(reply.items().stream().map(item -> new Frame(item.type(), "", List.of())).toList());
       default -> reply;
     };
+  }
+
+  /** Two fields count the nodes of Redis's own data structure. */
+  private static Frame withoutLayout(Frame reply) {
+    List<Frame> items = new ArrayList<>(reply.items());
+    for (int i = 1; i < items.size(); i += 2) {
+      if (items.get(i - 1).text().startsWith("radix-tree-")) {
+        items.set(i, shape(items.get(i)));
+      }
+    }
+    return reply.with(items);
   }
 
   /** Sorts runs of so many items. */
