@@ -27,7 +27,10 @@ final class Strings {
   static byte[] grown(CommandContext context, ByteString value, long offset, int length) {
     // The view checks the size too, but only after the memory has been spent.
     if (offset > context.maxValueBytes() - length) {
-      throw new CommandError("ERR string exceeds maximum allowed size (limits.value-bytes is " + context.maxValueBytes() + ")");
+      throw new CommandError(
+          "ERR string exceeds maximum allowed size (limits.value-bytes is "
+              + context.maxValueBytes()
+              + ")");
     }
     byte[] bytes = new byte[Math.max(value.size(), (int) offset + length)];
     value.copyTo(bytes, 0);

@@ -84,7 +84,8 @@ interface Bounds {
       if (found.isEmpty()) {
         break;
       }
-      int order = ByteString.unsignedLexicographicalComparator().compare(found.getFirst().member(), bound);
+      int order =
+          ByteString.unsignedLexicographicalComparator().compare(found.getFirst().member(), bound);
       if (order < 0 || (order == 0 && orEqual)) {
         low = rank + 1;
       } else {

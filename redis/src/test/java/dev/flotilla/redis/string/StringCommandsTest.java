@@ -1,15 +1,15 @@
 package dev.flotilla.redis.string;
 
-import java.util.List;
-import dev.flotilla.redis.engine.RedisFixture;
-import dev.flotilla.redis.resp.Reply;
-import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import static dev.flotilla.redis.resp.Reply.array;
 import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.error;
 import static dev.flotilla.redis.resp.Reply.integer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.resp.Reply;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class StringCommandsTest {
   private final RedisFixture redis = new RedisFixture();
@@ -32,7 +32,8 @@ class StringCommandsTest {
   @Test
   void changesKeepTheExpiryAndReplacementsDropIt() {
     check("SET a 1 PXAT 4000000000000", Reply.OK);
-    for (String change : List.of("INCR a", "APPEND a 0", "SETRANGE a 0 3", "SETBIT a 7 0", "SET a 1 KEEPTTL")) {
+    for (String change :
+        List.of("INCR a", "APPEND a 0", "SETRANGE a 0 3", "SETBIT a 7 0", "SET a 1 KEEPTTL")) {
       redis.run(change);
       check("PEXPIRETIME a", integer(4_000_000_000_000L));
     }
@@ -54,7 +55,8 @@ class StringCommandsTest {
 
   @Test
   void aStringDoesNotGrowBeyondTheLimit() {
-    Reply tooLarge = error("ERR string exceeds maximum allowed size (limits.value-bytes is 1048576)");
+    Reply tooLarge =
+        error("ERR string exceeds maximum allowed size (limits.value-bytes is 1048576)");
     check("SETRANGE a 9223372036854775807 x", tooLarge);
     check("SETBIT a 4294967295 1", tooLarge);
     check("BITFIELD a SET u8 #500000000 1", tooLarge);
@@ -76,8 +78,12 @@ class StringCommandsTest {
 
   @Test
   void bitFieldsWrapSaturateOrFail() {
-    check("BITFIELD a SET i8 #1 127 INCRBY i8 8 1 GET u8 8", array(integer(0), integer(-128), integer(128)));
-    check("BITFIELD a OVERFLOW SAT INCRBY i8 8 -1 OVERFLOW FAIL INCRBY u8 8 128", array(integer(-128), Reply.NULL));
+    check(
+        "BITFIELD a SET i8 #1 127 INCRBY i8 8 1 GET u8 8",
+        array(integer(0), integer(-128), integer(128)));
+    check(
+        "BITFIELD a OVERFLOW SAT INCRBY i8 8 -1 OVERFLOW FAIL INCRBY u8 8 128",
+        array(integer(-128), Reply.NULL));
     check("BITFIELD_RO a SET u8 0 1", error("ERR BITFIELD_RO only supports the GET subcommand"));
   }
 }

@@ -2,11 +2,11 @@ package dev.flotilla.system.comparison;
 
 import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.io.InputStream;
-import java.util.List;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /** A connection to a Redis port on loopback, which shares no code with the port. */
 final class FrameSocket implements AutoCloseable {

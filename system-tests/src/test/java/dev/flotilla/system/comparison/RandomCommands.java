@@ -1,19 +1,28 @@
 package dev.flotilla.system.comparison;
 
-import java.util.ArrayList;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.nio.charset.StandardCharsets;
-import java.io.UncheckedIOException;
 
 /** Draws commands from the lines of {@code comparison/redis-commands.txt}. */
 final class RandomCommands {
   private static final Set<String> BLOCKING =
-      Set.of("BLPOP", "BRPOP", "BLMPOP", "BLMOVE", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "XREAD");
+      Set.of(
+          "BLPOP",
+          "BRPOP",
+          "BLMPOP",
+          "BLMOVE",
+          "BRPOPLPUSH",
+          "BZPOPMIN",
+          "BZPOPMAX",
+          "BZMPOP",
+          "XREAD");
   private static final List<String> SCRIPTS =
       List.of(
           "return redis.call(unpack(ARGV))",
@@ -46,12 +55,17 @@ final class RandomCommands {
   private static List<Line> readLines() {
     List<Line> lines = new ArrayList<>();
     String section = "";
-    try (InputStream in = RandomCommands.class.getResourceAsStream("/comparison/redis-commands.txt")) {
+    try (InputStream in =
+        RandomCommands.class.getResourceAsStream("/comparison/redis-commands.txt")) {
       for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
         if (line.startsWith(":")) {
           section = line.substring(1);
         } else if (!line.isBlank() && !line.startsWith("#")) {
-          String[] tokens = line.replaceFirst("^[=!]", "").replaceAll("[\\[\\](){}|;]", " $0 ").trim().split(" +");
+          String[] tokens =
+              line.replaceFirst("^[=!]", "")
+                  .replaceAll("[\\[\\](){}|;]", " $0 ")
+                  .trim()
+                  .split(" +");
           lines.add(new Line(section, line.startsWith("="), line.startsWith("!"), List.of(tokens)));
         }
       }
@@ -64,7 +78,9 @@ final class RandomCommands {
   /** Commands to send at once: often one, and else up to 40 with MULTIs and scripts among them. */
   List<List<String>> pipeline() {
     List<List<String>> commands = new ArrayList<>();
-    for (int steps = random.nextInt(3) == 0 ? 1 : random.nextInt(1, large ? 12 : 40); steps > 0; steps--) {
+    for (int steps = random.nextInt(3) == 0 ? 1 : random.nextInt(1, large ? 12 : 40);
+        steps > 0;
+        steps--) {
       Line line = line();
       if (line.tokens.contains(";")) {
         commands.addAll(sequence(line));
@@ -116,7 +132,9 @@ final class RandomCommands {
 
   /** The command that a script of this class runs, and for any other that command itself. */
   static List<String> unwrapped(List<String> command) {
-    return command.size() > 3 && SCRIPTS.contains(command.get(1)) ? command.subList(3, command.size()) : command;
+    return command.size() > 3 && SCRIPTS.contains(command.get(1))
+        ? command.subList(3, command.size())
+        : command;
   }
 
   private List<String> command(Line line, boolean inMulti) {
@@ -135,12 +153,16 @@ final class RandomCommands {
   private List<String> spoil(Line line, List<String> words) {
     int at = random.nextInt(words.size()) + 1;
     List<String> other = expand(line.tokens);
-    String word = random.nextInt(3) == 0 ? other.get(random.nextInt(other.size())) : operands.draw("odd").getFirst();
+    String word =
+        random.nextInt(3) == 0
+            ? other.get(random.nextInt(other.size()))
+            : operands.draw("odd").getFirst();
     switch (at == words.size() ? 0 : random.nextInt(7)) {
       case 0 -> words.add(at, word);
       case 1 -> words.remove(at);
       case 2 -> words.subList(at, words.size()).clear();
-      case 3 -> words.replaceAll(each -> each.matches("[A-Z_]+") ? each.toLowerCase(Locale.ROOT) : each);
+      case 3 ->
+          words.replaceAll(each -> each.matches("[A-Z_]+") ? each.toLowerCase(Locale.ROOT) : each);
       default -> words.set(at, word);
     }
     return words;
@@ -155,20 +177,23 @@ final class RandomCommands {
     }
     if (name.matches("P?SETEX|P?EXPIRE")) {
       boolean compares = line.contains("\nGT\n") || line.contains("\nLT\n");
-      return words.size() < 3 || !words.get(2).matches(compares ? "4294967296|[1-9][0-9]{0,4}" : "[1-9][0-9]{0,4}");
+      return words.size() < 3
+          || !words.get(2).matches(compares ? "4294967296|[1-9][0-9]{0,4}" : "[1-9][0-9]{0,4}");
     }
     if (name.equals("SCAN")) {
       // A cursor that the port has not given out is refused.
       return words.size() < 2 || !words.get(1).matches("[-+]?0*[1-9][0-9]*");
     }
     // Redis's own check for an overflow overflows when a field is set to nearly the least integer.
-    if (name.equals("BITFIELD") && line.matches("(?s).*\nSAT\n(.*\n)?SET\nI[^\n]*\n[^\n]*\n-[0-9]{19}\n.*")) {
+    if (name.equals("BITFIELD")
+        && line.matches("(?s).*\nSAT\n(.*\n)?SET\nI[^\n]*\n[^\n]*\n-[0-9]{19}\n.*")) {
       return false;
     }
     if (name.matches("SETRANGE|SETBIT|BITFIELD")) {
       return words.stream().skip(2).noneMatch(word -> word.matches("[0-9]{5,10}(?<!4294967296)"));
     }
-    return !name.matches("[SZH]RAND.*") || words.stream().noneMatch(word -> word.matches("-[0-9]{5,}"));
+    return !name.matches("[SZH]RAND.*")
+        || words.stream().noneMatch(word -> word.matches("-[0-9]{5,}"));
   }
 
   private List<String> expand(List<String> tokens) {
@@ -182,7 +207,8 @@ final class RandomCommands {
       } else {
         List<List<String>> choices = new ArrayList<>();
         i = readChoices(tokens, i + 1, choices);
-        int times = token.equals("(") ? 1 : token.equals("[") ? random.nextInt(2) : random.nextInt(1, 5);
+        int times =
+            token.equals("(") ? 1 : token.equals("[") ? random.nextInt(2) : random.nextInt(1, 5);
         for (; times > 0; times--) {
           words.addAll(expand(choices.get(random.nextInt(choices.size()))));
         }

@@ -16,9 +16,37 @@ final class RandomOperands {
 
   /** No small positive integer is among them, which as an expiry would end during the test. */
   private static final List<String> ODD =
-      List.of("", " ", "abc", "-1", "0", "-0", "+1", "01", "1.5", "1e3", " 1", "1 ", "nan", "inf", "-inf", "(", "(1", "[", "-", "+",
-          "4294967296", "9223372036854775807", "-9223372036854775808", "9223372036854775808", "18446744073709551616", "1e400",
-          "0x10", "1-x", "\u00ff\u00fe", "a\r\nb");
+      List.of(
+          "",
+          " ",
+          "abc",
+          "-1",
+          "0",
+          "-0",
+          "+1",
+          "01",
+          "1.5",
+          "1e3",
+          " 1",
+          "1 ",
+          "nan",
+          "inf",
+          "-inf",
+          "(",
+          "(1",
+          "[",
+          "-",
+          "+",
+          "4294967296",
+          "9223372036854775807",
+          "-9223372036854775808",
+          "9223372036854775808",
+          "18446744073709551616",
+          "1e400",
+          "0x10",
+          "1-x",
+          "\u00ff\u00fe",
+          "a\r\nb");
 
   private static final List<String> SCRIPTS =
       List.of(
@@ -88,8 +116,12 @@ final class RandomOperands {
       case "encoding" -> pick("i", "u") + pick("1", "8", "63", "64", "" + random.nextInt(66));
       case "seconds" -> chance(8) ? pick("0", "-5") : distant() + "000";
       case "millis" -> chance(8) ? pick("0", "-5") : distant() + "000000";
-      case "at-seconds" -> chance(8) ? pick("0", "1000") : "" + (4_000_000_000L + 1000L * random.nextInt(4));
-      case "at-millis" -> chance(8) ? pick("0", "1000") : "" + (4_000_000_000_000L + 1_000_000L * random.nextInt(4));
+      case "at-seconds" ->
+          chance(8) ? pick("0", "1000") : "" + (4_000_000_000L + 1000L * random.nextInt(4));
+      case "at-millis" ->
+          chance(8)
+              ? pick("0", "1000")
+              : "" + (4_000_000_000_000L + 1_000_000L * random.nextInt(4));
       case "score" -> score();
       case "weight" -> pick("0", "1", "-1", "2", "0.5", "inf");
       case "bound" -> chance(4) ? pick("-inf", "+inf", "(inf") : pick("", "", "(") + score();
@@ -141,7 +173,9 @@ final class RandomOperands {
       return pick("inf", "-inf");
     }
     int limit = large ? LARGE : 12;
-    return chance(3) ? "" + random.nextInt(-limit, limit) / 4.0 : "" + random.nextInt(-limit, limit) / 4;
+    return chance(3)
+        ? "" + random.nextInt(-limit, limit) / 4.0
+        : "" + random.nextInt(-limit, limit) / 4;
   }
 
   private String id() {
@@ -162,7 +196,19 @@ final class RandomOperands {
 
   private String decimal() {
     return switch (random.nextInt(8)) {
-      case 0 -> pick("1e4932", "-1.1e4932", "1e-4950", "1e-4960", "inf", "0x1.8p1", ".5", "5.", "-0", "1e", "+1.5E+2");
+      case 0 ->
+          pick(
+              "1e4932",
+              "-1.1e4932",
+              "1e-4950",
+              "1e-4960",
+              "inf",
+              "0x1.8p1",
+              ".5",
+              "5.",
+              "-0",
+              "1e",
+              "+1.5E+2");
       case 1 -> random.nextLong() + "e" + random.nextInt(-40, 20);
       case 2 -> "" + random.nextDouble(-1e6, 1e6);
       default -> random.nextInt(-20, 20) + "." + random.nextInt(100);
@@ -180,7 +226,21 @@ final class RandomOperands {
   private String pattern() {
     StringBuilder pattern = new StringBuilder();
     for (int i = random.nextInt(1, 5); i > 0; i--) {
-      pattern.append(pick("*", "*", "*", "?", "s", "t", "m", "1", "[0-1]", "[^s]", "[z-h]", "\\s", pick("[", "]", "\\", "-", "[a-")));
+      pattern.append(
+          pick(
+              "*",
+              "*",
+              "*",
+              "?",
+              "s",
+              "t",
+              "m",
+              "1",
+              "[0-1]",
+              "[^s]",
+              "[z-h]",
+              "\\s",
+              pick("[", "]", "\\", "-", "[a-")));
     }
     return pattern.toString();
   }

@@ -1,24 +1,23 @@
 package dev.flotilla.system.comparison;
 
-import org.junit.jupiter.api.AfterAll;
-import java.util.ArrayList;
-import org.junit.jupiter.api.BeforeAll;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
-
-import dev.flotilla.testing.FreePorts;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Sends the same random commands to the Redis port of two groups and to Redis 7.0, and compares the
@@ -33,7 +32,8 @@ class RedisComparisonTest {
   private static final Map<String, String> NOT_DRAWN =
       Map.of(
           "auth|hello|quit|reset", "They change the connection, and passwords are tokens here.",
-          "info|config\\|get|client\\|(list|info|kill|unblock)", "They describe or change this server and its clients.",
+          "info|config\\|get|client\\|(list|info|kill|unblock)",
+              "They describe or change this server and its clients.",
           "client\\|setinfo", "Redis 7.0 does not have it.",
           "command(\\|(count|list|docs))?|.*\\|help", "They list the commands that exist.",
           "command\\|info", "theTableSaysOfEachCommandWhatRedisSays compares it.",
@@ -48,7 +48,13 @@ class RedisComparisonTest {
   static void start() throws IOException, InterruptedException {
     redis = new ReferenceRedis(temp);
     port = FreePorts.base();
-    cluster = ClusterBuilder.in(temp).nodes(1).group("g1", "n1").group("g2", "n1").balancer("redis: '127.0.0.1:" + port + "'").inThisJvm();
+    cluster =
+        ClusterBuilder.in(temp)
+            .nodes(1)
+            .group("g1", "n1")
+            .group("g2", "n1")
+            .balancer("redis: '127.0.0.1:" + port + "'")
+            .inThisJvm();
     cluster.awaitReady();
   }
 
@@ -75,9 +81,12 @@ class RedisComparisonTest {
     RandomOperands operands = new RandomOperands(random, false);
     List<String> sections = RandomCommands.sections();
     try (ServerPair servers = connect(protocol)) {
-      for (int round = 0; round < ROUNDS * 2 * sections.size() && !servers.hasSeenEnough(); round++) {
+      for (int round = 0;
+          round < ROUNDS * 2 * sections.size() && !servers.hasSeenEnough();
+          round++) {
         // A round for one type lets its keys grow, and one for all types mixes them up.
-        List<String> drawn = round % 2 == 0 ? List.of(sections.get(round / 2 % sections.size())) : sections;
+        List<String> drawn =
+            round % 2 == 0 ? List.of(sections.get(round / 2 % sections.size())) : sections;
         RandomCommands commands = new RandomCommands(random.nextLong(), false, drawn);
         for (int i = 0; i < 70; i++) {
           servers.run(commands.pipeline());
@@ -139,14 +148,16 @@ class RedisComparisonTest {
           pipeline.add(new ArrayList<>(List.of(sizeAndAdd.getLast(), key)));
         }
         String element = RandomOperands.element(i);
-        pipeline.getLast().addAll(
-            switch (type) {
-              case "hash" -> List.of(element, "" + i);
-              case "zset" -> List.of("" + (i * 7919 % 9001 - 4500), element);
-              case "lex" -> List.of("0", element);
-              case "stream" -> List.of((i + 1) + "-0", "field", element);
-              default -> List.of(element);
-            });
+        pipeline
+            .getLast()
+            .addAll(
+                switch (type) {
+                  case "hash" -> List.of(element, "" + i);
+                  case "zset" -> List.of("" + (i * 7919 % 9001 - 4500), element);
+                  case "lex" -> List.of("0", element);
+                  case "stream" -> List.of((i + 1) + "-0", "field", element);
+                  default -> List.of(element);
+                });
       }
       if (!servers.run(pipeline)) {
         servers.assertAgreed(SEED);
@@ -164,7 +175,11 @@ class RedisComparisonTest {
         ServerPair subscribers = connect(protocol)) {
       for (int i = 0; i < 200 * ROUNDS; i++) {
         String channel = channels.get(random.nextInt(channels.size()));
-        List<String> command = List.of(names.get(random.nextInt(4)), channel, channels.get(random.nextInt(channels.size())));
+        List<String> command =
+            List.of(
+                names.get(random.nextInt(4)),
+                channel,
+                channels.get(random.nextInt(channels.size())));
         switch (random.nextInt(8)) {
           case 0 -> hear(subscribers, List.of("GET", channel), 1);
           case 1 -> hear(subscribers, List.of("PING", channel).subList(0, random.nextInt(1, 3)), 1);
@@ -183,7 +198,8 @@ class RedisComparisonTest {
   }
 
   /** Sends the command, if there is one, and compares so many replies and messages in any order. */
-  private static void hear(ServerPair subscribers, List<String> command, int count) throws IOException {
+  private static void hear(ServerPair subscribers, List<String> command, int count)
+      throws IOException {
     List<List<Frame>> heard = new ArrayList<>();
     for (FrameSocket server : List.of(subscribers.redis, subscribers.ours)) {
       server.send(command.isEmpty() ? List.of() : List.of(command));
@@ -192,7 +208,9 @@ class RedisComparisonTest {
         heard.getLast().add(server.read());
       }
     }
-    assertThat(heard.getLast()).as("%s", command).containsExactlyInAnyOrderElementsOf(heard.getFirst());
+    assertThat(heard.getLast())
+        .as("%s", command)
+        .containsExactlyInAnyOrderElementsOf(heard.getFirst());
   }
 
   @Test
@@ -201,7 +219,10 @@ class RedisComparisonTest {
       for (String name : servers.ours.call("COMMAND", "LIST").texts()) {
         List<String> command = List.of("COMMAND", "INFO", name);
         if (!name.equals("client|setinfo")) {
-          servers.note(command, ReplyRules.difference(facts(servers.redis.call(command)), facts(servers.ours.call(command))));
+          servers.note(
+              command,
+              ReplyRules.difference(
+                  facts(servers.redis.call(command)), facts(servers.ours.call(command))));
         }
       }
       servers.assertAgreed(SEED);
@@ -216,7 +237,12 @@ class RedisComparisonTest {
     }
     List<Frame> facts = new ArrayList<>(info.items().subList(0, 6));
     Frame flags = facts.get(2);
-    facts.set(2, flags.with(flags.items().stream().filter(flag -> !flag.text().matches("skip_.*|allow_busy|no_mandatory_keys")).toList()));
+    facts.set(
+        2,
+        flags.with(
+            flags.items().stream()
+                .filter(flag -> !flag.text().matches("skip_.*|allow_busy|no_mandatory_keys"))
+                .toList()));
     return info.with(facts);
   }
 }

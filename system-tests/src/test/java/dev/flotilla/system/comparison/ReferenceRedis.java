@@ -1,19 +1,21 @@
 package dev.flotilla.system.comparison;
 
-import java.time.Duration;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.io.InputStream;
-import java.nio.file.Path;
-import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
-
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-/** A Redis 7.0 of our own on loopback, which stores nothing. {@code REDIS_SERVER} names its program. */
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/**
+ * A Redis 7.0 of our own on loopback, which stores nothing. {@code REDIS_SERVER} names its program.
+ */
 final class ReferenceRedis implements AutoCloseable {
   private final Process process;
   private final int port;
@@ -27,14 +29,17 @@ final class ReferenceRedis implements AutoCloseable {
     Path log = directory.resolve("redis.log");
     // Redis looks for timeouts of blocking commands so many times a second.
     process =
-        new ProcessBuilder(program, "--bind", "127.0.0.1", "--port", "" + port, "--save", "", "--hz", "500")
+        new ProcessBuilder(
+                program, "--bind", "127.0.0.1", "--port", "" + port, "--save", "", "--hz", "500")
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
     // Its own log shows that the port is this process's.
-    await().atMost(Duration.ofMinutes(1)).until(() -> Files.readString(log).contains("Ready to accept connections"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> Files.readString(log).contains("Ready to accept connections"));
   }
 
   private static String version(String program) {

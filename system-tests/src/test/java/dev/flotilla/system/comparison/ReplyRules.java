@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Says whether two replies agree, apart from order, cursors, clocks and random picks. */
 final class ReplyRules {
@@ -41,7 +41,8 @@ final class ReplyRules {
     if (expected.type() == actual.type() && expected.items().size() > 8) {
       for (int i = 0; i < Math.min(expected.items().size(), actual.items().size()); i++) {
         if (difference(expected.items().get(i), actual.items().get(i)) instanceof String found) {
-          return "item %d of %d and %d: %s".formatted(i, expected.items().size(), actual.items().size(), found);
+          return "item %d of %d and %d: %s"
+              .formatted(i, expected.items().size(), actual.items().size(), found);
         }
       }
     }
@@ -64,9 +65,11 @@ final class ReplyRules {
       case "SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "TIME" -> shape(reply);
       case "XADD" -> command.contains("*") ? shape(reply) : reply;
       case "XINFO" -> sorted(withoutLayout(reply), 2);
-      case "CLIENT" -> command.size() == 2 && command.get(1).equalsIgnoreCase("ID") ? shape(reply) : reply;
+      case "CLIENT" ->
+          command.size() == 2 && command.get(1).equalsIgnoreCase("ID") ? shape(reply) : reply;
       case "SCAN", "HSCAN", "SSCAN", "ZSCAN" ->
-          reply.with(reply.items().stream().map(item -> new Frame(item.type(), "", List.of())).toList());
+          reply.with(
+              reply.items().stream().map(item -> new Frame(item.type(), "", List.of())).toList());
       default -> reply;
     };
   }
@@ -94,6 +97,8 @@ final class ReplyRules {
 
   /** Types and lengths. */
   private static Frame shape(Frame reply) {
-    return reply.type() == '_' || reply.type() == '+' ? reply : reply.with("").with(reply.items().stream().map(ReplyRules::shape).toList());
+    return reply.type() == '_' || reply.type() == '+'
+        ? reply
+        : reply.with("").with(reply.items().stream().map(ReplyRules::shape).toList());
   }
 }

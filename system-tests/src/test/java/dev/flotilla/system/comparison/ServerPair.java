@@ -1,17 +1,18 @@
 package dev.flotilla.system.comparison;
 
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
-import java.util.stream.IntStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Set;
-import java.util.stream.Stream;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the same commands to Redis and to the port, and collects where they differ. */
 final class ServerPair implements AutoCloseable {
@@ -74,10 +75,15 @@ final class ServerPair implements AutoCloseable {
     }
     if (!expected.isError()) {
       succeeded.add(name);
-      succeeded.add(command.size() > 1 ? name + "|" + command.get(1).toLowerCase(Locale.ROOT) : name);
+      succeeded.add(
+          command.size() > 1 ? name + "|" + command.get(1).toLowerCase(Locale.ROOT) : name);
     }
-    if (name.equals("exec") && expected.type() == '*' && actual.type() == '*' && expected.items().size() == actual.items().size()) {
-      return IntStream.range(0, queued.size()).allMatch(i -> compare(queued.get(i), expected.items().get(i), actual.items().get(i)));
+    if (name.equals("exec")
+        && expected.type() == '*'
+        && actual.type() == '*'
+        && expected.items().size() == actual.items().size()) {
+      return IntStream.range(0, queued.size())
+          .allMatch(i -> compare(queued.get(i), expected.items().get(i), actual.items().get(i)));
     }
     return note(command, ReplyRules.difference(command, expected, actual));
   }
@@ -87,7 +93,9 @@ final class ServerPair implements AutoCloseable {
     if (difference != null) {
       String name = RandomCommands.unwrapped(command).getFirst().toUpperCase(Locale.ROOT);
       String words = ReplyRules.printable(command);
-      differences.putIfAbsent(name + " " + (name.equals("COMMAND") ? words : ""), "command %d, %s: %s".formatted(sent, words, difference));
+      differences.putIfAbsent(
+          name + " " + (name.equals("COMMAND") ? words : ""),
+          "command %d, %s: %s".formatted(sent, words, difference));
     }
     return difference == null;
   }
@@ -116,14 +124,21 @@ final class ServerPair implements AutoCloseable {
   }
 
   private boolean compareScans(List<String> start, String pattern, int run) throws IOException {
-    return note(Stream.concat(start.stream(), Stream.of("...", pattern)).toList(), ReplyRules.difference(scanned(redis, start, pattern, run), scanned(ours, start, pattern, run)));
+    return note(
+        Stream.concat(start.stream(), Stream.of("...", pattern)).toList(),
+        ReplyRules.difference(
+            scanned(redis, start, pattern, run), scanned(ours, start, pattern, run)));
   }
 
-  private static Frame scanned(FrameSocket server, List<String> start, String pattern, int run) throws IOException {
+  private static Frame scanned(FrameSocket server, List<String> start, String pattern, int run)
+      throws IOException {
     List<Frame> items = new ArrayList<>();
     String cursor = "0";
     do {
-      Frame page = server.call(Stream.concat(start.stream(), Stream.of(cursor, "MATCH", pattern, "COUNT", "700")).toList());
+      Frame page =
+          server.call(
+              Stream.concat(start.stream(), Stream.of(cursor, "MATCH", pattern, "COUNT", "700"))
+                  .toList());
       if (page.isError()) {
         return page;
       }
@@ -139,7 +154,11 @@ final class ServerPair implements AutoCloseable {
 
   void assertAgreed(long seed) {
     if (!differences.isEmpty()) {
-      throw new AssertionError("with -Dflotilla.comparison.seed=" + seed + ":\n" + String.join("\n", differences.values()));
+      throw new AssertionError(
+          "with -Dflotilla.comparison.seed="
+              + seed
+              + ":\n"
+              + String.join("\n", differences.values()));
     }
   }
 
