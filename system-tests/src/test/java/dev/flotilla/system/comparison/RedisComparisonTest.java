@@ -31,13 +31,20 @@ class RedisComparisonTest {
   /** The commands that are not drawn at random, each with the reason. */
   private static final Map<String, String> NOT_DRAWN =
       Map.of(
-          "auth|hello|quit|reset", "They change the connection, and passwords are tokens here.",
-          "info|config\\|get|client\\|(list|info|kill|unblock)",
-              "They describe or change this server and its clients.",
-          "client\\|setinfo", "Redis 7.0 does not have it.",
-          "command(\\|(count|list|docs))?|.*\\|help", "They list the commands that exist.",
-          "command\\|info", "theTableSaysOfEachCommandWhatRedisSays compares it.",
-          "p?(un)?subscribe", "subscribersHearTheSame compares them.");
+          "auth|hello|quit|reset|client\\|reply",
+          "They change the connection, and passwords are tokens here.",
+          "info|config(\\|get)?|client\\|(list|info|kill|unblock)",
+          "They describe or change this server and its clients.",
+          "script\\|kill",
+          "Only a script that runs long can be killed, and here a limit ends it.",
+          "client\\|setinfo",
+          "Redis 7.0 does not have it.",
+          "command(\\|(count|list|docs))?|.*\\|help",
+          "They list the commands that exist.",
+          "command\\|info",
+          "theTableSaysOfEachCommandWhatRedisSays compares it.",
+          "p?(un)?subscribe",
+          "subscribersHearTheSame compares them.");
 
   @TempDir private static Path temp;
   private static ReferenceRedis redis;
@@ -99,9 +106,12 @@ class RedisComparisonTest {
       servers.assertAgreed(SEED);
       List<String> all = servers.ours.call("COMMAND", "LIST").texts();
       assertThat(all).hasSizeGreaterThan(150);
-      assertThat(all.stream().filter(name -> NOT_DRAWN.keySet().stream().noneMatch(name::matches)))
+      assertThat(
+              all.stream()
+                  .filter(name -> !servers.succeeded.contains(name))
+                  .filter(name -> NOT_DRAWN.keySet().stream().noneMatch(name::matches)))
           .as("commands that have neither succeeded, nor a reason in NOT_DRAWN")
-          .isSubsetOf(servers.succeeded);
+          .isEmpty();
     }
   }
 
