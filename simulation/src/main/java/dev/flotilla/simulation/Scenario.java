@@ -44,7 +44,9 @@ public record Scenario(
     /** Clients send their writes in batches. */
     BATCHES,
     /** More clients send transactions. */
-    TRANSACTIONS
+    TRANSACTIONS,
+    /** More clients send Redis commands. */
+    REDIS
   }
 
   public Scenario {

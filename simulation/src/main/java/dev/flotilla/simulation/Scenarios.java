@@ -50,7 +50,10 @@ public final class Scenarios {
       return BackupScenarios.draw(seed, profile);
     }
     if (profile == Profile.TRANSACTIONS) {
-      return TxnScenarios.draw(seed);
+      return TxnScenarios.draw(seed, Scenario.Service.TRANSACTIONS);
+    }
+    if (profile == Profile.REDIS) {
+      return TxnScenarios.draw(seed, Scenario.Service.REDIS);
     }
     if (profile == Profile.BATCHES) {
       return ElasticScenarios.draw(seed, profile).with(Scenario.Service.BATCHES);
@@ -204,6 +207,8 @@ public final class Scenarios {
     BATCHES(Store.BOTH, ELASTIC.faults, true),
     /** As {@link #ELASTIC}, {@link #BATCHES} or {@link #BACKUP}, with transactions. */
     TRANSACTIONS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    /** As {@link #TRANSACTIONS}, but the transactions are those of Redis commands. */
+    REDIS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /**
      * As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has
      * many groups.

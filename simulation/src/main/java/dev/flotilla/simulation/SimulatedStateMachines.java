@@ -9,6 +9,7 @@ import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.DeterministicRandom;
 import dev.flotilla.simulation.world.Host;
@@ -109,7 +110,12 @@ final class SimulatedStateMachines implements World.MachineFactory {
   }
 
   KvSettings kvSettings() {
+    boolean redis = scenario.services().contains(Scenario.Service.REDIS);
     return new KvSettings(
-        256, 4 << 10, scenario.workload().sessionWindow(), HOUR_MILLIS, 7 * 24 * HOUR_MILLIS);
+        256,
+        redis ? RedisWorkload.MAX_VALUE_BYTES : 4 << 10,
+        scenario.workload().sessionWindow(),
+        HOUR_MILLIS,
+        7 * 24 * HOUR_MILLIS);
   }
 }

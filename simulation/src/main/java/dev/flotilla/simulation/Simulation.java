@@ -9,6 +9,7 @@ import dev.flotilla.simulation.control.SimulatedPlacement;
 import dev.flotilla.simulation.faults.ControlFaults;
 import dev.flotilla.simulation.faults.Nemesis;
 import dev.flotilla.simulation.faults.TxnFaults;
+import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.ElasticWorkload;
 import dev.flotilla.simulation.workload.KvWorkload;
 import dev.flotilla.simulation.workload.MvccWorkload;
@@ -94,11 +95,18 @@ public final class Simulation {
       TxnFaults txnFaults = null;
       if (scenario.services().contains(Scenario.Service.TRANSACTIONS)) {
         transactions = elastic.addTransactions(scenario.workload());
+      }
+      RedisWorkload redis =
+          scenario.services().contains(Scenario.Service.REDIS)
+              ? elastic.addRedis(scenario.workload())
+              : null;
+      if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
         world.setFilter(txnFaults);
         control.hurryMoves();
       }
-      this.backups = backedUp ? new SimulatedBackups(world, control, meta, transactions) : null;
+      this.backups =
+          backedUp ? new SimulatedBackups(world, control, meta, transactions, redis) : null;
       controlFaults = new ControlFaults(world, control, elastic::saturate, backups, txnFaults);
     } else {
       this.control = null;

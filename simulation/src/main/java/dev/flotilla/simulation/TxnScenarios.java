@@ -19,7 +19,7 @@ public final class TxnScenarios {
   private TxnScenarios() {}
 
   /** Of four seeds, one has backups, and one has batches. */
-  static Scenario draw(long seed) {
+  static Scenario draw(long seed, Scenario.Service clients) {
     Scenario base =
         Scenarios.draw(
             seed,
@@ -50,18 +50,19 @@ public final class TxnScenarios {
             random.nextInt(60),
             random.nextInt(40),
             1 << random.nextInt(4));
-    return withTransactions(base.withFaults(faults).withWorkload(workload), random.nextBoolean());
+    return with(clients, base.withFaults(faults).withWorkload(workload), random.nextBoolean());
   }
 
   /**
    * The same run with transactions, and with two balancers for them.
    *
+   * @param clients those that send the transactions
    * @param largeReserve whether a disk that is in its reserve stays far from its last bytes
    */
-  public static Scenario withTransactions(Scenario base, boolean largeReserve) {
+  public static Scenario with(Scenario.Service clients, Scenario base, boolean largeReserve) {
     ClusterPlan plan = base.cluster();
     NodeOptions.Limits limits = plan.limits();
-    return base.with(Scenario.Service.TRANSACTIONS)
+    return base.with(clients)
         .withCluster(
             new ClusterPlan(
                 new Topology(plan.topology().nodes(), plan.topology().groups(), BALANCERS),

@@ -12,7 +12,9 @@ import dev.flotilla.simulation.world.LinkConditions;
 import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
@@ -80,10 +82,28 @@ public final class ContendedRuns {
     for (int atMillis = START; atMillis < 2_000; atMillis += 100) {
       faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.amount(false)));
     }
-    return TxnScenarios.withTransactions(
+    return TxnScenarios.with(
+        Scenario.Service.TRANSACTIONS,
         BackupScenarios.of(seed, withKeyspace(CLUSTER, "2"), faults, 2_500)
             .withWorkload(workload(24, 20)),
         false);
+  }
+
+  /** One of these runs with Redis's clients in place of those of transactions. */
+  public static Scenario ofRedis(Scenario run) {
+    Set<Scenario.Service> services = EnumSet.copyOf(run.services());
+    services.remove(Scenario.Service.TRANSACTIONS);
+    services.add(Scenario.Service.REDIS);
+    WorkloadPlan plan = run.workload();
+    return new Scenario(
+        run.seed(),
+        run.store(),
+        run.cluster(),
+        run.links(),
+        workload(plan.keys(), 3 * plan.thinkMillis()),
+        run.faults(),
+        run.chaosMillis(),
+        services);
   }
 
   private static WorkloadPlan workload(int keys, int thinkMillis) {
@@ -92,7 +112,8 @@ public final class ContendedRuns {
 
   private static Scenario scenario(
       long seed, int keys, int thinkMillis, List<Fault> faults, int chaosMillis) {
-    return TxnScenarios.withTransactions(
+    return TxnScenarios.with(
+        Scenario.Service.TRANSACTIONS,
         new Scenario(
             seed,
             Scenario.Store.BOTH,

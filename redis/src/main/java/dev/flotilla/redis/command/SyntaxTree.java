@@ -7,12 +7,11 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Turns a command's syntax into the arguments of COMMAND DOCS, which give redis-cli its hints. */
 final class SyntaxTree {
-  private static final Set<String> KEYS = Set.of("key", "newkey", "source", "destination");
+  private static final List<String> KEYS = List.of("key", "newkey", "source", "destination");
 
   private record Node(
       String name, String type, List<Node> children, boolean optional, boolean multiple) {

@@ -12,7 +12,6 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -35,7 +34,8 @@ final class BatchReads {
   private final PageCache cache;
   private final Map<ByteString, BatchKey> keys = new LinkedHashMap<>();
   private final List<BatchKey> wanted = new ArrayList<>();
-  private final Map<DatabaseListing.Question, DatabaseListing.Result> listings = new HashMap<>();
+  private final Map<DatabaseListing.Question, DatabaseListing.Result> listings =
+      new LinkedHashMap<>();
   private final Set<DatabaseListing.Question> wantedListings = new LinkedHashSet<>();
   private List<BatchKey> asked = List.of();
   private int requests;

@@ -110,7 +110,8 @@ final class DatabaseListing {
   /** Not a chain of futures, which would grow with the number of pages. */
   private <T> void then(CompletableFuture<T> step, CompletableFuture<?> whole, Consumer<T> next) {
     var unused =
-        step.thenAcceptAsync(next, loop)
+        Handover.toLoop(step, loop)
+            .thenAccept(next)
             .exceptionally(bug -> {
               whole.completeExceptionally(bug);
               return null;

@@ -13,7 +13,6 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -157,7 +156,7 @@ final class LaneBatch {
 
   /** Whether one connection has plain reads of several keys, which must not be out of order. */
   private boolean hasOrderedReads() {
-    Map<RedisSession, ByteString> firstKeys = new HashMap<>();
+    Map<RedisSession, ByteString> firstKeys = new LinkedHashMap<>();
     for (Job job : jobs) {
       if (job.isPlainRead()) {
         for (ByteString key : job.keys) {
@@ -246,7 +245,7 @@ final class LaneBatch {
       return;
     }
     try {
-      await(CompletableFuture.runAsync(run::run, engine.scripts), unused -> afterRun(run));
+      await(Handover.run(run::run, engine.scripts), unused -> afterRun(run));
     } catch (RejectedExecutionException e) {
       retry(MAX_PAUSE_NANOS, false, "too many scripts are waiting to run");
     }

@@ -7,7 +7,7 @@ import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RunAborted;
 import dev.flotilla.redis.view.StaleRead;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -50,7 +50,7 @@ final class LaneRun {
   private final List<BatchKey> plainKeys = new ArrayList<>();
 
   /** Connections that have read at the instant of the commit, and so must not go back in time. */
-  private final Set<RedisSession> atCommit = new HashSet<>();
+  private final Set<RedisSession> atCommit = new LinkedHashSet<>();
 
   private boolean plain;
   private boolean sawWrite;

@@ -36,7 +36,7 @@ public final class RedisKeys {
     return DATABASES[database].concat(key);
   }
 
-  static KeyType type(ValueType stored) {
+  public static KeyType type(ValueType stored) {
     return switch (stored) {
       case VALUE_TYPE_STRING -> KeyType.STRING;
       case VALUE_TYPE_HASH -> KeyType.HASH;

@@ -199,13 +199,11 @@ public final class RedisSession {
     for (int i = from; i < commands.size() && !closed; i++) {
       if (commands.get(i).local()) {
         int index = i;
-        return peer.runLocal(commands.get(i).arguments())
-            .thenComposeAsync(
-                reply -> {
-                  replies.set(index, reply);
-                  return runLocalCommands(commands, replies, index + 1);
-                },
-                engine.loop);
+        return Handover.toLoop(peer.runLocal(commands.get(i).arguments()), engine.loop)
+            .thenCompose(reply -> {
+              replies.set(index, reply);
+              return runLocalCommands(commands, replies, index + 1);
+            });
       }
     }
     return CompletableFuture.completedFuture(Reply.array(replies));
@@ -384,13 +382,12 @@ public final class RedisSession {
       return;
     }
     var unused =
-        reply.whenCompleteAsync(
-            (result, bug) -> {
+        Handover.toLoop(reply, engine.loop)
+            .whenComplete((result, bug) -> {
               job.result.reply = bug == null ? result : EngineErrors.INTERNAL;
               job.done = true;
               advance();
-            },
-            engine.loop);
+            });
   }
 
   // ---- MULTI and WATCH ----

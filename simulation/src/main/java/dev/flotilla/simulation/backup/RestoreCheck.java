@@ -30,6 +30,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.model.MvccRequests;
+import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.workload.WriteChain.Write;
 import dev.flotilla.simulation.world.HostClock;
@@ -71,6 +72,7 @@ final class RestoreCheck {
   private final CommittedLogs logs;
   private final List<Write> writes;
   private final @Nullable TxnWorkload transactions;
+  private final @Nullable RedisWorkload redis;
   private final SplittableRandom random;
   private final Map<Integer, ClusterState> founded = new TreeMap<>();
   private long nowMicros;
@@ -80,7 +82,9 @@ final class RestoreCheck {
       Archive archive,
       CommittedLogs logs,
       List<Write> writes,
-      @Nullable TxnWorkload transactions) {
+      @Nullable TxnWorkload transactions,
+      @Nullable RedisWorkload redis) {
+    this.redis = redis;
     this.transactions = transactions;
     this.world = world;
     this.archive = archive;
@@ -191,6 +195,10 @@ final class RestoreCheck {
               world.marks(),
               slot -> Objects.requireNonNull(machines.get(state.slots().groupOf(slot))))
           .check(cut, machines.headMap(Topology.KEYSPACE).values());
+    }
+    if (redis != null && cut != null) {
+      redis.checkRestored(
+          machines.headMap(Topology.KEYSPACE).values(), cut.beganNanos(), cut.endedNanos());
     }
     checkNumbers(machines, owner);
     return found;

@@ -14,6 +14,7 @@ import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
+import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.workload.WriteChain;
 import dev.flotilla.simulation.world.Mark;
@@ -38,6 +39,7 @@ public final class SimulatedBackups {
   private final World world;
   private final WriteChain chain;
   private final @Nullable TxnWorkload transactions;
+  private final @Nullable RedisWorkload redis;
   private final CommittedLogs logs = new CommittedLogs();
   private final SimulatedSource source;
   private final AgentClock clock;
@@ -55,12 +57,15 @@ public final class SimulatedBackups {
 
   /**
    * @param transactions null when no client sends any
+   * @param redis null when no client sends Redis commands
    */
   public SimulatedBackups(
       World world,
       SimulatedControlPlane plane,
       MetaChecker meta,
-      @Nullable TxnWorkload transactions) {
+      @Nullable TxnWorkload transactions,
+      @Nullable RedisWorkload redis) {
+    this.redis = redis;
     this.transactions = transactions;
     this.world = world;
     this.chain = new WriteChain(world);
@@ -194,7 +199,7 @@ public final class SimulatedBackups {
         runUntil(world.timeline().nowNanos() + POLL_NANOS, cluster);
       }
       if (world.violation() == null) {
-        new RestoreCheck(world, target.archive(), logs, chain.writes(), transactions)
+        new RestoreCheck(world, target.archive(), logs, chain.writes(), transactions, redis)
             .check(source.cuts());
       }
     } catch (IOException e) {

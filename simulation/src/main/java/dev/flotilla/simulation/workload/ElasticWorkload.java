@@ -8,6 +8,7 @@ import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.check.MvccCommandChecker;
+import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ElasticWorkload extends Workload {
 
+  private static final int MORE_REDIS_CLIENTS = 2;
   private static final int SATURATING_WRITERS = 12;
   private static final int MAX_SATURATING_WRITES = 900;
 
@@ -37,6 +39,7 @@ public final class ElasticWorkload extends Workload {
   private final List<SequentialClient> clients = new ArrayList<>();
   private final KeyWatchClient watch;
   private @Nullable TxnWorkload transactions;
+  private @Nullable RedisWorkload redis;
   private int saturatingWrites;
 
   /**
@@ -75,8 +78,30 @@ public final class ElasticWorkload extends Workload {
     return transactions;
   }
 
+  public RedisWorkload addRedis(WorkloadPlan plan) {
+    SplittableRandom random = world.randomStream(25_001, 0);
+    RedisWorkload added = new RedisWorkload(world, random.split());
+    for (int i = 0; i < plan.clients() + MORE_REDIS_CLIENTS; i++) {
+      clients.add(
+          new SequentialClient(world, plan, random.split()) {
+            @Override
+            void begin() {
+              added.begin();
+              think();
+            }
+          });
+    }
+    redis = added;
+    return added;
+  }
+
   @Override
   public List<String> unfinished() {
+    if (redis != null) {
+      return redis.isIdle()
+          ? kv.transactions.unfinished()
+          : List.of("Redis commands are still under way");
+    }
     return transactions == null ? List.of() : transactions.unfinished();
   }
 
@@ -159,6 +184,9 @@ public final class ElasticWorkload extends Workload {
     if (transactions != null) {
       transactions.beginFinalRead();
     }
+    if (redis != null) {
+      redis.checkAtEnd();
+    }
   }
 
   @Override
@@ -178,6 +206,7 @@ public final class ElasticWorkload extends Workload {
   public int checkHistory() {
     return kv.checkHistory()
         + mvcc.checkHistory()
-        + (transactions == null ? 0 : transactions.checkHistory());
+        + (transactions == null ? 0 : transactions.checkHistory())
+        + (redis == null ? 0 : redis.checkHistory());
   }
 }

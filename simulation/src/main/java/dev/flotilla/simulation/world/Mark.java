@@ -220,7 +220,18 @@ public enum Mark {
   DECISION_MOVED,
   FENCE_MOVED,
   CUT_WITH_LOCKS,
-  COMMIT_REFUSED_AFTER_RESTORE;
+  COMMIT_REFUSED_AFTER_RESTORE,
+
+  // The Redis port
+  REDIS_CONFLICT,
+  REDIS_YIELDED_TO_CLAIM,
+  REDIS_BATCH_SPLIT,
+  REDIS_TIMEOUT,
+  REDIS_REFUSED,
+  REDIS_WATCH_BROKEN,
+  REDIS_POP_WAITED,
+  PARTS_IN_MOVED_SLOT,
+  PARTS_RESTORED;
 
   /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {
@@ -247,6 +258,10 @@ public enum Mark {
 
   public boolean isOfTransactions() {
     return isBetween(TXN_IN_ONE_GROUP, COMMIT_REFUSED_AFTER_RESTORE);
+  }
+
+  public boolean isOfRedis() {
+    return isBetween(REDIS_CONFLICT, PARTS_RESTORED);
   }
 
   private boolean isBetween(Mark first, Mark last) {

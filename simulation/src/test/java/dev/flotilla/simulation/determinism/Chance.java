@@ -81,6 +81,7 @@ final class Chance {
           "Ljava/lang/String;",
           "Ljava/lang/Integer;",
           "Ljava/lang/Long;",
+          "Ljava/lang/Double;",
           "Ljava/lang/Short;",
           "Ljava/lang/Byte;",
           "Ljava/lang/Character;",

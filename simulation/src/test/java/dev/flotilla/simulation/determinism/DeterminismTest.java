@@ -8,6 +8,7 @@ import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.raft.core.RaftCore;
 import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.simulation.Simulation;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
@@ -49,6 +50,7 @@ final class DeterminismTest {
           "dev/flotilla/client/history/",
           "dev/flotilla/control/",
           "dev/flotilla/backup/",
+          "dev/flotilla/redis/",
           "dev/flotilla/slot/",
           "dev/flotilla/proto/operation/",
           "dev/flotilla/simulation/",
@@ -100,6 +102,9 @@ final class DeterminismTest {
         "dev/flotilla/history/Search may order a hash table by the hash of"
             + " Ldev/flotilla/history/Search$Placed<TS;",
         memo);
+    HARMLESS.put(
+        "dev/flotilla/redis/lua/vm/LiveMemory refers to java/util/IdentityHashMap",
+        "is asked which objects are counted, and never walked");
     HARMLESS.put(
         "dev/flotilla/backup/format/ObjectStore refers to java/nio/file/AccessDeniedException",
         "only words an error");
@@ -181,6 +186,7 @@ final class DeterminismTest {
               Router.class,
               ClusterDriver.class,
               Pruner.class,
+              RedisEngine.class,
               Slots.class,
               Simulation.class)) {
         all.putAll(ClassFiles.besides(anchor));

@@ -269,7 +269,19 @@ enum Focus {
   ABSENT_PARTICIPANT(new Script(ContendedRuns::absentParticipant)),
 
   /** Cuts meet transactions. */
-  CUT_TRANSACTIONS(new Script(ContendedRuns::cuts));
+  CUT_TRANSACTIONS(new Script(ContendedRuns::cuts)),
+
+  /** Redis's clients compete for few keys through two balancers. */
+  BUSY_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.busy(seed)))),
+
+  /** Redis's commits lose their answers. */
+  LATE_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.lateSteps(seed)))),
+
+  /** Slots move with the parts of collections. */
+  MOVING_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.moves(seed)))),
+
+  /** Cuts meet Redis's commits. */
+  CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed))));
 
   /** Gives the scenario of each seed. */
   private record Script(LongFunction<Scenario> scenarios) {}

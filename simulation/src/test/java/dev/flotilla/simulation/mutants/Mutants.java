@@ -22,7 +22,8 @@ final class Mutants {
             BatchMutants.all(),
             PlannerMutants.all(),
             BackupMutants.all(),
-            TxnMutants.all())
+            TxnMutants.all(),
+            RedisMutants.all())
         .flatMap(List::stream)
         .toList();
   }

@@ -1,0 +1,121 @@
+package dev.flotilla.simulation.redis;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one Redis would hold for a few keys. It shares no code with the engine.
+ *
+ * @param keys a string is a list of one element. A hash has {@code field=value}, and a sorted set
+ *     its members, which sort as their scores do. No list is empty.
+ */
+record RedisModel(TreeMap<String, List<String>> keys) {
+  RedisModel() {
+    this(new TreeMap<>());
+  }
+
+  RedisModel copy() {
+    return new RedisModel(new TreeMap<>(keys));
+  }
+
+  List<String> elements(String key) {
+    return keys.getOrDefault(key, List.of());
+  }
+
+  /** Returns the new size. */
+  int store(String key, List<String> elements) {
+    if (elements.isEmpty()) {
+      keys.remove(key);
+    } else {
+      keys.put(key, List.copyOf(elements));
+    }
+    return elements.size();
+  }
+
+  @Nullable String get(String key) {
+    return keys.containsKey(key) ? elements(key).getFirst() : null;
+  }
+
+  String set(String key, String value) {
+    store(key, List.of(value));
+    return "OK";
+  }
+
+  long increment(String key, long by) {
+    long sum = Long.parseLong(Objects.requireNonNullElse(get(key), "0")) + by;
+    set(key, String.valueOf(sum));
+    return sum;
+  }
+
+  int delete(String key) {
+    return keys.remove(key) == null ? 0 : 1;
+  }
+
+  String rename(String from, String to) {
+    List<String> elements = keys.remove(from);
+    if (elements == null) {
+      return "-ERR no such key";
+    }
+    store(to, elements);
+    return "OK";
+  }
+
+  int push(String key, List<String> more) {
+    return store(key, Stream.concat(elements(key).stream(), more.stream()).toList());
+  }
+
+  /** Removes and returns the first elements of a list or a sorted set. */
+  List<String> take(String key, int count) {
+    List<String> all = elements(key);
+    int taken = Math.min(count, all.size());
+    store(key, all.subList(taken, all.size()));
+    return all.subList(0, taken);
+  }
+
+  @Nullable String pop(String key) {
+    return keys.containsKey(key) ? take(key, 1).getFirst() : null;
+  }
+
+  String replace(String key, int index, String element) {
+    List<String> all = new ArrayList<>(elements(key));
+    if (index >= all.size()) {
+      return all.isEmpty() ? "-ERR no such key" : "-ERR index out of range";
+    }
+    all.set(index, element);
+    store(key, all);
+    return "OK";
+  }
+
+  /** Returns how many are new. */
+  int addSorted(String key, List<String> members) {
+    TreeSet<String> all = new TreeSet<>(elements(key));
+    int before = all.size();
+    all.addAll(members);
+    return store(key, List.copyOf(all)) - before;
+  }
+
+  @Nullable String field(String key, String name) {
+    for (String entry : elements(key)) {
+      if (entry.startsWith(name + "=")) {
+        return entry.substring(name.length() + 1);
+      }
+    }
+    return null;
+  }
+
+  int removeField(String key, String name) {
+    List<String> all = elements(key);
+    return all.size() - store(key, all.stream().filter(it -> !it.startsWith(name + "=")).toList());
+  }
+
+  /** Returns 1 if the field is new. */
+  int putField(String key, String name, String value) {
+    int removed = removeField(key, name);
+    return addSorted(key, List.of(name + "=" + value)) - removed;
+  }
+}

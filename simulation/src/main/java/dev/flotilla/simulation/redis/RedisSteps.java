@@ -1,0 +1,286 @@
+package dev.flotilla.simulation.redis;
+
+import dev.flotilla.simulation.redis.RedisStep.Kind;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Draws steps on the keys of a {@link Shelf}. No value is written twice. */
+final class RedisSteps {
+  /** So many that they do not fit into a hash's root. */
+  private static final int FIELDS = 28;
+
+  // The scripts declare no keys, so their lanes know nothing of each other.
+  private static final String COPY =
+      "local^seen=redis.call('GET',ARGV[1])^redis.call('SET',ARGV[2],ARGV[3])^return^seen";
+  private static final String FILE =
+      "local^e=redis.call('LPOP',ARGV[1])^if^e^then^redis.call('HSET',ARGV[2],ARGV[3],e)^end^"
+          + "return^e";
+  private static final String LOOK =
+      "return^{redis.call('GET',ARGV[1]),redis.call('GET',ARGV[2]),redis.call('LLEN',ARGV[3])}";
+
+  private final SplittableRandom random;
+  private int values = 100_000;
+
+  RedisSteps(SplittableRandom random) {
+    this.random = random;
+  }
+
+  private String value() {
+    return "v" + ++values;
+  }
+
+  private String element() {
+    return "~" + value();
+  }
+
+  private List<String> elements(int count) {
+    return Stream.generate(this::element).limit(count).toList();
+  }
+
+  String pick(List<String> keys) {
+    return keys.get(random.nextInt(keys.size()));
+  }
+
+  private String field() {
+    return "f" + random.nextInt(FIELDS);
+  }
+
+  /** Gives each collection several pages. */
+  RedisStep fill(Shelf shelf) {
+    return multi(
+        List.of(
+            push(shelf.lists.getFirst(), 12),
+            addMembers(shelf, 8),
+            putFields(shelf, 0, FIELDS - 4)));
+  }
+
+  /** A list that soon expires with its parts. No other step looks at it. */
+  List<String> expiringList(Shelf shelf) {
+    return List.of(
+        "MULTI",
+        push(shelf.expiring, 7).lines().getFirst(),
+        "PEXPIRE " + shelf.expiring + " " + (1 + random.nextInt(300)),
+        "EXEC");
+  }
+
+  RedisStep draw(Shelf shelf) {
+    return switch (random.nextInt(12)) {
+      case 0, 1 ->
+          multi(Stream.generate(() -> command(shelf)).limit(random.nextInt(2, 5)).toList());
+      case 2, 3 -> script(shelf);
+      case 4 -> blockingPop(shelf.lists.getLast());
+      default -> command(shelf);
+    };
+  }
+
+  /** One whose time runs out has found the list empty at some instant. */
+  private static RedisStep blockingPop(String list) {
+    return write(
+        "BLPOP " + list + " 0.1",
+        model -> model.elements(list).isEmpty() ? null : Arrays.asList(list, model.pop(list)));
+  }
+
+  static RedisStep multi(List<RedisStep> commands) {
+    List<String> lines = new ArrayList<>(List.of("MULTI"));
+    commands.forEach(command -> lines.addAll(command.lines()));
+    lines.add("EXEC");
+    boolean writes = commands.stream().anyMatch(command -> command.kind() == Kind.WRITE);
+    return new RedisStep(
+        writes ? Kind.WRITE : Kind.READ,
+        lines,
+        model -> {
+          List<String> replies = new ArrayList<>();
+          commands.forEach(command -> replies.add(String.valueOf(command.effect().apply(model))));
+          return replies;
+        },
+        List.of());
+  }
+
+  private RedisStep script(Shelf shelf) {
+    String one = pick(shelf.strings);
+    String other = pick(shelf.strings);
+    String list = pick(shelf.lists);
+    String value = value();
+    String field = field();
+    return switch (random.nextInt(3)) {
+      case 0 ->
+          write(
+              String.join(" ", "EVAL", COPY, "0", one, other, value),
+              model -> {
+                String seen = model.get(one);
+                model.set(other, value);
+                return seen;
+              },
+              other);
+      case 1 ->
+          write(
+              String.join(" ", "EVAL", FILE, "0", list, shelf.hash, field),
+              model -> {
+                String element = model.pop(list);
+                if (element != null) {
+                  model.putField(shelf.hash, field, element);
+                }
+                return element;
+              });
+      default ->
+          new RedisStep(
+              Kind.READ,
+              List.of(String.join(" ", "EVAL", LOOK, "0", one, other, list)),
+              model -> Arrays.asList(model.get(one), model.get(other), model.elements(list).size()),
+              List.of());
+    };
+  }
+
+  private RedisStep command(Shelf shelf) {
+    return switch (random.nextInt(8)) {
+      case 0, 1, 2, 3 -> onStrings(shelf);
+      case 4, 5 -> onLists(shelf);
+      case 6 -> onHash(shelf);
+      default -> onSortedSet(shelf);
+    };
+  }
+
+  private RedisStep get(String key) {
+    return read("GET " + key, model -> model.get(key), List.of(key));
+  }
+
+  RedisStep set(String key) {
+    String value = value();
+    return write("SET " + key + " " + value, model -> model.set(key, value), key);
+  }
+
+  private RedisStep onStrings(Shelf shelf) {
+    String one = pick(shelf.strings);
+    String other = pick(shelf.strings);
+    String value = value();
+    int amount = 1 + random.nextInt(1_000);
+    return switch (random.nextInt(9)) {
+      case 0 -> get(one);
+      case 1, 2 ->
+          read(
+              "MGET " + String.join(" ", shelf.strings),
+              model -> shelf.strings.stream().map(model::get).toList(),
+              shelf.strings);
+      case 3, 4 -> set(one);
+      case 5 ->
+          write(
+              String.join(" ", "MSET", one, value, other, value),
+              model -> {
+                model.set(one, value);
+                return model.set(other, value);
+              },
+              one,
+              other);
+      case 6 -> write("DEL " + one, model -> model.delete(one));
+      default ->
+          write(
+              "INCRBY " + shelf.counter + " " + amount,
+              model -> model.increment(shelf.counter, amount),
+              shelf.counter);
+    };
+  }
+
+  private RedisStep push(String list, int count) {
+    List<String> more = elements(count);
+    return write("RPUSH " + list + " " + String.join(" ", more), it -> it.push(list, more), list);
+  }
+
+  private RedisStep onLists(Shelf shelf) {
+    String list = pick(shelf.lists);
+    String other = pick(shelf.lists);
+    String element = element();
+    int number = 1 + random.nextInt(8);
+    return switch (random.nextInt(12)) {
+      case 0, 1, 2 -> push(list, number);
+      case 3, 4 ->
+          write(
+              "LPOP " + list + " " + number,
+              model -> model.elements(list).isEmpty() ? null : model.take(list, number));
+      case 5 ->
+          write(
+              String.join(" ", "LMOVE", list, other, "LEFT RIGHT"),
+              model -> {
+                String moved = model.pop(list);
+                if (moved != null) {
+                  model.push(other, List.of(moved));
+                }
+                return moved;
+              });
+      case 6, 7 ->
+          write(
+              "LSET " + list + " " + number + " " + element,
+              model -> model.replace(list, number, element));
+      case 8 -> write("RENAME " + list + " " + other, model -> model.rename(list, other));
+      case 9 -> write("DEL " + list, model -> model.delete(list));
+      default -> read("LRANGE " + list + " 0 -1", model -> model.elements(list), List.of(list));
+    };
+  }
+
+  private RedisStep putFields(Shelf shelf, int first, int count) {
+    List<String> values = elements(count);
+    StringBuilder line = new StringBuilder("HSET " + shelf.hash);
+    for (int i = 0; i < count; i++) {
+      line.append(" f").append(first + i).append(' ').append(values.get(i));
+    }
+    return write(
+        line.toString(),
+        model ->
+            IntStream.range(0, count)
+                .map(i -> model.putField(shelf.hash, "f" + (first + i), values.get(i)))
+                .sum(),
+        shelf.hash);
+  }
+
+  private RedisStep onHash(Shelf shelf) {
+    String key = shelf.hash;
+    String one = field();
+    String other = field();
+    return switch (random.nextInt(3)) {
+      case 0 -> putFields(shelf, random.nextInt(FIELDS - 2), 1 + random.nextInt(3));
+      case 1 -> write("HDEL " + key + " " + one, model -> model.removeField(key, one));
+      default ->
+          read(
+              String.join(" ", "HMGET", key, one, other),
+              model -> Arrays.asList(model.field(key, one), model.field(key, other)),
+              List.of(key));
+    };
+  }
+
+  private RedisStep addMembers(Shelf shelf, int count) {
+    List<String> members = new ArrayList<>();
+    StringBuilder line = new StringBuilder("ZADD " + shelf.sortedSet);
+    for (int i = 0; i < count; i++) {
+      int score = random.nextInt(100, 1_000);
+      members.add("~" + score + value());
+      line.append(' ').append(score).append(' ').append(members.getLast());
+    }
+    return write(line.toString(), it -> it.addSorted(shelf.sortedSet, members), shelf.sortedSet);
+  }
+
+  private RedisStep onSortedSet(Shelf shelf) {
+    String key = shelf.sortedSet;
+    int count = 1 + random.nextInt(4);
+    return switch (random.nextInt(3)) {
+      case 0 -> addMembers(shelf, count);
+      case 1 ->
+          write("ZREMRANGEBYRANK " + key + " 0 " + (count - 1), it -> it.take(key, count).size());
+      default -> read("ZRANGE " + key + " 0 -1", model -> model.elements(key), List.of(key));
+    };
+  }
+
+  private static RedisStep read(
+      String line, Function<RedisModel, @Nullable Object> reply, List<String> keys) {
+    return new RedisStep(Kind.PLAIN_READ, List.of(line), reply, keys);
+  }
+
+  private static RedisStep write(
+      String line, Function<RedisModel, @Nullable Object> effect, String... certainlyWritten) {
+    return new RedisStep(Kind.WRITE, List.of(line), effect, List.of(certainlyWritten));
+  }
+}

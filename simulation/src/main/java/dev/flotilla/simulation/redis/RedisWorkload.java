@@ -1,0 +1,218 @@
+package dev.flotilla.simulation.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.redis.engine.RedisKeys;
+import dev.flotilla.simulation.check.StateAudits;
+import dev.flotilla.simulation.redis.Shelf.Sent;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.World;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Sends pipelines, MULTIs and scripts through all balancers, and checks what becomes of them. */
+public final class RedisWorkload {
+  /** A hash keeps half of this in its root. */
+  public static final int MAX_VALUE_BYTES = 16 << 10;
+
+  /** Clients do not wait for each other, or a few faults would end the load. */
+  private static final int MAX_CONNECTIONS = 40;
+
+  private static final int MAX_PIPELINE = 4;
+
+  private final World world;
+  private final SplittableRandom random;
+  private final RedisSteps steps;
+  private final List<SimulatedPort> ports = new ArrayList<>();
+  private final List<Shelf> shelves = new ArrayList<>();
+  private int connections;
+
+  public RedisWorkload(World world, SplittableRandom random) {
+    this.world = world;
+    this.random = random;
+    this.steps = new RedisSteps(random.split());
+  }
+
+  /** Opens a connection, and sends it a pipeline or a WATCH with its MULTI. */
+  public void begin() {
+    followRestarts();
+    if (connections == MAX_CONNECTIONS) {
+      return;
+    }
+    SimulatedPort.Link link = ports.get(random.nextInt(ports.size())).connect();
+    if (shelves.isEmpty() || shelves.getLast().isFull()) {
+      shelves.add(new Shelf(shelves.size()));
+      send(link, shelves.getLast(), List.of(steps.fill(shelves.getLast())));
+      return;
+    }
+    Shelf shelf = shelves.getLast();
+    int kind = random.nextInt(20);
+    if (kind == 0) {
+      exchange(link, steps.expiringList(shelf), _ -> {});
+    } else if (kind < 4) {
+      watchAndWrite(link, shelf);
+    } else {
+      int length = kind < 12 ? 1 : 2 + random.nextInt(MAX_PIPELINE - 1);
+      send(link, shelf, Stream.generate(() -> steps.draw(shelf)).limit(length).toList());
+    }
+  }
+
+  private void followRestarts() {
+    for (int i = 0; i < world.balancers().size(); i++) {
+      RouterProcess process = world.balancers().get(i).process();
+      if (i < ports.size() && ports.get(i).process.hasEnded()) {
+        ports.remove(i).breakLinks();
+      } else if (i < ports.size()) {
+        continue;
+      }
+      ports.add(i, new SimulatedPort(world, process, MAX_VALUE_BYTES, random.split()));
+    }
+  }
+
+  private void exchange(SimulatedPort.Link link, List<String> lines, Consumer<List<String>> done) {
+    connections++;
+    link.send(
+        lines,
+        replies -> {
+          connections--;
+          List<String> texts = replies.stream().map(RedisText::of).toList();
+          world.trace().event(0, "redis", lines.size(), replies.size(), texts.hashCode());
+          done.accept(texts);
+        });
+  }
+
+  private void send(SimulatedPort.Link link, Shelf shelf, List<RedisStep> pipeline) {
+    List<Sent> sent = new ArrayList<>();
+    pipeline.forEach(step -> sent.add(shelf.add(step, world.timeline().nowNanos(), sent)));
+    List<String> lines = pipeline.stream().flatMap(step -> step.lines().stream()).toList();
+    exchange(
+        link,
+        lines,
+        replies -> {
+          int end = 0;
+          for (Sent step : sent) {
+            end += step.step.lines().size();
+            if (end <= replies.size()) {
+              answered(step, replies.get(end - 1));
+            }
+          }
+        });
+  }
+
+  private void answered(Sent step, String reply) {
+    if (reply.startsWith("-TIMEOUT")) {
+      world.marks().hit(Mark.REDIS_TIMEOUT);
+    } else if (reply.startsWith("-TRYAGAIN") || reply.startsWith("-OOM")) {
+      world.marks().hit(Mark.REDIS_REFUSED);
+      step.refused = true;
+    } else {
+      step.reply = reply;
+      step.endedNanos = world.timeline().nowNanos();
+    }
+  }
+
+  /** If the EXEC succeeds, the watched key must still have had the value that was read. */
+  private void watchAndWrite(SimulatedPort.Link link, Shelf shelf) {
+    String watched = steps.pick(shelf.strings);
+    RedisStep write = RedisSteps.multi(List.of(steps.set(steps.pick(shelf.strings))));
+    exchange(
+        link,
+        List.of("WATCH " + watched, "GET " + watched),
+        read -> {
+          if (read.size() < 2
+              || read.stream().anyMatch(it -> it.startsWith("-"))
+              || shelf.isFull()) {
+            return;
+          }
+          RedisStep exec =
+              new RedisStep(
+                  RedisStep.Kind.WRITE,
+                  write.lines(),
+                  model ->
+                      read.getLast().equals(String.valueOf(model.get(watched)))
+                          ? write.effect().apply(model)
+                          : "the watched key " + watched + " is no longer " + read.getLast(),
+                  List.of());
+          Sent sent = shelf.add(exec, world.timeline().nowNanos(), List.of());
+          exchange(
+              link,
+              exec.lines(),
+              replies -> {
+                if (replies.size() < exec.lines().size()) {
+                  return;
+                }
+                if (replies.getLast().equals("null")) {
+                  world.marks().hit(Mark.REDIS_WATCH_BROKEN);
+                  sent.refused = true;
+                } else {
+                  answered(sent, replies.getLast());
+                }
+              });
+        });
+  }
+
+  /** Whether every command has its reply or has lost its connection, and has left its lane. */
+  public boolean isIdle() {
+    followRestarts();
+    return connections == 0 && ports.stream().allMatch(SimulatedPort::isIdle);
+  }
+
+  /** Call it when all groups have leaders and no locks. */
+  public void checkAtEnd() {
+    List<StateMachine> leaders = new ArrayList<>();
+    for (int group : world.groups()) {
+      Host leader = world.isKeyspace(group) ? null : world.leader(group);
+      StateMachine machine = leader == null ? null : leader.stateMachine(group);
+      if (machine != null) {
+        leaders.add(machine);
+      }
+    }
+    long now = world.timeline().nowNanos();
+    SlotTable first = world.topology().slots();
+    SlotTable last = world.balancers().getFirst().router().slots();
+    for (String key : check(leaders, "at the end", now, now)) {
+      int slot = Slots.of(RedisKeys.of(0, ByteString.copyFromUtf8(key)));
+      world.marks().hitIf(first.groupOf(slot) != last.groupOf(slot), Mark.PARTS_IN_MOVED_SLOT);
+    }
+  }
+
+  /** The groups were restored from a cut that was taken between the two times. */
+  public void checkRestored(Collection<StateMachine> groups, long beganNanos, long endedNanos) {
+    List<String> withParts =
+        check(groups, "restored from the cut that began at " + beganNanos, beganNanos, endedNanos);
+    world.marks().hitIf(!withParts.isEmpty(), Mark.PARTS_RESTORED);
+  }
+
+  /** Adds the stored contents to the histories, and returns the keys that have parts. */
+  private List<String> check(
+      Collection<StateMachine> groups, String where, long beganNanos, long endedNanos) {
+    groups.forEach(group -> StateAudits.requireSound(group, where));
+    StoredTrees stored = new StoredTrees(groups, where);
+    List<String> withParts = new ArrayList<>();
+    for (Shelf shelf : shelves) {
+      stored.checkParts(shelf.expiring);
+      RedisModel contents = new RedisModel();
+      for (String key : shelf.keys()) {
+        if (stored.checkParts(key) > 0) {
+          withParts.add(key);
+        }
+        contents.store(key, stored.elements(key));
+      }
+      shelf.found(where, contents, beganNanos, endedNanos);
+    }
+    return withParts;
+  }
+
+  /** Returns the number of steps. */
+  public int checkHistory() {
+    return shelves.stream().mapToInt(Shelf::checkHistory).sum();
+  }
+}

@@ -1,0 +1,197 @@
+package dev.flotilla.simulation.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.DirectFeeds;
+import dev.flotilla.client.history.KeyWatches;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Router;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.RedisCommands;
+import dev.flotilla.redis.engine.EngineEnvironment;
+import dev.flotilla.redis.engine.EngineEvents;
+import dev.flotilla.redis.engine.KeyRights;
+import dev.flotilla.redis.engine.RedisEngine;
+import dev.flotilla.redis.engine.RedisSession;
+import dev.flotilla.redis.engine.SessionPeer;
+import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The Redis engine of one process of a balancer, with connections that need no bytes. */
+final class SimulatedPort {
+  private static final int MAX_SCRIPT_NANOS = 2_000_000;
+
+  final RouterProcess process;
+  private final World world;
+  private final RedisEngine engine;
+  private final List<Link> waiting = new ArrayList<>();
+
+  SimulatedPort(World world, RouterProcess process, int maxValueBytes, SplittableRandom random) {
+    this.world = world;
+    this.process = process;
+    long skewMillis = random.nextInt(-20, 20);
+    Router router = process.router();
+    TaskLoop loop = new TaskLoop(process, process.environment());
+    KeyWatches watches =
+        new KeyWatches(
+            router,
+            router,
+            new DirectFeeds(router, loop, CallOptions.DEFAULT),
+            loop,
+            CallOptions.DEFAULT);
+    EngineEnvironment environment =
+        new EngineEnvironment(
+            process.environment(),
+            () -> HostClock.wallMillisAt(world.timeline().nowNanos()) + skewMillis,
+            process,
+            task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task),
+            watches::watch);
+    this.engine =
+        new RedisEngine(
+            new ImpatientRouter(router, random.split(), 5 * random.nextInt(3)),
+            RedisCommands.builder().build(),
+            environment,
+            maxValueBytes,
+            new Hits());
+  }
+
+  Link connect() {
+    return new Link();
+  }
+
+  /** Tells the clients of a process that has ended that their connections are broken. */
+  void breakLinks() {
+    List.copyOf(waiting).forEach(Link::finish);
+  }
+
+  boolean isIdle() {
+    return engine.isIdle();
+  }
+
+  /** One connection, with one pipeline at a time. */
+  final class Link implements SessionPeer {
+    private final RedisSession session = engine.open(this);
+    private List<Reply> replies = new ArrayList<>();
+    private Consumer<List<Reply>> done = _ -> {};
+
+    /**
+     * @param onReplies gets fewer replies than there are lines if the connection breaks
+     */
+    void send(List<String> lines, Consumer<List<Reply>> onReplies) {
+      replies = new ArrayList<>();
+      done = onReplies;
+      if (process.hasEnded()) {
+        finish();
+        return;
+      }
+      waiting.add(this);
+      process.execute(() -> {
+        lines.forEach(line -> session.submit(RedisText.command(line)));
+        session.flush();
+      });
+    }
+
+    private void finish() {
+      waiting.remove(this);
+      // An event of its own, because the engine would swallow a violation.
+      world.timeline().after(0, () -> done.accept(replies));
+    }
+
+    @Override
+    public void reply(Reply reply) {
+      replies.add(reply);
+    }
+
+    @Override
+    public void flush() {
+      if (session.unanswered() == 0) {
+        finish();
+      }
+    }
+
+    @Override
+    public @Nullable Reply admit(List<ByteString> command) {
+      return null;
+    }
+
+    @Override
+    public RespVersion version() {
+      return RespVersion.RESP2;
+    }
+
+    @Override
+    public boolean beginWaiting() {
+      world.marks().hit(Mark.REDIS_POP_WAITED);
+      return true;
+    }
+
+    @Override
+    public void endWaiting() {}
+
+    @Override
+    public boolean mayRead(KeyInterval keys) {
+      return true;
+    }
+
+    @Override
+    public void denied(ByteString key, boolean write) {}
+
+    @Override
+    public void push(Reply reply) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public long unreadBytes() {
+      return 0;
+    }
+
+    @Override
+    public void disconnect(Subscriber.Fault fault) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public KeyRights rights() {
+      return KeyRights.ALL;
+    }
+
+    @Override
+    public boolean isLocal(List<ByteString> command) {
+      return false;
+    }
+
+    @Override
+    public CompletableFuture<Reply> runLocal(List<ByteString> command) {
+      throw new UnsupportedOperationException();
+    }
+  }
+
+  private final class Hits implements EngineEvents {
+    @Override
+    public void conflict() {
+      world.marks().hit(Mark.REDIS_CONFLICT);
+    }
+
+    @Override
+    public void yielded() {
+      world.marks().hit(Mark.REDIS_YIELDED_TO_CLAIM);
+    }
+
+    @Override
+    public void batchSplit() {
+      world.marks().hit(Mark.REDIS_BATCH_SPLIT);
+    }
+  }
+}

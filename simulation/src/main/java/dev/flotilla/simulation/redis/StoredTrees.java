@@ -1,0 +1,183 @@
+package dev.flotilla.simulation.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Read;
+import dev.flotilla.proto.kv.v1.Snapshot;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.redis.engine.RedisKeys;
+import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.tree.TreeCopy;
+import dev.flotilla.redis.tree.TreeHash;
+import dev.flotilla.redis.tree.TreeList;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Violation;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads keys and their pages straight from state machines that have no locks, and checks that each
+ * key has exactly the parts that its root leads to.
+ */
+final class StoredTrees implements KeyView {
+  /** The parts of the simulation's collections have lower numbers. */
+  private static final int PART_NUMBERS = 200;
+
+  private final Collection<StateMachine> groups;
+  private final String where;
+  private final Map<ByteString, CommandResult> read = new HashMap<>();
+
+  /** The parts of the last key that was copied. */
+  private final Set<Long> reached = new TreeSet<>();
+
+  StoredTrees(Collection<StateMachine> groups, String where) {
+    this.groups = groups;
+    this.where = where;
+  }
+
+  /** Returns how many parts it has. */
+  int checkParts(String name) {
+    ByteString key = ByteString.copyFromUtf8(name);
+    reached.clear();
+    TreeCopy.copy(this, key, this, key);
+    Set<Long> stored = new TreeSet<>();
+    read(key).getPartsList().stream()
+        .filter(StoredPart::hasContent)
+        .forEach(part -> stored.add(part.getNumber()));
+    if (!stored.equals(reached)) {
+      throw new Violation(
+          "no part outlives its key",
+          "%s: %s has the parts %s, but uses %s".formatted(where, name, stored, reached));
+    }
+    return stored.size();
+  }
+
+  /** In the form of a {@link RedisModel}. */
+  List<String> elements(String name) {
+    ByteString key = ByteString.copyFromUtf8(name);
+    Item item = get(key);
+    if (item == null) {
+      return List.of();
+    }
+    return switch (item.type()) {
+      case LIST ->
+          TreeList.open(this, key).range(0, Long.MAX_VALUE).stream().map(RedisText::of).toList();
+      case HASH ->
+          TreeHash.open(this, key).range(0, Long.MAX_VALUE).stream()
+              .map(field -> field.name().toStringUtf8() + "=" + RedisText.of(field.value()))
+              .sorted()
+              .toList();
+      case ZSET ->
+          TreeZSet.open(this, key).range(0, Long.MAX_VALUE).stream()
+              .map(scored -> RedisText.of(scored.member()))
+              .toList();
+      default -> List.of(RedisText.of(item.value()));
+    };
+  }
+
+  private CommandResult read(ByteString key) {
+    return read.computeIfAbsent(key, this::askOwner);
+  }
+
+  private CommandResult askOwner(ByteString key) {
+    Read.Builder op = Read.newBuilder().setKey(RedisKeys.of(0, key)).setAnyType(true);
+    for (int number = 1; number <= PART_NUMBERS; number++) {
+      op.addParts(number);
+    }
+    Part.Builder part = Part.newBuilder().addOps(Command.newBuilder().setRead(op));
+    Query query =
+        Query.newBuilder().setSnapshot(Snapshot.newBuilder().setPart(part).setLoose(true)).build();
+    for (StateMachine group : groups) {
+      QueryResult answer =
+          Protobufs.parse(QueryResult.parser(), group.queryOwn(query.toByteArray(), 0));
+      if (answer.getStatus() == Status.STATUS_OK) {
+        return answer.getEvaluated().getResults(0);
+      }
+    }
+    throw new Violation("every key can be read", where + ": " + key.toStringUtf8());
+  }
+
+  @Override
+  public @Nullable Item get(ByteString key) {
+    CommandResult result = read(key);
+    return result.getStatus() == Status.STATUS_OK
+        ? new Item(RedisKeys.type(result.getType()), result.getValue(), 0)
+        : null;
+  }
+
+  @Override
+  public ByteString part(ByteString key, long number) {
+    return read(key).getParts((int) number - 1).getContent();
+  }
+
+  @Override
+  public ByteString part(ByteString key, long number, long stamp) {
+    ByteString part = part(key, number);
+    if (!PageCache.hasStamp(part, stamp)) {
+      throw new Violation(
+          "no page is lost",
+          "%s: part %d of %s is %s"
+              .formatted(where, number, key.toStringUtf8(), part.isEmpty() ? "absent" : "another"));
+    }
+    return part;
+  }
+
+  @Override
+  public void prefetchPart(ByteString key, long number) {}
+
+  @Override
+  public void prefetchPart(ByteString key, long number, long stamp) {}
+
+  @Override
+  public void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis) {}
+
+  @Override
+  public void putPart(ByteString key, long number, ByteString before, ByteString after) {
+    reached.add(number);
+  }
+
+  @Override
+  public void update(ByteString key, KeyType type, ByteString value) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void expire(ByteString key, long expiresAtMillis) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public boolean delete(ByteString key) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void deletePart(ByteString key, long number) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public long newStamp() {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public long now() {
+    throw new UnsupportedOperationException();
+  }
+}

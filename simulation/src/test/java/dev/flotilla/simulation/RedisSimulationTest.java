@@ -1,0 +1,65 @@
+package dev.flotilla.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Redis's commands through two balancers, while leaders and balancers die and slots move. */
+@Tag("slow")
+class RedisSimulationTest {
+  /** At least one of each kind of run. */
+  private static final int SEEDS = Math.max(4, SimulationTest.SEEDS / 15);
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  @Test
+  void everythingHoldsOverManySeeds() {
+    assertThat(SimulationTest.run(Profile.REDIS, SEEDS).hits())
+        .containsKeys(Mark.TXN_DECIDED, Mark.REDIS_CONFLICT, Mark.PARTS_IN_MOVED_SLOT);
+  }
+
+  @Test
+  void everyRarePathIsReached() {
+    List<RunResult> results =
+        Stream.of(1, 2)
+            .flatMap(seed ->
+                Stream.of(
+                    ContendedRuns.busy(seed),
+                    ContendedRuns.lateSteps(seed),
+                    ContendedRuns.moves(seed),
+                    ContendedRuns.absentParticipant(seed),
+                    ContendedRuns.cuts(seed)))
+            .map(ContendedRuns::ofRedis)
+            .toList()
+            .parallelStream()
+            .map(Simulation::run)
+            .toList();
+    Marks marks = new Marks();
+    for (RunResult result : results) {
+      assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.REDIS)).isTrue();
+      marks.addAll(result.marks());
+    }
+    assertThat(marks.hits().keySet())
+        .containsAll(Stream.of(Mark.values()).filter(Mark::isOfRedis).toList());
+  }
+
+  @Test
+  void theSameSeedGivesTheSameRun() {
+    Scenario scenario = ContendedRuns.ofRedis(ContendedRuns.busy(1));
+    assertThat(Simulation.run(scenario).traceHash())
+        .isEqualTo(Simulation.run(scenario).traceHash());
+  }
+}

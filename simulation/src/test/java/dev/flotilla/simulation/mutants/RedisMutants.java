@@ -1,0 +1,62 @@
+package dev.flotilla.simulation.mutants;
+
+import java.util.List;
+
+/** The batches of the Redis port, and the parts of its collections. */
+final class RedisMutants {
+  private RedisMutants() {}
+
+  static List<Mutant> all() {
+    return List.of(
+        of("redis-reads-unchecked", Focus.BUSY_REDIS, "a key that is only read is not checked")
+            .edit(
+                "CommitPlan",
+                "return condition == null ? null",
+                "return condition == null || version == null ? null"),
+        of("redis-loose-snapshot", Focus.BUSY_REDIS, "MGET reads its groups at different instants")
+            .edit(
+                "LaneBatch",
+                "snapshot ? KvRequest.Txn.ordered(ops, claim)",
+                "snapshot ? KvRequest.Txn.looseRead(ops, claim)"),
+        of("redis-pipeline-unordered", Focus.BUSY_REDIS, "a pipeline is spread over lanes")
+            .edit("Lanes", "Lane lane = job.session.seat.join(null);", "Lane lane = null;"),
+        of("redis-watch-ignored", Focus.BUSY_REDIS, "EXEC misses a change since its WATCH")
+            .edit("JobContext", "key.changeRevision != entry.getValue()", "false"),
+        of("redis-stale-page", Focus.BUSY_REDIS, "the cache ignores the stamp of a page")
+            .edit("PageCache", "part != null && hasStamp(part, stamp) ? part : null", "part"),
+        of("redis-unknown-repeated", Focus.LATE_REDIS, "a batch in doubt runs again")
+            .edit("LaneBatch", "if (failed.outcome().isUnknown()) {", "if (jobs.isEmpty()) {"),
+        of("redis-empty-page-kept", Focus.BUSY_REDIS, "a page that has left its tree stays stored")
+            .edit(
+                "CommitPlan",
+                "!version.partsDropped() || !edit.after().isEmpty()",
+                "!edit.after().isEmpty()"),
+        of("parts-outlive-their-key", Focus.BUSY_REDIS, "a deleted key leaves its parts behind")
+            .edit("PartStore", "records.replace(KeyCodec.garbage(slot, id), null, dueNow(0));", ""),
+        of("parts-lost-in-move", Focus.MOVING_REDIS, "the new owner of a slot lacks its parts")
+            .edit(
+                "MoveExecutor",
+                "state.acquire(",
+                """
+                var none = new dev.flotilla.kv.record.DataRecord.PartsId(0, 0);
+                for (int slot : incoming.slots().stream().toArray()) {
+                  List<byte[]> parts = new java.util.ArrayList<>();
+                  state.scanArea(
+                      KeyCodec.part(slot, none, 0),
+                      KeyCodec.garbage(slot, none),
+                      (key, value) -> parts.add(key));
+                  parts.forEach(key -> replace(key, state.get(key), null));
+                }
+                state.acquire(
+                """),
+        of("parts-lost-in-restore", Focus.CUT_REDIS, "a restore leaves out the parts")
+            .edit(
+                "KvRestore",
+                "RecordValue value = kind.restore(",
+                "if (kind == RecordKind.PART) { return; } RecordValue value = kind.restore("));
+  }
+
+  private static Mutant of(String name, Focus focus, String what) {
+    return Mutant.of(name, "the Redis port", what).in(focus).within(10);
+  }
+}
