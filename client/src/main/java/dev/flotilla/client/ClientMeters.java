@@ -22,6 +22,8 @@ import java.util.concurrent.TimeUnit;
  * path.
  */
 final class ClientMeters implements RouterEvents {
+  private static final String TASK_FAILURES = "flotilla.client.task.failures";
+
   private final Map<Op, Map<OutcomeCode, Timer>> requests = new HashMap<>();
   private final Map<RetryReason, Counter> retries = new EnumMap<>(RetryReason.class);
 
@@ -47,8 +49,15 @@ final class ClientMeters implements RouterEvents {
               .tag("reason", reason.text())
               .register(registry));
     }
+    // Micrometer warns when a second client of the process registers it again.
+    if (registry.find(TASK_FAILURES).functionCounter() == null) {
+      countTaskFailures(registry);
+    }
+  }
+
+  private static void countTaskFailures(MeterRegistry registry) {
     FunctionCounter.builder(
-            "flotilla.client.task.failures",
+            TASK_FAILURES,
             Tasks.PROCESS,
             tasks -> tasks.failures().values().stream().mapToLong(Long::longValue).sum())
         .description("Failed runs of background tasks, such as the renewal of a lease.")
