@@ -23,6 +23,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -122,6 +123,11 @@ public final class ClientOptions {
   /** TLS for a gRPC port of the balancer; null = use the system's trust store. */
   public @Nullable SslContext grpcContext() {
     return tls.grpcContext(balancer().certificates());
+  }
+
+  /** TLS for the Redis port; null = use the system's trust store. */
+  public @Nullable SSLContext sslContext() {
+    return tls.context(balancer().certificates());
   }
 
   public @Nullable String token() {

@@ -1,12 +1,16 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.migration.CopyOptions;
 import dev.flotilla.launcher.migration.EtcdImport;
+import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import io.netty.handler.ssl.SslContext;
@@ -25,7 +29,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Imports the output of flotilla export, or copies keys from etcd.",
+      "Imports the output of flotilla export, or copies keys from etcd or Redis.",
       "",
       "From an export: restores each key's value, revision and remaining TTL, and skips expired",
       "keys. Repeating an import is safe; existing keys then get newer revisions. An incomplete",
@@ -34,13 +38,19 @@ import picocli.CommandLine.Parameters;
       "",
       "With --etcd: copies all keys, then replicates changes while clients migrate. Ctrl-C",
       "copies the last changes and exits. Keys with a lease are skipped; their owners recreate",
-      "them. This cluster's revision is raised above the source's, and its history is compacted."
+      "them. This cluster's revision is raised above the source's, and its history is compacted.",
+      "",
+      "With --redis: copies all keys with their expiry, then copies again those that keyspace",
+      "notifications name. Stop the writers and press Ctrl-C: it compares both sides, and names",
+      "each key that it could not copy. Then its exit code is 1. It only reads the source."
     },
     footer = {
       "  flotilla import all.jsonl",
       "  zcat users.jsonl.gz | flotilla import --if-absent",
       "  flotilla import --etcd http://10.0.0.5:2379",
-      "  flotilla import --etcd http://10.0.0.5:2379 --prefix config/ --once"
+      "  flotilla import --etcd http://10.0.0.5:2379 --prefix config/ --once",
+      "  flotilla import --redis redis://10.0.0.5:6379",
+      "  flotilla import --redis rediss://ann@10.0.0.5/2 --redis-password-file secret --once"
     })
 public final class ImportCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
@@ -57,6 +67,10 @@ public final class ImportCommand implements Callable<Integer> {
   @Option(names = "--partial", description = "Accepts a part of an export, and empty input.")
   private boolean partial;
 
+  @Mixin private CopyOptions copy = new CopyOptions();
+
+  @Mixin private RedisImport redis = new RedisImport();
+
   @ArgGroup(exclusive = false, heading = "%nCopying an etcd:%n")
   private @Nullable EtcdImport etcd;
 
@@ -68,6 +82,12 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (redis.isGiven()) {
+      return copyRedis();
+    }
+    if (etcd == null && copy.isGiven()) {
+      throw CommandFailure.usage("--to, --prefix, --once and --prune need --etcd or --redis.", "");
+    }
     return etcd == null ? readFile() : copyEtcd(etcd);
   }
 
@@ -94,11 +114,47 @@ public final class ImportCommand implements Callable<Integer> {
     if (file != null || ifAbsent || partial) {
       throw CommandFailure.usage("--etcd takes no file, --if-absent or --partial.", "");
     }
-    String given = from.to();
+    String given = copy.to();
     URI to = ClusterOption.parse(given == null ? defaultTarget() : given);
     SslContext tls = "https".equals(to.getScheme()) ? options.grpcContext() : null;
-    from.run(new EtcdImport.Target(to, tls, options.token()), terminal, options.json());
+    from.run(copy, new EtcdImport.Target(to, tls, options.token()), terminal, options.json());
     return ExitCode.DONE;
+  }
+
+  private int copyRedis() throws InterruptedException {
+    if (!redis.hasSource()) {
+      throw CommandFailure.usage("--overwrite and the options for a Redis need --redis.", "");
+    }
+    if (file != null || ifAbsent || partial || etcd != null) {
+      throw CommandFailure.usage("--redis takes no file, --if-absent, --partial or --etcd.", "");
+    }
+    String given = copy.to();
+    RedisImport.Target target =
+        new RedisImport.Target(
+            given == null ? defaultRedisPort() : given, options::sslContext, options.token());
+    return redis.run(copy, target, terminal, options.json(), StopSignals::install);
+  }
+
+  private String defaultRedisPort() {
+    ClusterOption cluster = options.cluster();
+    if (cluster.balancer().isPresent()) {
+      throw CommandFailure.usage(
+          "A balancer's URL does not tell its Redis port.", "Add --to redis://HOST:PORT.");
+    }
+    ClusterConfig config = cluster.config();
+    ClusterConfig.Endpoint named = config.balancer().redis();
+    // The port that flotilla up opens by itself is not in the cluster file.
+    Optional<ProcessFile> running =
+        cluster.file().isPresent() ? Optional.empty() : ProcessFile.read(cluster.directory());
+    Object address =
+        running.isPresent()
+            ? running.get().balancer().redis()
+            : named == null ? null : named.advertise();
+    if (address == null) {
+      throw CommandFailure.failed(
+          "This cluster has no port for Redis's clients.", "The setting balancer.redis opens it.");
+    }
+    return (config.security().tls() == null ? "redis://" : "rediss://") + address;
   }
 
   private String defaultTarget() {

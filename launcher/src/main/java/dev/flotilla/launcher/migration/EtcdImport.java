@@ -32,30 +32,10 @@ public final class EtcdImport {
   private String url = "";
 
   @Option(
-      names = "--to",
-      paramLabel = "URL",
-      description = "This cluster's port for etcd's clients. Default: that of the cluster.")
-  private @Nullable String to;
-
-  @Option(
-      names = "--prefix",
-      paramLabel = "PREFIX",
-      description = "Copies only keys with this prefix. Default: all.")
-  private String prefix = "";
-
-  @Option(names = "--once", description = "Copies the current keys and exits.")
-  private boolean once;
-
-  @Option(
       names = "--after",
       paramLabel = "REV",
       description = "Resumes after this revision. An interrupted copy prints the revision to use.")
   private @Nullable Long after;
-
-  @Option(
-      names = "--prune",
-      description = "Deletes this cluster's keys with the prefix that the source does not have.")
-  private boolean prune;
 
   @Option(
       names = "--etcd-ca",
@@ -91,15 +71,11 @@ public final class EtcdImport {
    */
   public record Target(URI url, @Nullable SslContext tls, @Nullable String token) {}
 
-  /** The URL of {@code --to}; null when it is not given. */
-  public @Nullable String to() {
-    return to;
-  }
-
   /**
    * @throws CommandFailure when the copy is refused or cannot go on
    */
-  public void run(Target target, Terminal terminal, boolean json) throws InterruptedException {
+  public void run(CopyOptions options, Target target, Terminal terminal, boolean json)
+      throws InterruptedException {
     if (after != null && after < 0) {
       throw CommandFailure.usage("--after must not be negative.", "");
     }
@@ -109,13 +85,13 @@ public final class EtcdImport {
     try (EtcdEndpoint from = source(notes);
         EtcdEndpoint into = new EtcdEndpoint(target.url(), target.tls(), notes)) {
       into.useToken(target.token());
-      EtcdCopy copy = new EtcdCopy(from, into, prefix, notes);
-      copy.begin(after == null ? 0 : after, prune);
+      EtcdCopy copy = new EtcdCopy(from, into, options.prefix(), notes);
+      copy.begin(after == null ? 0 : after, options.prune());
       EtcdCopy.Pass initial = after == null ? copyAll(copy, text) : new EtcdCopy.Pass();
       EtcdCopy.Pass last = initial;
-      if (!once || after != null) {
+      if (!options.once() || after != null) {
         follower = new EtcdFollower(copy, after == null ? initial.revision : after);
-        if (!once) {
+        if (!options.once()) {
           follow(follower, text);
         }
         last = follower.finish(POLL_INTERVAL);

@@ -1,9 +1,14 @@
 /**
- * {@code flotilla import --etcd}: copies the keys of an etcd, and follows its changes.
+ * {@code flotilla import --etcd} and {@code --redis}: copy the keys of a live server, and follow
+ * its changes.
  *
  * <p>{@link dev.flotilla.launcher.migration.EtcdCopy} reads both stores in key order and writes
  * what the source has changed. {@link dev.flotilla.launcher.migration.EtcdFollower} copies the
  * events of a watch, and falls back on that comparison when the source has lost them.
+ *
+ * <p>Redis has no revisions, so {@link dev.flotilla.launcher.migration.RedisCopy} writes a key
+ * whole whenever {@link dev.flotilla.launcher.migration.RedisChanges} names it. Notifications only
+ * shorten the end: a comparison of all keys decides whether the copy is right.
  */
 @NullMarked
 package dev.flotilla.launcher.migration;

@@ -1,0 +1,49 @@
+package dev.flotilla.launcher.migration;
+
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that a copy of an etcd and a copy of a Redis share. */
+public final class CopyOptions {
+  @Option(
+      names = "--to",
+      paramLabel = "URL",
+      description =
+          "This cluster's port for etcd's or Redis's clients. Default: that of the cluster.")
+  private @Nullable String to;
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description = "Copies only the source's keys with this prefix. Default: all.")
+  private @Nullable String prefix;
+
+  @Option(names = "--once", description = "Copies the source's current keys and exits.")
+  private boolean once;
+
+  @Option(
+      names = "--prune",
+      description = "Deletes this cluster's keys with the prefix that the source does not have.")
+  private boolean prune;
+
+  public boolean isGiven() {
+    return to != null || prefix != null || once || prune;
+  }
+
+  /** The URL of {@code --to}; null when it is not given. */
+  public @Nullable String to() {
+    return to;
+  }
+
+  String prefix() {
+    return prefix == null ? "" : prefix;
+  }
+
+  boolean once() {
+    return once;
+  }
+
+  boolean prune() {
+    return prune;
+  }
+}

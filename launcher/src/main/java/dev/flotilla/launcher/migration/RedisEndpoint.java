@@ -1,0 +1,94 @@
+package dev.flotilla.launcher.migration;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** A server with Redis's protocol. After {@link #close}, the next call connects again. */
+final class RedisEndpoint implements AutoCloseable {
+  /** Enough for INFO and for any key that fits the target. */
+  private static final int MIN_STRING_BYTES = 1 << 20;
+
+  private final RedisAddress address;
+  private final @Nullable SSLContext tls;
+  private int maxStringBytes = MIN_STRING_BYTES;
+  private @Nullable RedisLink link;
+  private int selected;
+
+  RedisEndpoint(RedisAddress address, @Nullable SSLContext tls) {
+    this.address = address;
+    this.tls = tls;
+  }
+
+  void expectStringsOf(int bytes) {
+    if (bytes > maxStringBytes) {
+      maxStringBytes = bytes;
+      close();
+    }
+  }
+
+  /** A further connection, which the caller closes. */
+  RedisLink connect() throws IOException, CopyException {
+    RedisLink opened = new RedisLink(address, tls, maxStringBytes);
+    try {
+      opened.logIn();
+      return opened;
+    } catch (IOException | CopyException e) {
+      opened.close();
+      throw e;
+    }
+  }
+
+  /** The usual connection, with this database selected. */
+  RedisLink in(int database) throws IOException, CopyException {
+    RedisLink open = link;
+    if (open == null) {
+      open = connect();
+      link = open;
+      selected = 0;
+    }
+    if (selected != database) {
+      open.call("SELECT", database);
+      selected = database;
+    }
+    return open;
+  }
+
+  Map<String, String> info() throws IOException, CopyException {
+    Map<String, String> fields = new HashMap<>();
+    RedisReplies.bytes(in(0).call("INFO"))
+        .toStringUtf8()
+        .lines()
+        .map(line -> line.split(":", 2))
+        .filter(parts -> parts.length == 2)
+        .forEach(parts -> fields.put(parts[0], parts[1]));
+    return fields;
+  }
+
+  /** Null if the server does not tell, as many hosted ones do not. */
+  @Nullable String setting(String name) throws IOException, CopyException {
+    List<ByteString> get = RedisLink.command("CONFIG", "GET", name);
+    return in(0).pipeline(List.of(get)).getFirst() instanceof Reply.Array pair
+            && pair.items().size() == 2
+        ? RedisReplies.text(pair.items().getLast())
+        : null;
+  }
+
+  @Override
+  public String toString() {
+    return address.toString();
+  }
+
+  @Override
+  public void close() {
+    if (link != null) {
+      link.close();
+      link = null;
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package dev.flotilla.launcher.migration;
+
+import dev.flotilla.testing.RespSocket;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.awaitility.Awaitility;
+
+/** A real Redis on a port of loopback. */
+final class RedisProcess implements AutoCloseable {
+  final int port;
+  private final Process process;
+
+  RedisProcess(Path parent, int port, String... settings) throws IOException {
+    this.port = port;
+    Path folder = Files.createTempDirectory(parent, "redis");
+    Path log = folder.resolve("log");
+    List<String> command = new ArrayList<>(List.of("redis-server", "--bind", "127.0.0.1"));
+    command.addAll(List.of("--port", "" + port, "--save", "", "--dir", folder.toString()));
+    command.addAll(List.of(settings));
+    process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> !process.isAlive() || Files.readString(log).contains("Ready to accept"));
+    if (!process.isAlive()) {
+      throw new IOException(Files.readString(log));
+    }
+  }
+
+  String url() {
+    return "redis://127.0.0.1:" + port;
+  }
+
+  RespSocket connect() throws IOException {
+    return new RespSocket(new Socket(), port);
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+  }
+}
