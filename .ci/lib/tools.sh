@@ -23,6 +23,10 @@ has_tool() {
     ;;
   cc) on_path cc && compgen -G '/usr/include/*/curl/curl.h' >/dev/null ;;
   zip) on_path zip unzip curl dpkg-deb ;;
+  redis-recipes)
+    has_tool redis-libraries && on_path sidekiq && cmp -s "$RECIPE_JARS" "$REDIS_RECIPES/pom.xml" &&
+      /usr/bin/python3 -c 'import celery, rq' 2>/dev/null
+    ;;
   kube-apiserver) [[ -x "$KUBE_APISERVER" ]] ;;
   s3) [[ -x "$SEAWEEDFS" ]] ;;
   java-21) [[ -x "$JAVA_21_HOME/bin/javac" ]] ;;
@@ -44,6 +48,7 @@ install_tool() {
   redis-libraries) install_redis_libraries ;;
   cc) install_packages gcc libc6-dev libcurl4-openssl-dev ;;
   zip) install_packages zip unzip curl ;;
+  redis-recipes) install_redis_recipes ;;
   kube-apiserver) install_from_conda kubernetes-1.34 'kubernetes-server=1.34' ;;
   s3) install_from_conda seaweedfs 'seaweedfs=4.18' ;;
   java-21) install_from_conda openjdk-21 --no-deps 'openjdk=21' ;; # the oldest Java of the client
@@ -68,6 +73,8 @@ tool_seconds() {
   esac
 }
 
+readonly RECIPE_JARS=system-tests/src/test/resources/manual/recipes/redisson.xml
+export REDIS_RECIPES=${REDIS_RECIPES:-$CACHE/redis-recipes}
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
 export SEAWEEDFS=${SEAWEEDFS:-$CACHE/seaweedfs/bin/weed}
 export REDIS_LIBRARIES=${REDIS_LIBRARIES:-$CACHE/redis-libraries}
@@ -107,6 +114,16 @@ install_packages() {
   [[ -n "$packages_listed" ]] || run_job 300 "${sudo[@]}" apt-get update -q || return 1
   packages_listed=1
   run_job 900 "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@"
+}
+
+# The job queues of docs/coming-from-redis.md.
+install_redis_recipes() {
+  has_tool redis-libraries || install_tool redis-libraries || return 1
+  install_packages ruby-sidekiq python3-celery python3-rq || return 1
+  rm -rf "${REDIS_RECIPES:?}/lib" && mkdir -p "$REDIS_RECIPES" &&
+    ln -sfn "$REDIS_LIBRARIES/node_modules" "$REDIS_RECIPES/node_modules" &&
+    run_job 300 mvn -B -q -f "$RECIPE_JARS" dependency:copy-dependencies "-DoutputDirectory=$REDIS_RECIPES/lib" &&
+    cp "$RECIPE_JARS" "$REDIS_RECIPES/pom.xml"
 }
 
 # The package redis-server would start a service on the port that `flotilla up` wants. Its program is only a link to

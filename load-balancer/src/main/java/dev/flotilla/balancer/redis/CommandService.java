@@ -48,6 +48,10 @@ final class CommandService {
     return host;
   }
 
+  CommandTable table() {
+    return table;
+  }
+
   private Channels channels() {
     return engine.channels();
   }

@@ -22,6 +22,7 @@ import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.testing.RespSocket;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -69,6 +70,7 @@ final class TestRedisPort implements AutoCloseable {
   private final Network network = new Network(1);
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private Gate gate;
+  private RedisHost host;
   private RedisPort port;
 
   private final class Cluster extends NoGroups {
@@ -129,15 +131,16 @@ final class TestRedisPort implements AutoCloseable {
               network.nextLoop());
       HttpOptions listen =
           new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), null);
-      port =
-          RedisPort.start(
-              new RedisOptions(listen, maxConnections),
-              new RedisHost(cluster, feeds::watch, environment, gate, "test", () -> 42),
-              network,
-              registry);
+      host = new RedisHost(cluster, feeds::watch, environment, gate, "test", () -> 42);
+      port = RedisPort.start(new RedisOptions(listen, maxConnections), host, network, registry);
       open.push(port);
     }
     return port;
+  }
+
+  CommandTable commands() throws IOException {
+    RedisClients clients = port().clients();
+    return new CommandService(host, clients, Runnable::run, Runnable::run, port.port()).table();
   }
 
   Gate gate() {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.system.cluster.SmallCluster;
+import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,10 +28,12 @@ class ExamplesTest {
 
   @TempDir private static Path temp;
   private static SmallCluster cluster;
+  private static String redis;
 
   @BeforeAll
   static void start() throws IOException {
-    cluster = new SmallCluster(temp);
+    redis = "127.0.0.1:" + FreePorts.base();
+    cluster = new SmallCluster(temp, false, "redis: '" + redis + "'");
   }
 
   @AfterAll
@@ -59,7 +62,11 @@ class ExamplesTest {
               name,
               cluster.node);
       case "sh" -> List.of("sh", name, cluster.balancer);
-      case "py" -> List.of("python3", name, cluster.balancer);
+      // Debian's redis-py is for Debian's Python.
+      case "py" ->
+          file.getParent().endsWith("jobs")
+              ? List.of("/usr/bin/python3", name, "redis://" + redis)
+              : List.of("python3", name, cluster.balancer);
       case "mjs" -> List.of("node", name, cluster.balancer);
       default -> List.of();
     };
@@ -88,6 +95,7 @@ class ExamplesTest {
             switch (file.getParent().getFileName().toString()) {
               case "sessions" -> List.of("alice");
               case "rate-limiter" -> List.of("allowed", "allowed", "allowed", "too many calls");
+              case "jobs" -> List.of("ordered", "sold out", "shipped to ann");
               case "transactions" ->
                   List.of(
                       "paid",

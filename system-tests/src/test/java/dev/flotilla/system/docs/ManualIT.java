@@ -60,8 +60,8 @@ final class ManualIT {
   @BeforeAll
   static void up() throws IOException {
     assumeTrue(
-        StartScript.isOnPath("curl") && StartScript.isOnPath("etcdctl"),
-        "the manual's commands need curl and etcdctl");
+        Stream.of("curl", "etcdctl", "redis-cli").allMatch(StartScript::isOnPath),
+        "the manual's commands need curl, etcdctl and redis-cli");
     work = Files.createDirectory(directory.resolve("work"));
     Files.createFile(work.resolve("pids"));
     Files.createDirectories(TRANSCRIPTS);
@@ -94,6 +94,7 @@ final class ManualIT {
         Map.of(
             "8080", cluster.balancer().http(),
             "2379", cluster.balancer().etcd(),
+            "6379", cluster.balancer().redis(),
             "8081", cluster.nodes().getFirst().http(),
             "7001", cluster.nodes().getFirst().grpc());
     Files.copy(directory.resolve("flotilla-data/flotilla.yaml"), directory.resolve("cluster.yaml"));

@@ -31,7 +31,7 @@ final class ManualTest {
 
   private static final Pattern PROGRAM =
       Pattern.compile(
-          "(?s)((flotilla|curl|etcdctl|echo|printf|export|source) |\\w+=(\\S+$|\\$\\(curl )).*");
+          "(?s)((flotilla|curl|etcdctl|redis-cli|echo|printf|export|source) |\\w+=(\\S+$|\\$\\(curl )).*");
 
   /** These would reach beyond the test's clusters and folder, or never end. */
   private static final Pattern ELSEWHERE =
@@ -45,6 +45,7 @@ final class ManualTest {
               "\\b(sudo|ssh|docker|systemctl)\\b",
               "^(?!flotilla cert).* (-c|--cluster|--data-dir) (?!cluster\\.yaml|restored\\b)",
               "\\bcurl (?!.*(LOCAL|\\$\\{?kv))",
+              "\\bredis-cli (?!-u LOCAL)",
               "&$",
               "flotilla (up|demo|balancer|bench|simulate|backup run)\\b",
               "flotilla start\\b(?!.* --data-dir restored " + SECOND_PORT + ")",
@@ -76,7 +77,10 @@ final class ManualTest {
   /** Whether a command needs nothing but the cluster of {@code flotilla up} and a folder. */
   static boolean isLocal(ManualCommand command) {
     String text =
-        command.line().replaceAll("(http://)?127\\.0\\.0\\.1[: ](8080|8081|2379|7001)\\b", "LOCAL");
+        command
+            .line()
+            .replaceAll(
+                "(http://|redis://)?127\\.0\\.0\\.1[: ](8080|8081|2379|6379|7001)\\b", "LOCAL");
     return PROGRAM.matcher(text).matches() && !ELSEWHERE.matcher(text).find();
   }
 

@@ -1,0 +1,70 @@
+package dev.flotilla.balancer.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.CommandTable;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.Locale;
+import org.junit.jupiter.api.Test;
+
+/**
+ * docs/redis-commands.md lists the commands of a port. Only its introduction is written by hand.
+ */
+final class RedisCommandsPageTest {
+  private static final Path PAGE = Path.of("..", "docs", "redis-commands.md");
+
+  @Test
+  void thePageHasEveryCommand() throws Exception {
+    CommandTable table;
+    try (TestRedisPort port = new TestRedisPort()) {
+      table = port.commands();
+    }
+    StringBuilder page =
+        new StringBuilder(Files.readString(PAGE).split("\n## ", 2)[0].strip()).append('\n');
+    for (CommandGroup group : CommandGroup.values()) {
+      page.append("\n## %s\n\n| command | what it does |\n| --- | --- |\n".formatted(title(group)));
+      table.all().stream()
+          .filter(command -> command.group() == group && !command.name().endsWith("|help"))
+          .filter(command -> table.subcommands(command).isEmpty() || command.accepts(1))
+          .sorted(Comparator.comparing(RedisCommandsPageTest::usage))
+          .forEach(command -> page.append(row(command)));
+    }
+    if ("write".equals(System.getProperty("flotilla.docs"))) {
+      Files.writeString(PAGE, page);
+    }
+    assertThat(PAGE)
+        .as("the page follows from the code; run this test with -Dflotilla.docs=write")
+        .hasContent(page.toString());
+  }
+
+  private static String usage(CommandSpec command) {
+    return (command.name().replace('|', ' ').toUpperCase(Locale.ROOT) + " " + command.syntax())
+        .strip();
+  }
+
+  private static String row(CommandSpec command) {
+    return "| `%s` | %s |\n".formatted(usage(command).replace("|", "\\|"), command.summary());
+  }
+
+  private static String title(CommandGroup group) {
+    return switch (group) {
+      case CONNECTION -> "The connection";
+      case SERVER -> "The server";
+      case GENERIC -> "Keys";
+      case STRING -> "Strings";
+      case BITMAP -> "Bits";
+      case HASH -> "Hashes";
+      case LIST -> "Lists";
+      case SET -> "Sets";
+      case SORTED_SET -> "Sorted sets";
+      case STREAM -> "Streams";
+      case TRANSACTIONS -> "Transactions";
+      case SCRIPTING -> "Scripts";
+      case PUBSUB -> "Messages";
+    };
+  }
+}
