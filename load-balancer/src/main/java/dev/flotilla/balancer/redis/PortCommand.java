@@ -29,6 +29,8 @@ final class PortCommand {
 
   final boolean isExec;
 
+  final CommandLatencies latencies = new CommandLatencies();
+
   long calls;
   long failedCalls;
   long nanos;

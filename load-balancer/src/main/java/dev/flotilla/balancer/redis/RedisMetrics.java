@@ -133,6 +133,7 @@ final class RedisMetrics implements EngineEvents {
       command.failedCalls += reply instanceof Reply.Failure ? 1 : 0;
       if (!command.spec.has(CommandFlag.BLOCKING)) {
         command.nanos += nanos;
+        command.latencies.record(nanos);
         durations.record(nanos, TimeUnit.NANOSECONDS);
       }
     }

@@ -1,15 +1,20 @@
 package dev.flotilla.balancer.redis;
 
+import static dev.flotilla.redis.command.CommandFlag.ADMIN;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.OperatingSystemMXBean;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.Channels;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -21,8 +26,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * INFO. It answers from memory, because some libraries wait for it at each connection. Its figures
- * are this balancer's, except for the number of keys.
+ * INFO and LATENCY. They answer from memory, because some libraries wait for INFO at each
+ * connection. The figures are this balancer's, except for the number of keys.
  */
 final class ServerInfo {
   /** The release of Redis whose commands these are. Libraries choose their features by it. */
@@ -48,6 +53,8 @@ final class ServerInfo {
   private final Collection<PortCommand> commands;
   private final int port;
   private final String runId;
+  private final long systemBytes =
+      ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
   private final List<Section> sections =
       List.of(
           new Section("Server", true, (_, out) -> server(out)),
@@ -87,6 +94,46 @@ final class ServerInfo {
     local.table().group(CommandGroup.SERVER);
     local.add(
         "INFO [section [section ...]]", -1, "Describes this balancer.", this::info, LOADING, STALE);
+    local.table().container("LATENCY", "Tells how long commands take.");
+    local.add(
+        "LATENCY|LATEST",
+        2,
+        "Returns no events, as Redis does while its latency monitor is off.",
+        (_, _) -> Reply.EMPTY_ARRAY,
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE);
+    local.add(
+        "LATENCY|HISTOGRAM [command [command ...]]",
+        -2,
+        "Returns how long this balancer took to answer each command that cannot block.",
+        (_, words) -> histograms(words.subList(2, words.size())),
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE);
+  }
+
+  private Reply histograms(List<ByteString> names) {
+    Set<String> asked = names.stream().map(Arguments::keyword).collect(Collectors.toSet());
+    List<Reply> items = new ArrayList<>();
+    for (PortCommand command : called()) {
+      String name = command.spec.name().toUpperCase(Locale.ROOT);
+      if (!command.latencies.isEmpty()
+          && (asked.isEmpty() || asked.contains(name) || asked.contains(name.split("\\|", 2)[0]))) {
+        items.add(Reply.bulk(command.spec.name()));
+        items.add(command.latencies.reply());
+      }
+    }
+    return Reply.map(items);
+  }
+
+  private List<PortCommand> called() {
+    return commands.stream()
+        .filter(command -> command.calls > 0)
+        .sorted(Comparator.comparing(command -> command.spec.name()))
+        .toList();
   }
 
   private Reply info(RedisClient client, List<ByteString> words) {
@@ -127,12 +174,16 @@ final class ServerInfo {
   }
 
   private void memory(Lines out) {
-    long used = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+    long heap = Runtime.getRuntime().totalMemory();
+    long used = Math.max(1, heap - Runtime.getRuntime().freeMemory());
     peakBytes = Math.max(peakBytes, used);
     out.add("used_memory", used)
         .add("used_memory_human", human(used))
         .add("used_memory_peak", peakBytes)
         .add("used_memory_peak_human", human(peakBytes))
+        .add("total_system_memory", systemBytes)
+        .add("total_system_memory_human", human(systemBytes))
+        .add("mem_fragmentation_ratio", String.format(Locale.ROOT, "%.2f", heap / (double) used))
         .add("maxmemory", 0)
         .add("maxmemory_human", human(0))
         .add("maxmemory_policy", "noeviction");
@@ -177,9 +228,7 @@ final class ServerInfo {
   }
 
   private void commandStats(Lines out) {
-    commands.stream()
-        .filter(command -> command.calls > 0)
-        .sorted(Comparator.comparing(command -> command.spec.name()))
+    called()
         .forEach(command ->
             out.add(
                 "cmdstat_" + command.spec.name(),

@@ -10,6 +10,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.CommandContext;
@@ -20,8 +21,10 @@ import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** CONFIG GET and WAIT, which describe in Redis's terms how the cluster keeps its data. */
+/** CONFIG and WAIT, which describe in Redis's terms how the cluster keeps its data. */
 final class ServerSettings {
+  private static final String EVENTS = "notify-keyspace-events";
+
   private final RedisHost host;
   private final SortedMap<String, String> settings = new TreeMap<>();
 
@@ -34,7 +37,7 @@ final class ServerSettings {
     settings.put("maxclients", Integer.toString(clients.maxConnections()));
     settings.put("maxmemory", "0");
     settings.put("maxmemory-policy", "noeviction");
-    settings.put("notify-keyspace-events", "Egx");
+    settings.put(EVENTS, "Egx");
     settings.put("port", Integer.toString(port));
     settings.put("proto-max-bulk-len", Integer.toString(host.gate().limits().maxValueBytes()));
     settings.put("save", "");
@@ -48,6 +51,15 @@ final class ServerSettings {
         -3,
         "Returns the settings that libraries ask for.",
         (_, words) -> get(words.subList(2, words.size())),
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE);
+    local.add(
+        "CONFIG|SET parameter value [parameter value ...]",
+        -4,
+        "Changes nothing, and succeeds only if what it asks for holds already.",
+        (_, words) -> confirm(words.subList(2, words.size())),
         ADMIN,
         NOSCRIPT,
         LOADING,
@@ -74,6 +86,35 @@ final class ServerSettings {
     List<Reply> items = new ArrayList<>();
     found.forEach((name, value) -> items.addAll(List.of(Reply.bulk(name), Reply.bulk(value))));
     return Reply.map(items);
+  }
+
+  /** Applications set what they need when they start, and give up if that is refused. */
+  private Reply confirm(List<ByteString> pairs) {
+    if (pairs.size() % 2 != 0) {
+      throw Errors.syntax();
+    }
+    for (int i = 0; i < pairs.size(); i += 2) {
+      String name = pairs.get(i).toStringUtf8().toLowerCase(Locale.ROOT);
+      String fixed = settings.get(name);
+      if (fixed == null) {
+        throw Errors.quoting(
+            "ERR Unknown option or number of arguments for CONFIG SET - '", pairs.get(i), "'");
+      }
+      String wanted = pairs.get(i + 1).toStringUtf8();
+      if (!(name.equals(EVENTS) ? coversEvents(fixed, wanted) : fixed.equalsIgnoreCase(wanted))) {
+        throw new CommandError(
+            "ERR CONFIG SET failed (possibly related to argument '%s') - it is fixed at '%s' in Flotilla"
+                .formatted(name, fixed));
+      }
+    }
+    return Reply.OK;
+  }
+
+  /** Flags without E or without a class of events turn notifications off, which cannot be done. */
+  private static boolean coversEvents(String fixed, String wanted) {
+    return wanted.contains("E")
+        && wanted.chars().anyMatch(flag -> flag != 'E')
+        && wanted.chars().allMatch(flag -> fixed.indexOf(flag) >= 0);
   }
 
   /** A write is answered once a majority has it, and nothing is known of the other voters. */

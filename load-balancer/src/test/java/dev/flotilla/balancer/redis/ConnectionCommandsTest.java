@@ -120,7 +120,48 @@ final class ConnectionCommandsTest {
     assertThat(client.call("CONFIG GET SAVE maxmemory* save"))
         .isEqualTo("*6 $9 maxmemory $1 0 $16 maxmemory-policy $10 noeviction $4 save $0 ");
     assertThat(client.call("CONFIG GET dir")).isEqualTo("*0");
-    assertThat(client.call("CONFIG SET maxmemory 1")).startsWith("-ERR unknown subcommand 'SET'");
+    assertThat(client.call("CONFIG SET maxmemory 1"))
+        .isEqualTo(
+            "-ERR CONFIG SET failed (possibly related to argument 'maxmemory') - it is fixed at"
+                + " '0' in Flotilla");
+    assertThat(client.call("CONFIG SET dir x")).startsWith("-ERR Unknown option").contains("'dir'");
+  }
+
+  @Test
+  void askingForWhatHoldsAlreadySucceeds() throws IOException {
+    for (String events : List.of("xE", "Eg", "gxE")) {
+      assertThat(client.call("CONFIG SET notify-keyspace-events " + events)).isEqualTo("+OK");
+    }
+    for (String events : List.of("KEA", "Kx", "E$", "x", "E", "ex")) {
+      assertThat(client.call("CONFIG SET notify-keyspace-events " + events))
+          .startsWith("-ERR CONFIG SET failed")
+          .contains("'Egx'");
+    }
+    assertThat(client.call("CONFIG SET MAXMEMORY-POLICY NoEviction timeout 0")).isEqualTo("+OK");
+    assertThat(client.call("CONFIG SET timeout 0 appendonly no")).contains("'appendonly'");
+    assertThat(client.call("CONFIG SET timeout 0 save")).isEqualTo("-ERR syntax error");
+    assertThat(client.call("CONFIG GET notify*")).endsWith(" Egx");
+  }
+
+  @Test
+  void dashboardsFindTheirMemoryFigures() throws IOException {
+    assertThat(client.call("INFO memory"))
+        .containsPattern("total_system_memory:[1-9]\\d{6,}\r\n")
+        .containsPattern("mem_fragmentation_ratio:[1-9]\\d*\\.\\d\\d\r\n");
+  }
+
+  @Test
+  void exportersGetAHistogramOfEachCommand() throws IOException {
+    client.call("ECHO a");
+    client.call("ECHO b");
+    client.call("CLIENT ID");
+    String echo = "$4 echo *4 $5 calls :2 $14 histogram_usec *";
+    assertThat(client.call("LATENCY HISTOGRAM ECHO echo get nothing"))
+        .startsWith("*2 " + echo)
+        .endsWith(" :2");
+    assertThat(client.call("LATENCY HISTOGRAM client")).startsWith("*2 $9 client|id *4 ");
+    assertThat(client.call("LATENCY HISTOGRAM")).startsWith("*6 $9 client|id ").contains(echo);
+    assertThat(client.call("LATENCY LATEST")).isEqualTo("*0");
   }
 
   @Test

@@ -12,6 +12,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeCopy;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -101,6 +102,16 @@ public final class GenericCommands {
             GenericCommands::move,
             WRITE,
             FAST);
+    table
+        .group(CommandGroup.SERVER)
+        .container("MEMORY", "Tells how large keys are.")
+        .add(
+            "MEMORY|USAGE key [SAMPLES count]",
+            -3,
+            new KeyPositions.Range(2, 2, 1),
+            "Returns about how many bytes a key's name and content take in one replica, before compression.",
+            GenericCommands::usage,
+            READONLY);
   }
 
   private static Reply delete(CommandContext context, List<ByteString> arguments) {
@@ -122,6 +133,27 @@ public final class GenericCommands {
   private static Reply type(CommandContext context, List<ByteString> arguments) {
     Item item = context.get(arguments.get(1));
     return item == null ? NONE : Reply.status(item.type().redisName());
+  }
+
+  /** A root knows the bytes below it, so nothing has to be sampled. */
+  private static Reply usage(CommandContext context, List<ByteString> arguments) {
+    for (int i = 3; i < arguments.size(); i += 2) {
+      if (!Arguments.is(arguments.get(i), "SAMPLES")
+          || i + 1 == arguments.size()
+          || Arguments.integer(arguments.get(i + 1)) < 0) {
+        throw Errors.syntax();
+      }
+    }
+    ByteString key = arguments.get(2);
+    Item item = context.get(key);
+    if (item == null) {
+      return Reply.NULL;
+    }
+    return Reply.integer(
+        key.size()
+            + (item.type() == KeyType.STRING
+                ? item.value().size()
+                : StoredCollection.storedBytes(item)));
   }
 
   private static Reply rename(CommandContext context, List<ByteString> arguments) {

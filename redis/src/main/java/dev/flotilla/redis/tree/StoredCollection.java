@@ -2,6 +2,7 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +61,15 @@ public abstract sealed class StoredCollection<T>
       throw new LimitExceeded(
           "ERR the collection exceeds the limit of 4 MiB that one command writes");
     }
+  }
+
+  /** The bytes of a collection's root and of its leaves. The pages between them add little. */
+  public static long storedBytes(Item item) {
+    long bytes = item.value().size();
+    for (Page top : RootRecord.decode(item.type(), item.value()).tops) {
+      bytes += top.isLeaf() ? 0 : top.leafBytes();
+    }
+    return bytes;
   }
 
   /** Whether the key was present when it was opened. */

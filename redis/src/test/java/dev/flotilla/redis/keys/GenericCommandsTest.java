@@ -79,6 +79,27 @@ class GenericCommandsTest {
   }
 
   @Test
+  void memoryUsageCountsTheNameAndAllPages() {
+    check("MEMORY USAGE a", redis.run("GET a"));
+    redis.run("SET name 12345");
+    check("MEMORY USAGE name", integer(9));
+    check("MEMORY USAGE name SAMPLES 0", integer(9));
+    check("MEMORY USAGE name SAMPLES -1", error("ERR syntax error"));
+    check("MEMORY USAGE name SAMPLES", error("ERR syntax error"));
+    for (int i = 0; i < 40; i++) {
+      String element = i + "x".repeat(1_000);
+      redis.call("RPUSH", "list", element);
+      redis.call("ZADD", "zset", "1", element);
+    }
+    assertThat(usage("list")).isBetween(40_000L, 42_000L);
+    assertThat(usage("zset")).as("each of two trees has the members").isBetween(80_000L, 84_000L);
+  }
+
+  private long usage(String key) {
+    return ((Reply.Int) redis.call("MEMORY", "USAGE", key)).value();
+  }
+
+  @Test
   void aKeyIsNotLostByGivingItItsOwnName() {
     check("RENAME a a", error("ERR no such key"));
     redis.run("SET a 1");
