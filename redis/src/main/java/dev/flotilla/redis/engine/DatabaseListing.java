@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Lists, counts and deletes the keys of a database, page by page and not at one instant. */
@@ -73,6 +74,9 @@ final class DatabaseListing {
 
     Reply.@Nullable Failure error;
 
+    /** Whether it was given up, because the balancer has no memory for it now. */
+    boolean lacksMemory;
+
     private long examined;
     private long bytes;
 
@@ -97,8 +101,11 @@ final class DatabaseListing {
     this.loop = loop;
   }
 
-  CompletableFuture<Result> list(Question question) {
-    Lister lister = new Lister(question);
+  /**
+   * @param mayHold is asked on the loop after each page, with the bytes of the list so far
+   */
+  CompletableFuture<Result> list(Question question, LongPredicate mayHold) {
+    Lister lister = new Lister(question, mayHold);
     if (question.cursor == 0) {
       lister.readPage(lister.result.covered);
     } else {
@@ -120,12 +127,14 @@ final class DatabaseListing {
 
   private final class Lister {
     final Question question;
+    final LongPredicate mayHold;
     final Glob glob;
     final Result result;
     final CompletableFuture<Result> done = new CompletableFuture<>();
 
-    Lister(Question question) {
+    Lister(Question question, LongPredicate mayHold) {
       this.question = question;
+      this.mayHold = mayHold;
       this.glob = Glob.of(question.pattern);
       this.result = new Result(question.range());
     }
@@ -161,6 +170,9 @@ final class DatabaseListing {
       if (result.bytes > MAX_BYTES) {
         String limit = EngineErrors.mebibytes(MAX_BYTES);
         fail(Reply.error("ERR a list of keys may take at most " + limit + "; use SCAN"));
+      } else if (!mayHold.test(result.bytes)) {
+        result.lacksMemory = true;
+        done.complete(result);
       } else if (next == null) {
         done.complete(result);
       } else if (result.examined < question.limit) {

@@ -37,6 +37,11 @@ record Invocation(
     return new Invocation(spec, arguments, KeyRights.ALL, List.of(), true, null);
   }
 
+  /** The same command for a caller whose rights may have changed since it was sent. */
+  Invocation withRights(KeyRights present) {
+    return new Invocation(spec, arguments, present, keys, local, plainSet);
+  }
+
   boolean writes() {
     return spec.has(CommandFlag.WRITE);
   }

@@ -14,6 +14,7 @@ import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
+import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.waiting.Wait;
 import java.util.ArrayList;
@@ -57,8 +58,12 @@ final class JobContext implements CommandContext {
       return Reply.NULL_ARRAY;
     }
     List<Reply> replies = new ArrayList<>(job.commands.size());
+    MultiQueue.Replies room = new MultiQueue.Replies();
     for (Invocation command : job.commands) {
       replies.add(command.local() ? Reply.NULL : run(command));
+      if (!room.add(replies.getLast())) {
+        throw new LimitExceeded(MultiQueue.Replies.TOO_LARGE);
+      }
     }
     return Reply.array(replies);
   }

@@ -38,6 +38,11 @@ final class LaneBatch {
   /** For all rounds of one attempt. */
   private static final long MAX_ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  private static final String TOO_MANY_READS =
+      "ERR a command, MULTI or script may need at most "
+          + MAX_ROUNDS
+          + " reads that depend on each other, within 30 seconds";
+
   /** A piece of a batch whose time is over tries for this much longer. */
   private static final long PIECE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -178,21 +183,39 @@ final class LaneBatch {
           "ERR a command, MULTI or script may read at most "
               + EngineErrors.mebibytes(BatchReads.MAX_BYTES));
     } else if (!hold(reads.bytes())) {
-      hold(0);
-      this.reads = null;
-      retry(MAX_PAUSE_NANOS, false, "the balancer has no memory for the values");
+      awaitMemory();
     } else if (reads.wantsKeys()) {
       readKeys(reads);
-    } else if (question != null) {
-      await(
-          engine.listing.list(question),
-          result -> {
+    } else if (question == null) {
+      run(reads);
+    } else if (isOverdue()) {
+      shrinkOrRefuse(TOO_MANY_READS);
+    } else {
+      list(reads, question);
+    }
+  }
+
+  private void list(BatchReads reads, DatabaseListing.Question question) {
+    await(
+        engine.listing.list(question, listBytes -> hold(reads.bytes() + listBytes)),
+        result -> {
+          if (result.lacksMemory) {
+            awaitMemory();
+          } else {
             reads.listed(question, result);
             read(reads);
-          });
-    } else {
-      run(reads);
-    }
+          }
+        });
+  }
+
+  private boolean isOverdue() {
+    return engine.nanoTime() - attemptNanos > MAX_ATTEMPT_NANOS;
+  }
+
+  private void awaitMemory() {
+    hold(0);
+    reads = null;
+    retry(MAX_PAUSE_NANOS, false, "the balancer has no memory for the values");
   }
 
   private boolean hold(long bytes) {
@@ -289,11 +312,8 @@ final class LaneBatch {
         return;
       }
     }
-    if (rounds > MAX_ROUNDS || engine.nanoTime() - attemptNanos > MAX_ATTEMPT_NANOS) {
-      shrinkOrRefuse(
-          "ERR a command, MULTI or script may need at most "
-              + MAX_ROUNDS
-              + " reads that depend on each other, within 30 seconds");
+    if (rounds > MAX_ROUNDS || isOverdue()) {
+      shrinkOrRefuse(TOO_MANY_READS);
     } else {
       read(run.reads);
     }

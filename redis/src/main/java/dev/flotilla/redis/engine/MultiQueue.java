@@ -1,6 +1,8 @@
 package dev.flotilla.redis.engine;
 
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespEncoder;
+import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.view.CommandContext;
 import java.util.ArrayList;
@@ -71,5 +73,27 @@ final class MultiQueue {
 
   List<Invocation> commands() {
     return commands;
+  }
+
+  /** Counts the memory of its replies, which are all kept until the last is there. */
+  static final class Replies {
+    /** About the largest reply of one command. */
+    private static final long MAX_BYTES = 128 << 20;
+
+    private static final String LIMIT =
+        "the replies of a MULTI may take at most " + EngineErrors.mebibytes(MAX_BYTES);
+
+    static final String TOO_LARGE = "ERR " + LIMIT;
+
+    /** For a command that runs after the commit. */
+    static final Reply DROPPED = Reply.error("ERR the command has run, but " + LIMIT);
+
+    private long bytes;
+
+    /** False if there is no room for it. */
+    boolean add(Reply reply) {
+      bytes += RespEncoder.heapBytes(RespVersion.RESP2, reply);
+      return bytes <= MAX_BYTES;
+    }
   }
 }

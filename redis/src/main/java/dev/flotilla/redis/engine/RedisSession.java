@@ -183,7 +183,8 @@ public final class RedisSession {
       result.revisions.forEach(this::watch);
       if (job.watched != null && result.reply instanceof Reply.Array replies) {
         database = result.database;
-        answerLater(runLocalCommands(job.commands, new ArrayList<>(replies.items()), 0), true);
+        List<Reply> items = new ArrayList<>(replies.items());
+        answerLater(runLocalCommands(job.commands, items, 0, new MultiQueue.Replies()), true);
         return false;
       }
       barrier = null;
@@ -195,14 +196,14 @@ public final class RedisSession {
 
   /** Runs the local commands of a MULTI that has committed, and fills in their replies. */
   private CompletableFuture<Reply> runLocalCommands(
-      List<Invocation> commands, List<Reply> replies, int from) {
+      List<Invocation> commands, List<Reply> replies, int from, MultiQueue.Replies room) {
     for (int i = from; i < commands.size() && !closed; i++) {
       if (commands.get(i).local()) {
         int index = i;
         return Handover.toLoop(peer.runLocal(commands.get(i).arguments()), engine.loop)
             .thenCompose(reply -> {
-              replies.set(index, reply);
-              return runLocalCommands(commands, replies, index + 1);
+              replies.set(index, room.add(reply) ? reply : MultiQueue.Replies.DROPPED);
+              return runLocalCommands(commands, replies, index + 1, room);
             });
       }
     }
@@ -444,6 +445,8 @@ public final class RedisSession {
     if (queue.isSpoiled()) {
       throw new CommandError("EXECABORT Transaction discarded because of previous errors.");
     }
+    KeyRights rights = peer.rights();
+    queue.commands().replaceAll(command -> command.withRights(rights));
     startJob(queue.commands(), watches, queue.changesSession());
   }
 

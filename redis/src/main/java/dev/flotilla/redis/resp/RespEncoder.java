@@ -76,7 +76,8 @@ public final class RespEncoder {
     heapBytes = 0;
   }
 
-  private static long heapBytes(RespVersion version, Reply reply) {
+  /** About what a reply takes in memory. */
+  public static long heapBytes(RespVersion version, Reply reply) {
     return ITEM_OVERHEAD_BYTES
         + switch (reply) {
           case Reply.Bulk bulk -> bulk.value().size();

@@ -12,6 +12,7 @@ import dev.flotilla.redis.resp.Reply;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -108,5 +109,44 @@ class EngineLimitsTest {
     String[] watch = new String[16_386];
     Arrays.setAll(watch, i -> i == 0 ? "WATCH" : "k" + i);
     assertThat(textOf(redis.call(watch))).contains("16384 keys");
+  }
+
+  @Test
+  void theRepliesOfAMultiHaveALimitTogether() {
+    redis.call("SET", "large", LARGEST);
+    redis.pipeline("MULTI", "SET k 1");
+    redis.pipeline(Collections.nCopies(130, "GET large").toArray(String[]::new));
+    Reply reply = redis.run("EXEC");
+    assertThat(reply.getClass()).isEqualTo(Reply.Failure.class);
+    assertThat(textOf(reply)).contains("128 MiB");
+    assertThat(redis.run("EXISTS k")).isEqualTo(integer(0));
+  }
+
+  @Test
+  void thatLimitHoldsForTheCommandsOfTheConnectionToo() {
+    RedisFixture.Client client = redis.connect();
+    Reply large = bulk(LARGEST);
+    client.local.put("own", () -> CompletableFuture.completedFuture(large));
+    client.run("MULTI");
+    client.pipeline(Collections.nCopies(130, "OWN").toArray(String[]::new));
+    List<? extends Reply> replies = ((Reply.Array) client.run("EXEC")).items();
+    assertThat(replies.stream().filter(large::equals).count()).isEqualTo(127);
+    assertThat(textOf(replies.getLast())).contains("has run", "128 MiB");
+  }
+
+  @Test
+  void aListOfKeysCountsAsHeldMemoryWhileItGrows() {
+    RedisEngine engine = redis.balancer().engine;
+    redis.run("FILL k 2500 0");
+    RedisFixture.Client client = redis.connect();
+    client.send("KEYS *");
+    redis.loop.runUntil(() -> !engine.isIdle() || client.session.unanswered() == 0);
+    assertThat(client.session.unanswered()).isOne();
+    assertThat(((Reply.Array) client.await().getFirst()).items()).hasSize(2500);
+
+    long all = 2 * BatchReads.MAX_BYTES;
+    engine.hold(0, all);
+    assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
+    engine.hold(all, 0);
   }
 }

@@ -100,4 +100,28 @@ class FailingGroupsTest {
     assertThat(textOf(client.run("INCR a"))).contains("upgrade finalize");
     assertThat(redis.now()).isEqualTo(start);
   }
+
+  @Test
+  void aScriptWithManyListsDoesNotHoldItsLaneForLong() {
+    groups.set(2, Trouble.DOWN);
+    StringBuilder script = new StringBuilder("CALLS");
+    for (int i = 0; i < 100; i++) {
+      script.append(" 'KEYS *").append(i).append("'");
+    }
+    assertThat(textOf(redis.run(script.toString()))).contains("30 seconds");
+  }
+
+  @Test
+  void aFlushThatStopsHalfwayDoesNotClaimToHaveHadNoEffect() {
+    redis.run("SET " + a + " 1");
+    Client client = redis.connect();
+    groups.recording = true;
+    client.send("FLUSHALL");
+    redis.loop.runUntil(() -> !groups.commands.isEmpty());
+    groups.set(2, Trouble.DOWN);
+    assertThat(textOf(client.await().getFirst()))
+        .startsWith("TIMEOUT")
+        .contains("keys were deleted");
+    assertThat(redis.run("GET " + a)).isEqualTo(NULL);
+  }
 }

@@ -104,4 +104,13 @@ class KeyRightsTest {
     assertThat(textOf(replies.get(3))).startsWith("EXECABORT");
     assertThat(replies.getLast()).isEqualTo(bulk("1"));
   }
+
+  @Test
+  void aMultiHasOnlyTheRightsThatItsCallerStillHasAtExec() {
+    client.rights = KeyRights.ALL;
+    client.pipeline("MULTI", "GET secret", "SET pub 0", "INCR own");
+    client.rights = new Limited();
+    assertThat(client.run("EXEC")).isEqualTo(array(DENIED, DENIED, integer(2)));
+    assertThat(client.denied).containsExactly("redis/0/secret");
+  }
 }

@@ -115,4 +115,20 @@ class TwoBalancersTest {
     assertThat(there.run("INCR " + a)).isEqualTo(integer(2));
     assertThat(two.yields).isZero();
   }
+
+  @Test
+  void aBusyHashThatNeedsSeveralAnswersCanBeReadWhole() {
+    String value = "x".repeat(100_000);
+    for (int i = 0; i < 60; i++) {
+      there.call("HSET", "hash", "field" + i, value);
+    }
+    one.scripts = task -> redis.loop.after(TimeUnit.MILLISECONDS.toNanos(5), task);
+    here.send("HGETALL hash", "CALLS 'SELECT 0'");
+    for (int i = 0; here.session.unanswered() > 0; i++) {
+      redis.advance(Duration.ofMillis(1));
+      assertThat(there.call("HSET", "hash", "field" + i % 60, value + i)).isEqualTo(integer(0));
+    }
+    assertThat(((Reply.MapOf) here.take().getFirst()).items().size()).isEqualTo(120);
+    assertThat(one.conflicts).isBetween(1, 3);
+  }
 }
