@@ -22,12 +22,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the commands of one job, and is the context of their handlers. */
 final class JobContext implements CommandContext {
   private static final Reply NOT_READ = Reply.error("ERR not read yet");
+
+  /** Each command has a limit, but thousands of them could hold a shared thread for hours. */
+  private static final int MAX_MULTI_SECONDS = 10;
 
   final LaneRun run;
   private final Job job;
@@ -59,7 +63,12 @@ final class JobContext implements CommandContext {
     }
     List<Reply> replies = new ArrayList<>(job.commands.size());
     MultiQueue.Replies room = new MultiQueue.Replies();
+    long startNanos = run.engine.nanoTime();
     for (Invocation command : job.commands) {
+      if (run.engine.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)) {
+        throw new LimitExceeded(
+            "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
+      }
       replies.add(command.local() ? Reply.NULL : run(command));
       if (!room.add(replies.getLast())) {
         throw new LimitExceeded(MultiQueue.Replies.TOO_LARGE);

@@ -1,29 +1,34 @@
 package dev.flotilla.redis.command;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
-import java.util.stream.Collectors;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
+import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CommandTableTest {
   private final RedisFixture redis = new RedisFixture();
 
   @ParameterizedTest
-  @CsvSource(delimiter = ';', quoteCharacter = '"', textBlock = """
-      nothing a b; "ERR unknown command 'nothing', with args beginning with: 'a' 'b' "
-      gEt; ERR wrong number of arguments for 'get' command
-      mset a b c; ERR wrong number of arguments for 'mset' command
-      command nothing; ERR unknown subcommand 'nothing'. Try COMMAND HELP.
-      command Count 1; ERR wrong number of arguments for 'command|count' command
-      command getkeys get a b; ERR Invalid number of arguments specified for command
-      """)
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          nothing a b; "ERR unknown command 'nothing', with args beginning with: 'a' 'b' "
+          gEt; ERR wrong number of arguments for 'get' command
+          mset a b c; ERR wrong number of arguments for 'mset' command
+          command nothing; ERR unknown subcommand 'nothing'. Try COMMAND HELP.
+          command Count 1; ERR wrong number of arguments for 'command|count' command
+          command getkeys get a b; ERR Invalid number of arguments specified for command
+          """)
   void refusalsHaveRedisWords(String line, String error) {
     assertThat(redis.run(line)).isEqualTo(Reply.error(error));
   }
@@ -32,7 +37,8 @@ class CommandTableTest {
   void aRefusalRepeatsLittleOfALongCommand() {
     String x = "x".repeat(128);
     assertThat(redis.call(x + "y", x + "y", "z"))
-        .isEqualTo(Reply.error("ERR unknown command '" + x + "', with args beginning with: '" + x + "' "));
+        .isEqualTo(
+            Reply.error("ERR unknown command '" + x + "', with args beginning with: '" + x + "' "));
   }
 
   @Test
@@ -41,8 +47,10 @@ class CommandTableTest {
     assertThat(keys(KeyPositions.ALL_BUT_LAST, "BLPOP a b 0")).containsExactly("a", "b");
     assertThat(keys(KeyPositions.counted(2), "EVAL s 1 a b")).containsExactly("a");
     assertThat(keys(KeyPositions.counted(2), "EVAL s 3 a b")).isEmpty();
-    assertThat(keys(KeyPositions.firstAndCounted(2), "ZUNIONSTORE d 1 a")).containsExactly("d", "a");
-    assertThat(keys(KeyPositions.STREAMS, "XREAD COUNT 1 streams a b 0 0")).containsExactly("a", "b");
+    assertThat(keys(KeyPositions.firstAndCounted(2), "ZUNIONSTORE d 1 a"))
+        .containsExactly("d", "a");
+    assertThat(keys(KeyPositions.STREAMS, "XREAD COUNT 1 streams a b 0 0"))
+        .containsExactly("a", "b");
   }
 
   private static List<String> keys(KeyPositions positions, String line) {
@@ -56,8 +64,10 @@ class CommandTableTest {
     assertThat(((Reply.Array) redis.run("COMMAND")).items()).hasSize((int) count);
     assertThat(((Reply.MapOf) redis.run("COMMAND DOCS")).items()).hasSize(2 * (int) count);
     assertThat(redis.run("COMMAND INFO nothing")).isEqualTo(Reply.array(Reply.NULL));
-    assertThat(redis.run("COMMAND LIST FILTERBY PATTERN GETR*")).isEqualTo(Reply.array(Reply.bulk("getrange")));
-    assertThat(((Reply.Array) redis.run("COMMAND HELP")).items().contains(Reply.status("COUNT"))).isTrue();
+    assertThat(redis.run("COMMAND LIST FILTERBY PATTERN GETR*"))
+        .isEqualTo(Reply.array(Reply.bulk("getrange")));
+    assertThat(((Reply.Array) redis.run("COMMAND HELP")).items().contains(Reply.status("COUNT")))
+        .isTrue();
   }
 
   @Test
@@ -73,7 +83,10 @@ class CommandTableTest {
 
   private static String words(Reply reply) {
     return switch (Reply.in(RespVersion.RESP2, reply)) {
-      case Reply.Array array -> array.items().stream().map(CommandTableTest::words).collect(Collectors.joining(" ", "(", ")"));
+      case Reply.Array array ->
+          array.items().stream()
+              .map(CommandTableTest::words)
+              .collect(Collectors.joining(" ", "(", ")"));
       case Reply.Bulk bulk -> bulk.value().toStringUtf8();
       case Reply.Status status -> status.text().toStringUtf8();
       default -> reply.toString();

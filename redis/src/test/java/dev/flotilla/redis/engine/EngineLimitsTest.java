@@ -8,7 +8,12 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.redis.RedisCommands;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -148,5 +153,28 @@ class EngineLimitsTest {
     engine.hold(0, all);
     assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
     engine.hold(all, 0);
+  }
+
+  @Test
+  void aMultiOfSlowCommandsIsStopped() {
+    List<TestLoop> clock = new ArrayList<>();
+    CommandTable.Builder table = RedisCommands.builder();
+    table.add(
+        "SLOW",
+        1,
+        KeyPositions.NONE,
+        "Takes a second.",
+        (context, arguments) -> {
+          clock.getFirst().advance(Duration.ofSeconds(1));
+          return OK;
+        });
+    RedisFixture slow = new RedisFixture(table.build());
+    clock.add(slow.loop);
+    slow.pipeline("MULTI", "SET k 1");
+    slow.pipeline(Collections.nCopies(40, "SLOW").toArray(String[]::new));
+    long start = slow.now();
+    assertThat(textOf(slow.run("EXEC"))).contains("10 seconds");
+    assertThat(slow.now() - start).isEqualTo(11_000);
+    assertThat(slow.run("EXISTS k")).isEqualTo(integer(0));
   }
 }

@@ -15,9 +15,9 @@ import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.Messages;
-import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LeaderHint;
+import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
@@ -207,8 +207,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
         TimeUnit.MILLISECONDS.toNanos(timeoutMillis),
         () -> {
           if (polls.remove(poll)) {
-            onReply.accept(
-                failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_TIMEOUT));
+            onReply.accept(failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_TIMEOUT));
           }
         });
   }
