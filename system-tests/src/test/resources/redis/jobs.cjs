@@ -27,8 +27,7 @@ async function run(name, producerPort, workerPort) {
     while (producing) {
       if (acknowledged.size - started.size < BACKLOG) {
         const number = next++;
-        // BullMQ counts an error in storing a job's result, such as TRYAGAIN, as a failed attempt.
-        await queue.add('double', { number }, { attempts: 100 }).then((job) => acknowledged.set(number, job.id), report);
+        await queue.add('double', { number }).then((job) => acknowledged.set(number, job.id), report);
       }
       await sleep(20);
     }

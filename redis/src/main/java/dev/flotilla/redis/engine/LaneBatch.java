@@ -46,6 +46,12 @@ final class LaneBatch {
   /** A piece of a batch whose time is over tries for this much longer. */
   private static final long PIECE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /**
+   * How long other commands may keep a batch from its keys. Few libraries repeat a command after
+   * TRYAGAIN, so it outlasts the locks of a balancer that has died.
+   */
+  private static final long CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
+
   private static final long MIN_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final long MAX_YIELD_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -55,6 +61,7 @@ final class LaneBatch {
   private final RedisEngine engine;
   private final Lane lane;
   private List<Job> jobs;
+  private long startNanos;
   private long deadlineNanos;
   private @Nullable BatchClaims claims;
   private @Nullable ByteString contended;
@@ -75,7 +82,8 @@ final class LaneBatch {
     this.engine = engine;
     this.lane = lane;
     this.jobs = jobs;
-    this.deadlineNanos = engine.nanoTime() + RedisEngine.PATIENCE_NANOS;
+    this.startNanos = engine.nanoTime();
+    this.deadlineNanos = startNanos + RedisEngine.PATIENCE_NANOS;
     lane.current().batchBegun();
   }
 
@@ -370,7 +378,7 @@ final class LaneBatch {
     if (answer instanceof KvAnswer.Claimed) {
       engine.events.yielded();
       lane.current().noteConflict(engine.nanoTime());
-      retry(MAX_YIELD_NANOS, false, "older commands kept using its keys");
+      contend(MAX_YIELD_NANOS, false, "older commands kept using its keys");
     } else if (answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof KvAnswer.ConditionFailed) {
       Command op = plan.ops().get(failed.op());
@@ -391,7 +399,7 @@ final class LaneBatch {
   private void onConflict(boolean onlyReads) {
     engine.events.conflict();
     lane.current().noteConflict(engine.nanoTime());
-    retry(0, onlyReads, "other commands kept changing its keys");
+    contend(0, onlyReads, "other commands kept changing its keys");
   }
 
   /** A request has failed for another reason than a conflict. */
@@ -406,6 +414,8 @@ final class LaneBatch {
       finish();
     } else if (engine.router.layout().level() < Levels.V0_4) {
       answerAll(error);
+    } else if (failed.code() == FailureCode.KEY_LOCKED) {
+      contend(MAX_PAUSE_NANOS, false, failed.message());
     } else if (failed.code().retryable() && !EngineErrors.isDiskFull(failed)) {
       retry(MAX_PAUSE_NANOS, false, failed.message());
     } else if (jobs.size() == 1) {
@@ -419,11 +429,26 @@ final class LaneBatch {
     }
   }
 
+  /** Like {@link #retry}, but with more time once no other connection suffers from the wait. */
+  private void contend(long maxPauseNanos, boolean onlyReads, String reason) {
+    long now = engine.nanoTime();
+    if (now - deadlineNanos >= 0 && now - startNanos < CONTENTION_NANOS) {
+      if (!hasOneKey() && splitByConnection()) {
+        return;
+      }
+      deadlineNanos = now + RedisEngine.PATIENCE_NANOS;
+    }
+    retry(maxPauseNanos, onlyReads, reason);
+  }
+
+  /** With a single key, all connections fare alike. */
+  private boolean hasOneKey() {
+    return reads != null && reads.keys().size() == 1;
+  }
+
   private void retry(long maxPauseNanos, boolean onlyReads, String reason) {
     if (engine.nanoTime() - deadlineNanos >= 0) {
-      // With a single key, all connections would fail alike.
-      boolean oneKey = reads != null && reads.keys().size() == 1;
-      if (oneKey || !splitByConnection()) {
+      if (hasOneKey() || !splitByConnection()) {
         answerAll(EngineErrors.tryAgain(reason));
       }
     } else if (maxPauseNanos == 0) {
@@ -447,6 +472,7 @@ final class LaneBatch {
     List<LaneBatch> batches = new ArrayList<>();
     for (List<Job> piece : pieces.values()) {
       LaneBatch batch = new LaneBatch(engine, lane, piece);
+      batch.startNanos = startNanos;
       batch.deadlineNanos = engine.nanoTime() + PIECE_NANOS;
       batches.add(batch);
     }

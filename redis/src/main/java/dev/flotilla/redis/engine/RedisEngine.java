@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
  * Runs the Redis commands of one balancer. Only the environment's loop may use it and its sessions.
  */
 public final class RedisEngine {
-  /** How long a command waits for a leader or tries again after conflicts. */
+  /** How long a command waits for a leader, or for other connections' keys in its batch. */
   static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   static final CallOptions CALL = new CallOptions(PATIENCE_NANOS, null);
