@@ -29,6 +29,9 @@ final class JobResult {
   /** Whether it did not run, because its connection has closed. */
   boolean skipped;
 
+  /** Whether its batch has tried in vain for as long as it may, and had no effect. */
+  boolean outOfTime;
+
   JobResult(int database) {
     this.database = database;
   }

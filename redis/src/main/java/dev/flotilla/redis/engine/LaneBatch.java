@@ -449,7 +449,11 @@ final class LaneBatch {
   private void retry(long maxPauseNanos, boolean onlyReads, String reason) {
     if (engine.nanoTime() - deadlineNanos >= 0) {
       if (hasOneKey() || !splitByConnection()) {
-        answerAll(EngineErrors.tryAgain(reason));
+        for (Job job : jobs) {
+          job.answer(EngineErrors.tryAgain(reason));
+          job.result.outOfTime = true;
+        }
+        finish();
       }
     } else if (maxPauseNanos == 0) {
       attempt(onlyReads);

@@ -254,6 +254,83 @@ class BlockingTest {
     assertThat(ReplyText.of(client.run("BLPOP q 0"))).startsWith("-TRYAGAIN");
   }
 
+  /** Celery's and RQ's workers exit when their pop gets an error. */
+  @Test
+  void aPopWaitsForAGroupThatHasNoLeader() {
+    String queue = redis.groups.keyIn(1, "q");
+    run("RPUSH " + queue + " job");
+    redis.groups.set(1, MemoryGroups.Trouble.DOWN);
+    Client worker = workers.connect();
+    Client idle = workers.connect();
+    Client gone = workers.connect();
+    gone.send("BRPOP " + queue + " 0");
+    worker.send("BRPOP " + queue + " 1");
+    idle.send("BRPOP " + redis.groups.keyIn(1, "empty") + " 10");
+
+    redis.advance(Duration.ofSeconds(20));
+    assertThat(replies(worker)).isEmpty();
+    assertThat(worker.blocked).isTrue();
+    gone.session.close();
+    redis.advance(Duration.ofSeconds(5));
+    redis.groups.set(1, MemoryGroups.Trouble.NONE);
+    redis.advance(Duration.ofSeconds(5));
+
+    assertThat(replies(worker)).containsExactly("[" + queue + ", job]");
+    assertThat(replies(idle)).singleElement().asString().contains("nil");
+    assertThat(List.of(worker, idle, gone)).noneMatch(client -> client.blocked);
+  }
+
+  @Test
+  void aWaiterThatIsWokenWithoutALeaderWaitsOnAndHoldsUpNobody() {
+    String lost = redis.groups.keyIn(1, "lost");
+    String live = redis.groups.keyIn(2, "live");
+    Client both = blocked("BLPOP " + lost + " " + live + " 0");
+    Client one = blocked("BLPOP " + live + " 0");
+    redis.groups.set(1, MemoryGroups.Trouble.DOWN);
+
+    run("RPUSH " + live + " a b");
+    redis.advance(Duration.ofSeconds(20));
+    assertThat(replies(one)).containsExactly("[" + live + ", a]");
+    assertThat(replies(both)).isEmpty();
+    redis.groups.set(1, MemoryGroups.Trouble.NONE);
+    redis.advance(Duration.ofSeconds(5));
+
+    assertThat(replies(both)).containsExactly("[" + live + ", b]");
+  }
+
+  @Test
+  void aPopThatWaitsForALeaderCanBeUnblocked() {
+    String queue = redis.groups.keyIn(1, "q");
+    redis.groups.set(1, MemoryGroups.Trouble.DOWN);
+    Client quiet = workers.connect();
+    Client loud = workers.connect();
+    quiet.send("BRPOP " + queue + " 0");
+    loud.send("BRPOP " + queue + " 0");
+    redis.advance(Duration.ofSeconds(10));
+
+    assertThat(quiet.session.unblock(false)).isTrue();
+    assertThat(loud.session.unblock(true)).isTrue();
+    redis.advance(Duration.ofSeconds(10));
+
+    assertThat(replies(quiet)).singleElement().asString().contains("nil");
+    assertThat(replies(loud)).singleElement().asString().startsWith("-UNBLOCKED");
+    assertThat(List.of(quiet, loud)).noneMatch(client -> client.blocked);
+  }
+
+  @Test
+  void aPopWaitsForALeaderForAMinute() {
+    redis.groups.set(1, MemoryGroups.Trouble.DOWN);
+    Client worker = workers.connect();
+    worker.send("BRPOP " + redis.groups.keyIn(1, "q") + " 0");
+
+    redis.advance(Duration.ofSeconds(59));
+    assertThat(replies(worker)).isEmpty();
+    redis.advance(Duration.ofSeconds(10));
+
+    assertThat(replies(worker)).singleElement().asString().startsWith("-TRYAGAIN");
+    assertThat(worker.blocked).isFalse();
+  }
+
   @Test
   void aScriptNeverBlocks() {
     assertThat(run("EVAL \"return redis.call('BLMPOP', 0, 1, 'q', 'LEFT')\" 0")).isEqualTo("nil");
