@@ -32,6 +32,12 @@ public final class ListingCommands {
   /** Each call of SCAN costs a write, so it takes more keys than Redis's ten. */
   private static final int MIN_SCANNED = 100;
 
+  /**
+   * A script runs again from its start for each page, so small pages cost it much. Scripts pass
+   * pages to {@code unpack}, which Redis limits to about 8,000 values.
+   */
+  private static final int MIN_SCANNED_IN_SCRIPT = 1000;
+
   private static final int MAX_SCANNED = 10_000;
   private static final ByteString ANY = ByteString.copyFromUtf8("*");
 
@@ -100,7 +106,8 @@ public final class ListingCommands {
       }
     }
     ByteString prefix = RedisKeys.prefix(context.database());
-    int limit = Math.clamp(count, MIN_SCANNED, MAX_SCANNED);
+    int least = context.inScript() ? MIN_SCANNED_IN_SCRIPT : MIN_SCANNED;
+    int limit = Math.clamp(count, least, MAX_SCANNED);
     Question question = new Question(prefix, pattern, type, cursor, limit, false);
     JobContext job = (JobContext) context;
     DatabaseListing.Result listed = ask(job, question, false);

@@ -52,6 +52,26 @@ class ListingCommandsTest {
   }
 
   @Test
+  void aScriptThatDeletesWhatItScansIsRepeatedOnlyAFewTimes() {
+    RedisFixture lua = new RedisFixture();
+    lua.run("EVAL \"for i = 1, 2500 do redis.call('SET', 'k' .. i, 1) end\" 0");
+    String script =
+        """
+        local cursor, deleted = 0, 0
+        repeat
+          local page = redis.call('SCAN', cursor, 'MATCH', 'k*')
+          cursor = tonumber(page[1])
+          deleted = deleted + redis.call('DEL', unpack(page[2]))
+        until cursor == 0
+        return deleted
+        """;
+    int before = lua.balancer().runs;
+    assertThat(lua.call("EVAL", script, "0")).isEqualTo(integer(2500));
+    assertThat(lua.balancer().runs - before).isLessThan(10);
+    assertThat(lua.run("DBSIZE")).isEqualTo(integer(0));
+  }
+
+  @Test
   void aCursorLastsAnHourAndShowsNoOtherDatabase() {
     redis.run("FILL k 150 0");
     Reply first = ((Reply.Array) redis.run("SCAN 0")).items().getFirst();
