@@ -217,7 +217,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
           return giveUp(oversized.error(), now);
         }
         reader.take();
-        refuse(oversized.error(), now);
+        unanswered.add(new Unanswered(null, 0, now));
+        client.session().refuseOversized(oversized.error());
       }
       case Decoded.Malformed malformed -> fail(malformed.error(), Dropped.PROTOCOL);
       case Decoded.HttpLine _ -> drop(Dropped.PROTOCOL);

@@ -97,13 +97,26 @@ final class RedisConnectionTest {
   }
 
   @Test
-  void anOversizedCommandIsRefusedBeforeItArrivesAndSpoilsAMulti() throws IOException {
+  void anOversizedCommandIsRefusedBeforeItArrives() throws IOException {
     RespSocket client = port.connect();
-    client.call("MULTI");
     assertThat(client.write("*2\r\n$4\r\necho\r\n$" + (9 << 20) + "\r\n").read())
         .isEqualTo("-ERR a command may have at most 8388608 bytes");
     client.write(MEBIBYTE.repeat(9) + "\r\n");
-    assertThat(client.call("EXEC")).startsWith("-EXECABORT");
+    assertThat(client.call("PING")).isEqualTo("+PONG");
+  }
+
+  @Test
+  void anOversizedCommandSpoilsAMultiAndExecNamesTheLimit() throws IOException {
+    RespSocket client = port.connect();
+    client.call("MULTI");
+    client.call("SET a b");
+    assertThat(client.write("*2\r\n$4\r\necho\r\n$" + (9 << 20) + "\r\n").read())
+        .isEqualTo("+QUEUED");
+    client.write(MEBIBYTE.repeat(9) + "\r\n");
+    assertThat(client.call("EXEC"))
+        .isEqualTo(
+            "-EXECABORT Transaction discarded because of: a command may have at most 8388608 bytes");
+    assertThat(port.requests).isEmpty();
   }
 
   @Test

@@ -7,6 +7,7 @@ import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.view.CommandContext;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The commands between MULTI and EXEC. */
 final class MultiQueue {
@@ -21,7 +22,7 @@ final class MultiQueue {
   private final List<Invocation> commands = new ArrayList<>();
   private int database;
   private long bytes;
-  private boolean spoiled;
+  private @Nullable Reply abort;
   private boolean changesSession;
 
   MultiQueue(int database) {
@@ -39,7 +40,7 @@ final class MultiQueue {
 
   /** False if there is no room for it. */
   boolean add(Invocation command) {
-    if (spoiled) {
+    if (abort != null) {
       return true;
     }
     bytes += command.bytes() + (long) ARGUMENT_BYTES * command.arguments().size();
@@ -56,14 +57,15 @@ final class MultiQueue {
     return true;
   }
 
-  /** A command was refused, so EXEC will be. */
-  void spoil() {
-    spoiled = true;
+  /** A command was refused, so EXEC will be, with the first of these errors. */
+  void spoil(Reply error) {
+    abort = abort == null ? error : abort;
     commands.clear();
   }
 
-  boolean isSpoiled() {
-    return spoiled;
+  /** The answer to EXEC if it is spoiled, or else null. */
+  @Nullable Reply abort() {
+    return abort;
   }
 
   /** Whether later commands of the connection depend on its outcome. */

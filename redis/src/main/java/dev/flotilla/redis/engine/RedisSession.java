@@ -38,6 +38,9 @@ public final class RedisSession {
 
   private static final int MAX_WATCHED_BYTES = TxnLimits.MAX_BYTES;
 
+  private static final Reply PREVIOUS_ERRORS =
+      Reply.error("EXECABORT Transaction discarded because of previous errors.");
+
   final Lanes.Seat seat = new Lanes.Seat();
 
   private final RedisEngine engine;
@@ -45,7 +48,7 @@ public final class RedisSession {
   private final Deque<List<ByteString>> waiting = new ArrayDeque<>(1);
 
   /** One for each empty command among the waiting ones. */
-  private final Deque<Reply> refusals = new ArrayDeque<>(1);
+  private final Deque<Runnable> refusals = new ArrayDeque<>(1);
 
   private final Deque<Job> started = new ArrayDeque<>(1);
   private Map<ByteString, Long> watched = Map.of();
@@ -81,9 +84,27 @@ public final class RedisSession {
 
   /** Takes the place of a command that the connection has dropped. It also spoils a MULTI. */
   public void refuse(Reply error) {
+    submitRefusal(() -> reject(null, error));
+  }
+
+  /**
+   * Like {@link #refuse}, but in a MULTI only EXEC tells the error, as for the other limits of
+   * size. redis-py would copy the whole command into the text of an earlier error. Celery stores
+   * that text, which is too large again, and its worker exits.
+   */
+  public void refuseOversized(Reply.Failure error) {
+    submitRefusal(() -> {
+      if (multi != null) {
+        multi.spoil(abortBecauseOf(error));
+      }
+      answer(multi == null ? error : Reply.QUEUED);
+    });
+  }
+
+  private void submitRefusal(Runnable refusal) {
     if (!closed) {
       submit(List.of());
-      refusals.add(error);
+      refusals.add(refusal);
     }
   }
 
@@ -219,7 +240,7 @@ public final class RedisSession {
     }
     if (command.isEmpty()) {
       waiting.remove();
-      reject(null, refusals.remove());
+      refusals.remove().run();
       return true;
     }
     CommandSpec spec = engine.table.find(command);
@@ -396,17 +417,20 @@ public final class RedisSession {
   private void reject(@Nullable CommandSpec spec, Reply error) {
     if (spec != null && spec.name().equals("exec") && error instanceof Reply.Failure failure) {
       endMulti();
-      String reason = failure.text().toStringUtf8();
-      answer(
-          Reply.error(
-              "EXECABORT Transaction discarded because of: "
-                  + (reason.startsWith("ERR ") ? reason.substring("ERR ".length()) : reason)));
+      answer(abortBecauseOf(failure));
       return;
     }
     if (multi != null) {
-      multi.spoil();
+      multi.spoil(PREVIOUS_ERRORS);
     }
     answer(error);
+  }
+
+  private static Reply abortBecauseOf(Reply.Failure failure) {
+    String reason = failure.text().toStringUtf8();
+    return Reply.error(
+        "EXECABORT Transaction discarded because of: "
+            + (reason.startsWith("ERR ") ? reason.substring("ERR ".length()) : reason));
   }
 
   private Reply beginMulti() {
@@ -442,8 +466,10 @@ public final class RedisSession {
       throw new CommandError("ERR EXEC without MULTI");
     }
     endMulti();
-    if (queue.isSpoiled()) {
-      throw new CommandError("EXECABORT Transaction discarded because of previous errors.");
+    Reply abort = queue.abort();
+    if (abort != null) {
+      answer(abort);
+      return;
     }
     KeyRights rights = peer.rights();
     queue.commands().replaceAll(command -> command.withRights(rights));
