@@ -133,7 +133,7 @@ final class ListSearches {
     return rank;
   }
 
-  private static final class Search implements TreeList.Visitor {
+  private static final class Search {
     private final ByteString element;
     private final long wanted;
     private final List<Long> found = new ArrayList<>();
@@ -148,13 +148,12 @@ final class ListSearches {
     /** The positions of the matches among so many elements, in the order of the search. */
     List<Long> in(TreeList list, long compared, boolean backwards) {
       IndexRange range = new IndexRange(0, list.size()).take(compared, backwards);
-      list.scan(range.from(), range.to(), backwards, this);
+      list.find(element, range.from(), range.to(), backwards, this::onMatch);
       return found;
     }
 
-    @Override
-    public boolean visit(long index, ByteString other) {
-      if (other.equals(element) && toSkip-- <= 0) {
+    private boolean onMatch(long index) {
+      if (toSkip-- <= 0) {
         found.add(index);
         ReplyLimit.require(found.size(), 0);
       }

@@ -55,11 +55,16 @@ final class Page {
   }
 
   static Page ofEntries(int height, ByteString entries) {
+    return ofEntries(height, entries, PageBytes.NONE);
+  }
+
+  private static Page ofEntries(int height, ByteString entries, byte[] buffer) {
     if (height < 0 || height > MAX_HEIGHT) {
       throw PageBytes.unreadable();
     }
     int length = entries.size();
-    Page page = new Page(height, new byte[length + SPARE_BYTES]);
+    boolean fits = height == 0 && length < buffer.length;
+    Page page = new Page(height, fits ? buffer : new byte[length + SPARE_BYTES]);
     entries.copyTo(page.data, 0);
     for (int at = 0; at < length; ) {
       int keyEnd = PageBytes.endOf(page.data, at, length);
@@ -75,10 +80,17 @@ final class Page {
   }
 
   static Page ofPart(long number, long stamp, ByteString part) {
+    return ofPart(number, stamp, part, PageBytes.NONE);
+  }
+
+  /**
+   * @param buffer holds a leaf that fits into it, which is then valid until the buffer's next use
+   */
+  static Page ofPart(long number, long stamp, ByteString part, byte[] buffer) {
     if (part.size() <= HEADER_BYTES || part.byteAt(0) != PageBytes.FORMAT) {
       throw PageBytes.unreadable();
     }
-    Page page = ofEntries(part.byteAt(HEADER_BYTES - 1), part.substring(HEADER_BYTES));
+    Page page = ofEntries(part.byteAt(HEADER_BYTES - 1), part.substring(HEADER_BYTES), buffer);
     page.number = number;
     page.stamp = stamp;
     page.stored = part;
@@ -195,6 +207,13 @@ final class Page {
   ByteString value(int index) {
     int length = valueLength(index);
     return ByteString.copyFrom(data, starts[index + 1] - length, length);
+  }
+
+  boolean hasValue(int index, byte[] value) {
+    int end = starts[index + 1];
+    // The last byte rules out most values, before their start is looked for.
+    return (value.length == 0 || data[end - 1] == value[value.length - 1])
+        && Arrays.equals(data, end - valueLength(index), end, value, 0, value.length);
   }
 
   long valueNumber(int index) {

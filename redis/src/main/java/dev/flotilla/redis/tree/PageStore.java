@@ -89,6 +89,11 @@ final class PageStore {
 
   /** A child that is only read, and so need not stay in memory. Null if it is not read yet. */
   @Nullable Page peek(Page parent, int index) {
+    return peek(parent, index, PageBytes.NONE);
+  }
+
+  /** The same, but a leaf may lie in the buffer, and is valid only until that is used again. */
+  @Nullable Page peek(Page parent, int index, byte[] buffer) {
     long number = parent.childNumber(index);
     Page child = held.get(number);
     if (child == null) {
@@ -99,7 +104,7 @@ final class PageStore {
         incomplete = true;
         return null;
       }
-      child = Page.ofPart(number, stamp, part);
+      child = Page.ofPart(number, stamp, part, buffer);
     }
     if (child.height != parent.height - 1
         || child.elements() != parent.childElements(index)

@@ -4,17 +4,11 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** A list. */
 public final class TreeList extends StoredCollection<ByteString> {
-  /** Looks at elements, and does not change the list. */
-  @FunctionalInterface
-  public interface Visitor {
-    /** False ends the scan. */
-    boolean visit(long index, ByteString element);
-  }
-
   TreeList(PageStore store) {
     super(new Tree(store, 0, Order.POSITION), Page::value);
   }
@@ -78,9 +72,20 @@ public final class TreeList extends StoredCollection<ByteString> {
     cut(from, to);
   }
 
-  /** Visits a range, and reads further ahead the longer that takes. */
-  public void scan(long from, long to, boolean backwards, Visitor visitor) {
-    new TreeWalk(tree, from, to, (rank, leaf, index) -> visitor.visit(rank, leaf.value(index)))
+  /**
+   * Looks for an element in a range, and reads further ahead the longer that takes.
+   *
+   * @param onMatch gets the index of each match, and must not change the list; false ends the
+   *     search
+   */
+  public void find(
+      ByteString element, long from, long to, boolean backwards, LongPredicate onMatch) {
+    byte[] wanted = element.toByteArray();
+    new TreeWalk(
+            tree,
+            from,
+            to,
+            (rank, leaf, index) -> !leaf.hasValue(index, wanted) || onMatch.test(rank))
         .search(backwards);
   }
 

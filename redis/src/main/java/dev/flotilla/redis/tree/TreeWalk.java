@@ -27,6 +27,11 @@ final class TreeWalk {
   /** The walk ends with the leaf in which it has passed this many bytes. */
   private long maxBytes = Long.MAX_VALUE;
 
+  /**
+   * For the leaves of a search, which would otherwise spend most of its time on allocating them.
+   */
+  private byte[] buffer = PageBytes.NONE;
+
   private long passedBytes;
   private boolean missed;
 
@@ -48,10 +53,13 @@ final class TreeWalk {
     run();
   }
 
-  /** For a visitor that may soon find what it looks for. */
+  /** For a visitor that may soon find what it looks for, and that keeps no leaf. */
   void search(boolean descending) {
     backwards = descending;
     mayEndEarly = true;
+    if (!tree.top().isLeaf()) {
+      buffer = new byte[tree.store.sizes.pageBytes() + 1];
+    }
     run();
   }
 
@@ -78,7 +86,7 @@ final class TreeWalk {
       if (passedBytes >= maxBytes) {
         return false;
       }
-      Page child = tree.store.peek(page, index);
+      Page child = tree.store.peek(page, index, buffer);
       if (child == null) {
         miss(page, index, start);
       } else if (!walk(child, start)) {

@@ -131,7 +131,8 @@ class PageFormatTest {
     }
     root.tops[0] = page;
     list.view.item = new Item(KeyType.LIST, root.encode(), 0);
-    assertThatThrownBy(() -> list.change(tree -> tree.scan(0, tree.size(), false, (_, _) -> true)))
+    assertThatThrownBy(() ->
+            list.change(tree -> tree.find(ByteString.EMPTY, 0, tree.size(), false, _ -> true)))
         .isInstanceOf(LimitExceeded.class)
         .hasMessageContaining("256 MiB");
   }

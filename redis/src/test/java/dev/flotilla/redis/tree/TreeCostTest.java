@@ -68,10 +68,10 @@ class TreeCostTest {
   @Test
   void searchReadsLittleForAnEarlyElementAndAllInFewRounds() {
     TreeFixture<TreeList> list = jobs(8000);
-    list.changeCold(tree -> tree.scan(0, 8000, false, (index, _) -> index < 5));
+    list.changeCold(tree -> tree.find(JOB, 0, 8000, false, index -> index < 5));
     assertThat(list.view.pagesRead).isLessThan(25);
 
-    list.changeCold(tree -> tree.scan(0, 8000, true, (_, _) -> true));
+    list.changeCold(tree -> tree.find(JOB, 0, 8000, true, _ -> true));
     assertThat(list.view.pagesRead).isEqualTo(list.view.parts.size());
     assertThat(list.view.rounds).isLessThanOrEqualTo(12);
   }

@@ -86,17 +86,18 @@ class TreeModelTest {
           int first = random.nextInt(model.size() + 1);
           int end = Math.min(model.size(), first + 20);
           same(list.ask(tree -> tree.range(first, first + 20)), model.subList(first, end));
+          ByteString wanted = first < end ? model.get(first + step % (end - first)) : element;
           same(
               list.ask(tree -> {
-                List<ByteString> seen = new ArrayList<>();
-                tree.scan(
-                    first,
-                    end,
-                    true,
-                    (index, found) -> index == end - 1 - seen.size() && seen.add(found));
+                List<Long> seen = new ArrayList<>();
+                tree.find(wanted, first, end, true, seen::add);
                 return seen;
               }),
-              model.subList(first, end).reversed());
+              LongStream.range(first, end)
+                  .filter(index -> model.get((int) index).equals(wanted))
+                  .boxed()
+                  .toList()
+                  .reversed());
           if (step % 20 == 0) {
             same(list.ask(TreeList::all), model);
           }
