@@ -84,6 +84,7 @@ class GenericCommandsTest {
     redis.run("SET name 12345");
     check("MEMORY USAGE name", integer(9));
     check("MEMORY USAGE name SAMPLES 0", integer(9));
+    check("EVAL \"return redis.call('MEMORY', 'USAGE', KEYS[1])\" 1 name", integer(9));
     check("MEMORY USAGE name SAMPLES -1", error("ERR syntax error"));
     check("MEMORY USAGE name SAMPLES", error("ERR syntax error"));
     for (int i = 0; i < 40; i++) {
