@@ -52,6 +52,8 @@ final class PeriodicTasksTest {
           Map.entry("NodeClient", "logs a handler's bug, and each request sets the timer again"),
           Map.entry("OpenArchive", "sleeps between the attempts of one call, which then fails"),
           Map.entry("PeerDialer", "status names a peer that is not reached"),
+          Map.entry("RedisClients", "logs a connection's failure, and goes on with the others"),
+          Map.entry("RedisPort", "runs a PeriodicTask, on a schedule that it must cancel"),
           Map.entry("Discovery", ONE_CALL),
           Map.entry("EpochRound", ONE_CALL),
           Map.entry("GroupWatch", ONE_CALL),

@@ -36,7 +36,8 @@ final class OperatorSurface {
     surface.command("flotilla", CommandTree.of(new CommandRun().terminal));
     surface.settings("", ClusterDocument.class);
     surface.settings("", PeersDocument.class);
-    surface.values("", Json.MAPPER.readTree(Path.of("../deploy/helm/flotilla/values.schema.json")));
+    JsonNode chart = Json.MAPPER.readTree(Path.of("../deploy/helm/flotilla/values.schema.json"));
+    surface.values("", chart, chart);
     surface.routes(new YAMLMapper().readTree(OPEN_API));
     METRIC
         .matcher(Files.readString(Path.of("../docs/metrics.md")))
@@ -69,13 +70,16 @@ final class OperatorSurface {
     }
   }
 
-  private void values(String prefix, JsonNode schema) {
+  private void values(String prefix, JsonNode schema, JsonNode root) {
+    if (schema.has("$ref")) {
+      values(prefix, root.at(schema.get("$ref").asString().substring(1)), root);
+    }
     for (Map.Entry<String, JsonNode> key : schema.path("properties").properties()) {
       lines.add("helm " + prefix + key.getKey());
-      values(prefix + key.getKey() + ".", key.getValue());
+      values(prefix + key.getKey() + ".", key.getValue(), root);
     }
     if (schema.has("items")) {
-      values(prefix, schema.get("items"));
+      values(prefix, schema.get("items"), root);
     }
   }
 
