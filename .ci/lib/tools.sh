@@ -116,7 +116,7 @@ install_packages() {
   run_job 900 "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@"
 }
 
-# The job queues of docs/coming-from-redis.md.
+# The job queues of docs/start/coming-from-redis.md.
 install_redis_recipes() {
   has_tool redis-libraries || install_tool redis-libraries || return 1
   install_packages ruby-sidekiq python3-celery python3-rq || return 1

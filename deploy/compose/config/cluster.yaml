@@ -1,4 +1,4 @@
-# The cluster of compose.yaml; all containers read this file. docs/configuration.md describes every key.
+# The cluster of compose.yaml; all containers read this file. docs/reference/configuration.md describes every key.
 #
 # It founds the cluster. Afterwards change groups and nodes with flotilla groups and flotilla nodes, not here.
 

@@ -1,4 +1,4 @@
-# Flotilla on Kubernetes. docs/deploy.md describes installation and upgrades. values.schema.json refuses unknown keys.
+# Flotilla on Kubernetes. docs/operate/deploy.md describes installation and upgrades. values.schema.json refuses unknown keys.
 
 nameOverride: ""
 # Names of pods and volumes start with its first 30 characters. Never change it once the cluster has data.
@@ -39,12 +39,12 @@ pools: []
 # Names that were taken out of groups, after `flotilla nodes remove` for each of their pods.
 retiredGroups: []
 
-# Sections of the cluster file, see docs/configuration.md. Write sizes and durations as text: "16MiB", "50ms".
+# Sections of the cluster file, see docs/reference/configuration.md. Write sizes and durations as text: "16MiB", "50ms".
 timings: {}
 limits: {}
 reads: {}
 
-# Certificates come from cert-manager if it is installed, otherwise from a Secret that you make once: docs/security.md.
+# Certificates come from cert-manager if it is installed, otherwise from a Secret that you make once: docs/operate/security.md.
 # Choose before the first installation; a running cluster needs a restart of all pods at once.
 tls:
   # Assume that cert-manager is installed; helm template cannot detect it.
@@ -105,7 +105,7 @@ balancer:
   hostNames: []
   # IP addresses of reverse proxies that are trusted to report the client's address.
   proxies: []
-  # The trusted issuer of JSON Web Tokens, as balancer.jwt in docs/configuration.md: issuer, audience, keys and others.
+  # The trusted issuer of JSON Web Tokens, as balancer.jwt in docs/reference/configuration.md: issuer, audience, keys and others.
   jwt: {}
   # What the audit log records besides denials and administration, as balancer.audit and balancer.audit-required.
   audit: ""
@@ -127,7 +127,7 @@ balancer:
   priorityClassName: ""
   podAnnotations: {}
 
-# One pod that takes backups, archives the log and prunes: docs/backup.md. With a Secret of certificates of your own, add
+# One pod that takes backups, archives the log and prunes: docs/operate/backup.md. With a Secret of certificates of your own, add
 # those of `flotilla cert create backup` first.
 backup:
   enabled: false
@@ -165,7 +165,7 @@ backup:
   nodeSelector: {}
   tolerations: []
 
-# A Job that founds the cluster on a backup, in place of `flotilla init`: docs/restore.md. It takes the target, the key and
+# A Job that founds the cluster on a backup, in place of `flotilla init`: docs/operate/restore.md. It takes the target, the key and
 # all that it needs to reach them from backup, which need not be enabled. Every `helm upgrade` runs it again.
 restore:
   enabled: false

@@ -59,7 +59,7 @@ tests:
               summary: The backups of flotilla-node are out of date.
               description: >-
                 The newest restorable point of flotilla-node is 12m 0s old. A loss of the cluster would lose all later writes.
-              runbook_url: docs/runbook.md#flotillabackupold
+              runbook_url: docs/operate/runbook.md#flotillabackupold
 
   - name: the agent has never completed a backup
     interval: 1m
@@ -81,7 +81,7 @@ tests:
               summary: The backups of flotilla-node are out of date.
               description: >-
                 The newest restorable point of flotilla-node is +Inf old. A loss of the cluster would lose all later writes.
-              runbook_url: docs/runbook.md#flotillabackupold
+              runbook_url: docs/operate/runbook.md#flotillabackupold
 
   - name: single backups have stopped
     interval: 1m
@@ -103,7 +103,7 @@ tests:
               summary: The backups of flotilla-node are out of date.
               description: >-
                 The newest restorable point of flotilla-node is 2d 0h 10m 0s old. A loss of the cluster would lose all later writes.
-              runbook_url: docs/runbook.md#flotillabackupold
+              runbook_url: docs/operate/runbook.md#flotillabackupold
 
   - name: a cluster without backups
     interval: 1m
@@ -142,7 +142,7 @@ tests:
               summary: The backups of flotilla-node in /dead are out of date.
               description: >-
                 The newest restorable point of /dead is 12m 0s old. A restore from there would lose all later writes.
-              runbook_url: docs/runbook.md#flotillabackupold
+              runbook_url: docs/operate/runbook.md#flotillabackupold
 
   - name: a single backup was taken long ago
     interval: 1m

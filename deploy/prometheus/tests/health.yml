@@ -45,7 +45,7 @@ tests:
               description: >-
                 n1 has worked much worse than the other nodes, so its leaderships move away. Its score is now 12, and
                 "flotilla nodes" names the reason.
-              runbook_url: docs/runbook.md#flotillanodedegraded
+              runbook_url: docs/operate/runbook.md#flotillanodedegraded
       - eval_time: 16m
         alertname: FlotillaNodeDegraded
 
@@ -66,4 +66,4 @@ tests:
               description: >-
                 1 of the balancers report that n3 is dead. Its replicas move to other nodes, if there are any and it is
                 not paused.
-              runbook_url: docs/runbook.md#flotillanodedead
+              runbook_url: docs/operate/runbook.md#flotillanodedead

@@ -68,7 +68,7 @@ tests:
               description: >-
                 3 replicas of g1, a majority, answer Prometheus, and none of them knows a leader: they do not reach each
                 other, or cannot elect one. The group's keys cannot be read or written.
-              runbook_url: docs/runbook.md#flotillanoleaderseen
+              runbook_url: docs/operate/runbook.md#flotillanoleaderseen
       - eval_time: 2m
         alertname: FlotillaNoLeader
       - eval_time: 2m15s
@@ -82,7 +82,7 @@ tests:
               description: >-
                 For a minute no replica of g1 has said that it leads; 3 of them answer Prometheus. Until one leads, the
                 group's keys cannot be read or written.
-              runbook_url: docs/runbook.md#flotillanoleader
+              runbook_url: docs/operate/runbook.md#flotillanoleader
 
   - name: a failover is no alert
     interval: 15s
@@ -135,7 +135,7 @@ tests:
               description: >-
                 For a minute no replica of g1 has said that it leads; 0 of them answer Prometheus. Until one leads, the
                 group's keys cannot be read or written.
-              runbook_url: docs/runbook.md#flotillanoleader
+              runbook_url: docs/operate/runbook.md#flotillanoleader
       # All replicas are down.
       - eval_time: 3m
         alertname: FlotillaNoLeaderSeen
@@ -167,7 +167,7 @@ tests:
               description: >-
                 For a minute no replica of g1 has said that it leads; 2 of them answer Prometheus. Until one leads, the
                 group's keys cannot be read or written.
-              runbook_url: docs/runbook.md#flotillanoleader
+              runbook_url: docs/operate/runbook.md#flotillanoleader
 
   - name: one replica that is cut off does not speak for its group
     interval: 15s
@@ -208,4 +208,4 @@ tests:
               summary: Group g1 elects leaders too often.
               description: >-
                 8 campaigns in g1 within 15 minutes. Clients of the group wait up to a second each time.
-              runbook_url: docs/runbook.md#flotillafrequentelections
+              runbook_url: docs/operate/runbook.md#flotillafrequentelections

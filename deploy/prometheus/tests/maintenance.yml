@@ -42,7 +42,7 @@ tests:
               summary: Group g2 survives the loss of no node.
               description: >-
                 The voters of g2 number 1, while other groups have three or more.
-              runbook_url: docs/runbook.md#flotillagroupfragile
+              runbook_url: docs/operate/runbook.md#flotillagroupfragile
 
   - name: all groups have one voter
     interval: 1m
@@ -77,7 +77,7 @@ tests:
               summary: The time of group g1 is ahead of the clocks.
               description: >-
                 The time of g1 is 30d 0h 0m 0s ahead of its nodes' clocks, so its keys expire late.
-              runbook_url: docs/runbook.md#flotillatimeahead
+              runbook_url: docs/operate/runbook.md#flotillatimeahead
 
   - name: tasks of a node and of a backup service fail
     interval: 1m
@@ -99,10 +99,10 @@ tests:
               summary: The task reclaim-space of n1:8081 keeps failing.
               description: >-
                 Tasks of n1:8081 that have failed for five minutes: 1. "flotilla status" names the cause.
-              runbook_url: docs/runbook.md#flotillataskfailing
+              runbook_url: docs/operate/runbook.md#flotillataskfailing
           - exp_labels: {severity: warning, target: /backups}
             exp_annotations:
               summary: The backup service for /backups keeps failing.
               description: >-
                 Tasks of /backups that have failed for five minutes: 2. "flotilla status" names the cause.
-              runbook_url: docs/runbook.md#flotillataskfailing
+              runbook_url: docs/operate/runbook.md#flotillataskfailing

@@ -67,7 +67,7 @@ tests:
               description: >-
                 flotilla-balancer reports that 3500 slots still have to move, and that a move has made no progress
                 for five minutes or more.
-              runbook_url: docs/runbook.md#flotillamovestuck
+              runbook_url: docs/operate/runbook.md#flotillamovestuck
 
   - name: one move fails again and again while others end
     interval: 1m
@@ -90,4 +90,4 @@ tests:
               description: >-
                 flotilla-balancer reports that 2800 slots still have to move, and that a move has made no progress
                 for five minutes or more.
-              runbook_url: docs/runbook.md#flotillamovestuck
+              runbook_url: docs/operate/runbook.md#flotillamovestuck

@@ -56,7 +56,7 @@ tests:
               description: >-
                 For half an hour a repair, a drain or the transfer from a degraded node has waited in flotilla-node, or
                 steps have not ended or failed again and again. 2 steps wait; flotilla placement says why.
-              runbook_url: docs/runbook.md#flotillaplacementstuck
+              runbook_url: docs/operate/runbook.md#flotillaplacementstuck
 
   - name: a step does not end
     interval: 1m
@@ -104,4 +104,4 @@ tests:
               summary: The planner of flotilla-node is paused.
               description: >-
                 For six hours flotilla-node has replaced no dead node, and has left leaders on degraded ones. 2 steps wait.
-              runbook_url: docs/runbook.md#flotillaplacementpaused
+              runbook_url: docs/operate/runbook.md#flotillaplacementpaused

@@ -53,7 +53,7 @@ tests:
               description: >-
                 Prometheus has had no metrics from n1:8081 for a minute (up is 0). The node is down, or its loop or disk
                 hangs, or only its HTTP port cannot be reached.
-              runbook_url: docs/runbook.md#flotillanodedown
+              runbook_url: docs/operate/runbook.md#flotillanodedown
       - eval_time: 3m
         alertname: FlotillaBalancerDown
         exp_alerts:
@@ -66,7 +66,7 @@ tests:
               description: >-
                 Prometheus has had no metrics from balancer:8080 for a minute (up is 0). Clients without another
                 balancer cannot connect.
-              runbook_url: docs/runbook.md#flotillabalancerdown
+              runbook_url: docs/operate/runbook.md#flotillabalancerdown
 
   - name: the last pods of balancers and nodes are gone
     interval: 15s
@@ -87,7 +87,7 @@ tests:
               description: >-
                 Prometheus has had no metrics from flotilla-balancer for a minute (up is 0). Clients without another
                 balancer cannot connect.
-              runbook_url: docs/runbook.md#flotillabalancerdown
+              runbook_url: docs/operate/runbook.md#flotillabalancerdown
       - eval_time: 3m
         alertname: FlotillaNodeDown
         exp_alerts:
@@ -97,7 +97,7 @@ tests:
               description: >-
                 Prometheus has had no metrics from flotilla-node for a minute (up is 0). The node is down, or its loop
                 or disk hangs, or only its HTTP port cannot be reached.
-              runbook_url: docs/runbook.md#flotillanodedown
+              runbook_url: docs/operate/runbook.md#flotillanodedown
 
   - name: nine files in ten are open
     interval: 15s
@@ -129,7 +129,7 @@ tests:
               summary: n1:8081 runs out of file descriptors.
               description: >-
                 n1:8081 (flotilla-node) uses 90% of its file descriptors.
-              runbook_url: docs/runbook.md#flotillatoomanyopenfiles
+              runbook_url: docs/operate/runbook.md#flotillatoomanyopenfiles
 
   - name: nine tenths of the heap are alive
     interval: 15s
@@ -160,4 +160,4 @@ tests:
               description: >-
                 After the last collection 90% of the old generation of balancer:8080 (flotilla-balancer) was in use.
                 When it is full, the process ends.
-              runbook_url: docs/runbook.md#flotillaheapnearlyfull
+              runbook_url: docs/operate/runbook.md#flotillaheapnearlyfull

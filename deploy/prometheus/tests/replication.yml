@@ -55,7 +55,7 @@ tests:
               description: >-
                 n3 answers the leader of g1 but is 25k entries behind. Until it has caught up, the group relies on its
                 other members.
-              runbook_url: docs/runbook.md#flotillafollowerlagging
+              runbook_url: docs/operate/runbook.md#flotillafollowerlagging
       - eval_time: 6m
         alertname: FlotillaFollowerSilent
 
@@ -86,7 +86,7 @@ tests:
               summary: The leader of group g1 does not hear n3.
               description: >-
                 n3 was last heard by the leader of g1 2m 0s ago. A group of three stops if it loses one more.
-              runbook_url: docs/runbook.md#flotillafollowersilent
+              runbook_url: docs/operate/runbook.md#flotillafollowersilent
       - eval_time: 10m
         alertname: FlotillaFollowerLagging
 
@@ -146,7 +146,7 @@ tests:
               description: >-
                 n1 no longer takes part in g1 (flotilla_raft_failed is 1) until its node restarts. A group of three
                 stops if it loses one more.
-              runbook_url: docs/runbook.md#flotillareplicafailed
+              runbook_url: docs/operate/runbook.md#flotillareplicafailed
       - eval_time: 10m
         alertname: FlotillaFollowerLagging
       - eval_time: 10m

@@ -38,7 +38,7 @@ tests:
             exp_annotations:
               summary: A certificate of n1:8081 expires in 13d 0h 0m 0s.
               description: In 13d 0h 0m 0s no other process and no client can connect to n1:8081 any more.
-              runbook_url: docs/runbook.md#flotillacertificateexpires
+              runbook_url: docs/operate/runbook.md#flotillacertificateexpires
 
   - name: an insecure cluster
     interval: 1h
@@ -57,4 +57,4 @@ tests:
             exp_annotations:
               summary: Processes of flotilla-node serve everybody who reaches them.
               description: "Processes of flotilla-node started with --insecure: 1. Their ports have no encryption and ask nobody who calls."
-              runbook_url: docs/runbook.md#flotillainsecure
+              runbook_url: docs/operate/runbook.md#flotillainsecure

@@ -68,7 +68,7 @@ tests:
               summary: The disk of n1 is slow.
               description: >-
                 One in a hundred fsyncs of n1 takes 255ms or longer. Every write waits for one.
-              runbook_url: docs/runbook.md#flotillaslowfsync
+              runbook_url: docs/operate/runbook.md#flotillaslowfsync
 
   - name: one commit in ten takes half a second, on the current leader
     interval: 15s
@@ -119,7 +119,7 @@ tests:
               summary: Writes to group g1 are slow.
               description: >-
                 One in a hundred commits of g1 takes 510ms or longer, counted from the proposal on its leader.
-              runbook_url: docs/runbook.md#flotillaslowcommits
+              runbook_url: docs/operate/runbook.md#flotillaslowcommits
 
   - name: a disk that fills, and one that is full
     interval: 15s
@@ -165,7 +165,7 @@ tests:
               summary: The disk of n1 is nearly full.
               description: >-
                 5% of the disk of n1 is free. Below the reserve, the groups it leads refuse writes.
-              runbook_url: docs/runbook.md#flotilladisknearlyfull
+              runbook_url: docs/operate/runbook.md#flotilladisknearlyfull
       - eval_time: 30s
         alertname: FlotillaDiskFull
       - eval_time: 1m
@@ -178,7 +178,7 @@ tests:
               summary: The disk of n3 is full.
               description: >-
                 50MiB are free on the disk of n3. The groups it leads refuse writes; reads work.
-              runbook_url: docs/runbook.md#flotilladiskfull
+              runbook_url: docs/operate/runbook.md#flotilladiskfull
           - exp_labels:
               node: n4
               severity: critical
@@ -186,7 +186,7 @@ tests:
               summary: The disk of n4 is full.
               description: >-
                 100MiB are free on the disk of n4. The groups it leads refuse writes; reads work.
-              runbook_url: docs/runbook.md#flotilladiskfull
+              runbook_url: docs/operate/runbook.md#flotilladiskfull
 
   - name: a history that nobody compacts
     interval: 1m
@@ -212,4 +212,4 @@ tests:
               summary: The history of etcd is long.
               description: >-
                 etcd keeps 3M revisions. Its history grows until it is compacted.
-              runbook_url: docs/runbook.md#flotillahistorylong
+              runbook_url: docs/operate/runbook.md#flotillahistorylong

@@ -84,7 +84,7 @@ tests:
               summary: Requests to group g1 fail.
               description: >-
                 2% of the requests to g1 have failed for five minutes.
-              runbook_url: docs/runbook.md#flotillaerrorratio
+              runbook_url: docs/operate/runbook.md#flotillaerrorratio
 
   - name: one outage of five seconds wakes nobody
     interval: 15s
@@ -146,7 +146,7 @@ tests:
               description: >-
                 The circuit breaker of g1 on balancer:8080 has not been closed for a minute (now half open). Nearly all
                 requests to the group are refused at once.
-              runbook_url: docs/runbook.md#flotillabreakeropen
+              runbook_url: docs/operate/runbook.md#flotillabreakeropen
       - eval_time: 3m45s
         alertname: FlotillaBreakerOpen
         exp_alerts:
@@ -159,7 +159,7 @@ tests:
               description: >-
                 The circuit breaker of g1 on balancer:8080 has not been closed for a minute (now open). Nearly all
                 requests to the group are refused at once.
-              runbook_url: docs/runbook.md#flotillabreakeropen
+              runbook_url: docs/operate/runbook.md#flotillabreakeropen
 
   - name: requests are refused because too many are under way
     interval: 15s
@@ -184,4 +184,4 @@ tests:
               summary: The balancer balancer:8080 refuses requests.
               description: >-
                 3.0 requests a second get 429 from balancer:8080: too many are in flight.
-              runbook_url: docs/runbook.md#flotillabalanceroverloaded
+              runbook_url: docs/operate/runbook.md#flotillabalanceroverloaded

@@ -42,6 +42,6 @@ tests:
               summary: A transaction keeps keys of group g1 locked.
               description: >-
                 The oldest lock in g1 is 1m 10s old. Requests for its key wait, and fail at their deadline.
-              runbook_url: docs/runbook.md#flotillalockstuck
+              runbook_url: docs/operate/runbook.md#flotillalockstuck
       - eval_time: 4m
         alertname: FlotillaLockStuck

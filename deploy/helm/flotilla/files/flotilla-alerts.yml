@@ -1,4 +1,4 @@
-# Alert rules. docs/runbook.md has a section for each: what it means and what to do.
+# Alert rules. docs/operate/runbook.md has a section for each: what it means and what to do.
 #
 # severity: critical = clients fail now, or something broke that does not repair itself: page on-call.
 #           warning  = no client fails yet, but redundancy or capacity is used up: investigate today.
@@ -34,7 +34,7 @@ groups:
           description: >-
             For a minute no replica of {{ $labels.group }} has said that it leads; {{ $value }} of them answer
             Prometheus. Until one leads, the group's keys cannot be read or written.
-          runbook_url: docs/runbook.md#flotillanoleader
+          runbook_url: docs/operate/runbook.md#flotillanoleader
 
       # A majority answers Prometheus, and no replica knows a leader. 15 s is many times the slowest failover.
       - alert: FlotillaNoLeaderSeen
@@ -50,7 +50,7 @@ groups:
           description: >-
             {{ $value }} replicas of {{ $labels.group }}, a majority, answer Prometheus, and none of them knows a
             leader: they do not reach each other, or cannot elect one. The group's keys cannot be read or written.
-          runbook_url: docs/runbook.md#flotillanoleaderseen
+          runbook_url: docs/operate/runbook.md#flotillanoleaderseen
 
       # A rolling restart of three nodes causes two or three campaigns. Campaigns without a winner count too.
       - alert: FlotillaFrequentElections
@@ -63,7 +63,7 @@ groups:
           description: >-
             {{ $value | printf "%.0f" }} campaigns in {{ $labels.group }} within 15 minutes. Clients of the group wait
             up to a second each time.
-          runbook_url: docs/runbook.md#flotillafrequentelections
+          runbook_url: docs/operate/runbook.md#flotillafrequentelections
 
   - name: flotilla-replication
     rules:
@@ -83,7 +83,7 @@ groups:
           description: >-
             {{ $labels.peer }} answers the leader of {{ $labels.group }} but is {{ $value | humanize }} entries behind.
             Until it has caught up, the group relies on its other members.
-          runbook_url: docs/runbook.md#flotillafollowerlagging
+          runbook_url: docs/operate/runbook.md#flotillafollowerlagging
 
       # The leader reports this, so the rule also finds members that Prometheus does not scrape, and members that only
       # Prometheus reaches. A node restarts in less than 30 s.
@@ -97,7 +97,7 @@ groups:
           description: >-
             {{ $labels.peer }} was last heard by the leader of {{ $labels.group }} {{ $value | humanizeDuration }} ago.
             A group of three stops if it loses one more.
-          runbook_url: docs/runbook.md#flotillafollowersilent
+          runbook_url: docs/operate/runbook.md#flotillafollowersilent
 
       # A replica stops itself if its state machine failed, or if its data contradicts its log. It does not restart by
       # itself.
@@ -111,7 +111,7 @@ groups:
           description: >-
             {{ $labels.node }} no longer takes part in {{ $labels.group }} (flotilla_raft_failed is {{ $value }}) until
             its node restarts. A group of three stops if it loses one more.
-          runbook_url: docs/runbook.md#flotillareplicafailed
+          runbook_url: docs/operate/runbook.md#flotillareplicafailed
 
       # A cluster in which no group has three voters is taken to be meant so.
       - alert: FlotillaGroupFragile
@@ -125,7 +125,7 @@ groups:
           summary: Group {{ $labels.group }} survives the loss of no node.
           description: >-
             The voters of {{ $labels.group }} number {{ $value }}, while other groups have three or more.
-          runbook_url: docs/runbook.md#flotillagroupfragile
+          runbook_url: docs/operate/runbook.md#flotillagroupfragile
 
       # Only the leader knows. The maximum over time bridges elections.
       - alert: FlotillaTimeAhead
@@ -138,7 +138,7 @@ groups:
           description: >-
             The time of {{ $labels.group }} is {{ $value | humanizeDuration }} ahead of its nodes' clocks, so its keys
             expire late.
-          runbook_url: docs/runbook.md#flotillatimeahead
+          runbook_url: docs/operate/runbook.md#flotillatimeahead
 
   - name: flotilla-storage
     rules:
@@ -154,7 +154,7 @@ groups:
           description: >-
             One in a hundred fsyncs of {{ $labels.node }} takes {{ $value | humanizeDuration }} or longer. Every write
             waits for one.
-          runbook_url: docs/runbook.md#flotillaslowfsync
+          runbook_url: docs/operate/runbook.md#flotillaslowfsync
 
       # Round trip and fsync of a majority: some milliseconds in one data centre. Raise the limit between distant sites.
       - alert: FlotillaSlowCommits
@@ -167,7 +167,7 @@ groups:
           description: >-
             One in a hundred commits of {{ $labels.group }} takes {{ $value | humanizeDuration }} or longer, counted
             from the proposal on its leader.
-          runbook_url: docs/runbook.md#flotillaslowcommits
+          runbook_url: docs/operate/runbook.md#flotillaslowcommits
 
       # Fires long before the reserve (limits.disk-reserve-bytes) is reached: log, compaction and an incoming snapshot may
       # all need space at the same time.
@@ -181,7 +181,7 @@ groups:
           description: >-
             {{ $value | humanizePercentage }} of the disk of {{ $labels.node }} is free. Below the reserve, the groups
             it leads refuse writes.
-          runbook_url: docs/runbook.md#flotilladisknearlyfull
+          runbook_url: docs/operate/runbook.md#flotilladisknearlyfull
 
       # The reserve is reached, or there is no space to apply committed entries. The value is the free space.
       - alert: FlotillaDiskFull
@@ -199,7 +199,7 @@ groups:
           description: >-
             {{ $value | humanize1024 }}B are free on the disk of {{ $labels.node }}. The groups it leads refuse writes;
             reads work.
-          runbook_url: docs/runbook.md#flotilladiskfull
+          runbook_url: docs/operate/runbook.md#flotilladiskfull
 
       # Kubernetes compacts every five minutes, and stays far below this.
       - alert: FlotillaHistoryLong
@@ -211,7 +211,7 @@ groups:
           summary: The history of {{ $labels.group }} is long.
           description: >-
             {{ $labels.group }} keeps {{ $value | humanize }} revisions. Its history grows until it is compacted.
-          runbook_url: docs/runbook.md#flotillahistorylong
+          runbook_url: docs/operate/runbook.md#flotillahistorylong
 
       # Nodes report this, so it also fires when no agent runs. Only replicas of meta count, because they know its time.
       # The age is +Inf until the first backup is complete. The second half is for nodes of release 0.3.
@@ -244,7 +244,7 @@ groups:
           description: >-
             The newest restorable point of {{ or $labels.target $labels.job }} is {{ $value | humanizeDuration }} old.
             {{ if $labels.target }}A restore from there{{ else }}A loss of the cluster{{ end }} would lose all later writes.
-          runbook_url: docs/runbook.md#flotillabackupold
+          runbook_url: docs/operate/runbook.md#flotillabackupold
 
   - name: flotilla-traffic
     rules:
@@ -262,7 +262,7 @@ groups:
           summary: Requests to group {{ $labels.group }} fail.
           description: >-
             {{ $value | humanizePercentage }} of the requests to {{ $labels.group }} have failed for five minutes.
-          runbook_url: docs/runbook.md#flotillaerrorratio
+          runbook_url: docs/operate/runbook.md#flotillaerrorratio
 
       # Open or half open: an open breaker lets a few requests try after 100 ms. One success closes it, so a minute means
       # that none succeeded. Its state changes only with requests, so the rule requires traffic.
@@ -280,7 +280,7 @@ groups:
             The circuit breaker of {{ $labels.group }} on {{ $labels.instance }} has not been closed for a minute (now
             {{ if eq $value 2.0 }}open{{ else }}half open{{ end }}). Nearly all requests to the group are refused at
             once.
-          runbook_url: docs/runbook.md#flotillabreakeropen
+          runbook_url: docs/operate/runbook.md#flotillabreakeropen
 
       # 429: more requests in flight than the balancer, a group or a node accepts. Short bursts do not fire.
       - alert: FlotillaBalancerOverloaded
@@ -292,7 +292,7 @@ groups:
           summary: The balancer {{ $labels.instance }} refuses requests.
           description: >-
             {{ $value | printf "%.1f" }} requests a second get 429 from {{ $labels.instance }}: too many are in flight.
-          runbook_url: docs/runbook.md#flotillabalanceroverloaded
+          runbook_url: docs/operate/runbook.md#flotillabalanceroverloaded
 
       # Either no move has ended for five minutes although slots are left, or one move has lasted that long.
       - alert: FlotillaMoveStuck
@@ -310,7 +310,7 @@ groups:
           description: >-
             {{ $labels.job }} reports that {{ $value }} slots still have to move, and that a move has made no progress
             for five minutes or more.
-          runbook_url: docs/runbook.md#flotillamovestuck
+          runbook_url: docs/operate/runbook.md#flotillamovestuck
 
       # The locks of an abandoned transaction end within five seconds. Only a leader reports the age, and the minute
       # lets an election in the deciding group pass.
@@ -324,7 +324,7 @@ groups:
           description: >-
             The oldest lock in {{ $labels.group }} is {{ $value | humanizeDuration }} old. Requests for its key wait, and
             fail at their deadline.
-          runbook_url: docs/runbook.md#flotillalockstuck
+          runbook_url: docs/operate/runbook.md#flotillalockstuck
 
       # An urgent step waits although none runs; or one step has run for half an hour; or steps keep failing.
       - alert: FlotillaPlacementStuck
@@ -346,7 +346,7 @@ groups:
           description: >-
             For half an hour a repair, a drain or the transfer from a degraded node has waited in {{ $labels.job }}, or
             steps have not ended or failed again and again. {{ $value }} steps wait; flotilla placement says why.
-          runbook_url: docs/runbook.md#flotillaplacementstuck
+          runbook_url: docs/operate/runbook.md#flotillaplacementstuck
 
       # The maximum over time bridges the scrapes in which meta changes its leader.
       - alert: FlotillaPlacementPaused
@@ -361,7 +361,7 @@ groups:
           description: >-
             For six hours {{ $labels.job }} has replaced no dead node, and has left leaders on degraded ones.
             {{ $value }} steps wait.
-          runbook_url: docs/runbook.md#flotillaplacementpaused
+          runbook_url: docs/operate/runbook.md#flotillaplacementpaused
 
   - name: flotilla-processes
     rules:
@@ -376,7 +376,7 @@ groups:
           description: >-
             {{ $labels.node }} has worked much worse than the other nodes, so its leaderships move away. Its score is
             now {{ $value }}, and "flotilla nodes" names the reason.
-          runbook_url: docs/runbook.md#flotillanodedegraded
+          runbook_url: docs/operate/runbook.md#flotillanodedegraded
 
       - alert: FlotillaNodeDead
         expr: sum by (node) (flotilla_health_dead) > 0
@@ -388,7 +388,7 @@ groups:
           description: >-
             {{ $value }} of the balancers report that {{ $labels.node }} is dead. Its replicas move to other nodes, if
             there are any and it is not paused.
-          runbook_url: docs/runbook.md#flotillanodedead
+          runbook_url: docs/operate/runbook.md#flotillanodedead
 
       # Longer than a restart takes. Clients do not notice one missing node.
       - alert: FlotillaNodeDown
@@ -401,7 +401,7 @@ groups:
           description: >-
             Prometheus has had no metrics from {{ or $labels.instance $labels.job }} for a minute (up is {{ $value }}). The node is
             down, or its loop or disk hangs, or only its HTTP port cannot be reached.
-          runbook_url: docs/runbook.md#flotillanodedown
+          runbook_url: docs/operate/runbook.md#flotillanodedown
 
       # Without a pod there is no target, and so no series that could be 0.
       - alert: FlotillaBalancerDown
@@ -414,7 +414,7 @@ groups:
           description: >-
             Prometheus has had no metrics from {{ or $labels.instance $labels.job }} for a minute (up is {{ $value }}). Clients without
             another balancer cannot connect.
-          runbook_url: docs/runbook.md#flotillabalancerdown
+          runbook_url: docs/operate/runbook.md#flotillabalancerdown
 
       # The service of a backup target has no metrics of its own; the nodes report for it.
       - alert: FlotillaTaskFailing
@@ -429,7 +429,7 @@ groups:
           description: >-
             Tasks of {{ or $labels.instance $labels.target }} that have failed for five minutes: {{ $value }}. "flotilla
             status" names the cause.
-          runbook_url: docs/runbook.md#flotillataskfailing
+          runbook_url: docs/operate/runbook.md#flotillataskfailing
 
       # Without a free descriptor a process accepts no connection and opens no log file.
       - alert: FlotillaTooManyOpenFiles
@@ -441,7 +441,7 @@ groups:
           summary: "{{ $labels.instance }} runs out of file descriptors."
           description: >-
             {{ $labels.instance }} ({{ $labels.job }}) uses {{ $value | humanizePercentage }} of its file descriptors.
-          runbook_url: docs/runbook.md#flotillatoomanyopenfiles
+          runbook_url: docs/operate/runbook.md#flotillatoomanyopenfiles
 
       # Measured after collections, so garbage does not count. Above 90 % the process collects all the time; without
       # memory it exits.
@@ -455,7 +455,7 @@ groups:
           description: >-
             After the last collection {{ $value | humanizePercentage }} of the old generation of {{ $labels.instance }}
             ({{ $labels.job }}) was in use. When it is full, the process ends.
-          runbook_url: docs/runbook.md#flotillaheapnearlyfull
+          runbook_url: docs/operate/runbook.md#flotillaheapnearlyfull
 
   - name: flotilla-security
     rules:
@@ -472,7 +472,7 @@ groups:
           summary: A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           description: >-
             In {{ $value | humanizeDuration }} no other process and no client can connect to {{ $labels.instance }} any more.
-          runbook_url: docs/runbook.md#flotillacertificateexpires
+          runbook_url: docs/operate/runbook.md#flotillacertificateexpires
 
       - alert: FlotillaInsecure
         expr: sum by (job) (flotilla_insecure) > 0
@@ -483,4 +483,4 @@ groups:
           summary: Processes of {{ $labels.job }} serve everybody who reaches them.
           description: >-
             Processes of {{ $labels.job }} started with --insecure: {{ $value }}. Their ports have no encryption and ask nobody who calls.
-          runbook_url: docs/runbook.md#flotillainsecure
+          runbook_url: docs/operate/runbook.md#flotillainsecure

@@ -145,7 +145,7 @@ final class RunCommand implements Callable<Integer> {
 
   @Option(
       names = {"-o", "--output"},
-      description = "text: a table. json: one document (docs/bench.md).")
+      description = "text: a table. json: one document (docs/internals/measuring.md).")
   private OutputFormat output = OutputFormat.TEXT;
 
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * The results of a run. The JSON format is documented in docs/bench.md: fields may be added, but
+ * The results of a run. The JSON format is documented in docs/internals/measuring.md: fields may be added, but
  * existing fields must not change.
  *
  * @param pace closed, fixed or poisson

@@ -17,7 +17,7 @@ public final class ManualCalls {
     Pattern call = Pattern.compile("(?m)(?:^|`|\\$ )(?:\\./)?flotilla " + program + " ([^`#\\n]+)");
     List<List<String>> calls = new ArrayList<>();
     for (Path folder : List.of(Path.of(".."), Path.of("..", "docs"))) {
-      try (Stream<Path> files = Files.list(folder)) {
+      try (Stream<Path> files = Files.walk(folder, folder.endsWith("docs") ? 3 : 1)) {
         for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
           call.matcher(Files.readString(page))
               .results()

@@ -122,7 +122,7 @@ final class DamagedObjectTest {
     }
   }
 
-  /** The way out that docs/restore.md describes. */
+  /** The way out that docs/operate/restore.md describes. */
   @Test
   void withoutTheManifestOfADamagedBackupTheOneBeforeItReachesTheSameTime() throws IOException {
     ArchiveRig rig = archive();

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
       "Checks one large group against the memory of its processes.",
       "Loads it, kills and restarts it, reads it back and copies it to a new member: first with a tenth of the keys, then with all.",
       "Exit code 1 if a key is wrong, a process ends or exceeds its memory, or a phase needs more than ten times the processor time for ten times the keys.",
-      "A run of at least 10 million keys on three replicas is stored in docs/benchmarks. With --against, the builds run one after the other and nothing is stored."
+      "A run of at least 10 million keys on three replicas is stored in docs/internals/benchmarks. With --against, the builds run one after the other and nothing is stored."
     })
 public final class LargeBenchmark extends Benchmark {
   private static final int STORED_KEYS = 10_000_000;

@@ -14,7 +14,7 @@ import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The stored results in {@code docs/benchmarks}, and the pages that show them. Only the text
+ * The stored results in {@code docs/internals/benchmarks}, and the pages that show them. Only the text
  * between a page's two markers is generated.
  *
  * @param root of the repository, or of a copy of its pages
@@ -24,9 +24,9 @@ public record ResultFiles(Path root) {
   static final String END = "<!-- end of what bench/run writes -->\n";
 
   private static final String README = "README.md";
-  private static final String PAGE = "docs/benchmarks.md";
-  private static final String LARGE_PAGE = "docs/benchmarks/large.md";
-  private static final String FOLDER = "docs/benchmarks";
+  private static final String PAGE = "docs/internals/benchmarks.md";
+  private static final String LARGE_PAGE = "docs/internals/benchmarks/large.md";
+  private static final String FOLDER = "docs/internals/benchmarks";
   private static final String TARGETS = "targets.jsonl";
   private static final JsonMapper JSON =
       JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();

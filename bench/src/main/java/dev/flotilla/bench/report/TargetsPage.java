@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Writes the measured part of {@code docs/benchmarks.md}, and the README's table. */
+/** Writes the measured part of {@code docs/internals/benchmarks.md}, and the README's table. */
 record TargetsPage(StoredRun run, List<LargeResult> large) {
   private static final String NO_RESULTS =
       "No results are stored. `bench/run` measures them and writes them here.";

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench/run",
     description = {
-      "Measures the targets for speed and the README's table, stores the results in docs/benchmarks, and writes docs/benchmarks.md and that table. The commands below measure other things.",
+      "Measures the targets for speed and the README's table, stores the results in docs/internals/benchmarks, and writes docs/internals/benchmarks.md and that table. The commands below measure other things.",
       "It takes 35 to 60 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is a result."
     })
 public final class TargetsBenchmark extends Benchmark {

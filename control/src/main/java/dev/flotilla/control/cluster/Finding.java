@@ -35,7 +35,7 @@ public record Finding(
     return Diagnosis.list(subjects, "and") + ": " + cause + "; " + remedy;
   }
 
-  /** A section of {@code docs/runbook.md}. */
+  /** A section of {@code docs/operate/runbook.md}. */
   public enum Runbook {
     NO_LEADER("FlotillaNoLeader"),
     NO_LEADER_SEEN("FlotillaNoLeaderSeen"),

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The planner's settings, as operators write them; {@code docs/placement.md} describes each.
+ * The planner's settings, as operators write them; {@code docs/operate/placement.md} describes each.
  * Immutable.
  */
 public final class PlacementSettings {

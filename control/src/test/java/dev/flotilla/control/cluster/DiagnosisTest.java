@@ -291,7 +291,7 @@ final class DiagnosisTest {
 
   @Test
   void theRunbookHasEverySection() throws Exception {
-    String runbook = Files.readString(Path.of("..", "docs", "runbook.md"));
+    String runbook = Files.readString(Path.of("..", "docs/operate/runbook.md"));
     assertThat(Runbook.values())
         .allSatisfy(section -> assertThat(runbook).contains("\n## " + section.heading() + "\n"));
   }

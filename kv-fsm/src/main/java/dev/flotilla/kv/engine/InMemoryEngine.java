@@ -149,7 +149,7 @@ public final class InMemoryEngine implements KvEngine {
 
   /**
    * The rename is atomic: a crash before it leaves the old image, a crash after it the new one (H33
-   * in docs/hazards.md).
+   * in docs/internals/hazards.md).
    */
   private void replaceImage(NavigableMap<byte[], byte[]> content) throws IOException {
     String next = directory + "/" + NEXT_IMAGE;

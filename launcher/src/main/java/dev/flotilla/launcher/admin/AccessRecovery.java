@@ -24,7 +24,7 @@ final class AccessRecovery {
     if (file != null) {
       throw CommandFailure.failed(
           "The users of this cluster are in " + file + ".",
-          "Add the hash of a new token there; see docs/access.md.");
+          "Add the hash of a new token there; see docs/operate/access.md.");
     }
     String token = Tokens.create(new SecureRandom());
     try (MetaConnection meta =

@@ -237,7 +237,8 @@ public interface ClusterCommands {
     }
     String conclusion =
         differ
-            ? terminal().red("Replicas differ. Stop writing, keep every disk, see docs/runbook.md.")
+            ? terminal()
+                .red("Replicas differ. Stop writing, keep every disk, see docs/operate/runbook.md.")
             : unknown
                 ? terminal().yellow("No difference was seen, but not every replica was compared.")
                 : terminal().green("All replicas have the same state.");

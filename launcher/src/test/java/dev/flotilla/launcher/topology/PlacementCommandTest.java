@@ -31,7 +31,7 @@ class PlacementCommandTest {
   void theManualShowsWhatIsPrinted() throws IOException {
     List<String> lines =
         lines(List.of(repair("meta", "", 4), repair("g1", "n6 is receiving meta", 0)), 0);
-    assertThat(Files.readString(Path.of("..", "docs", "placement.md")))
+    assertThat(Files.readString(Path.of("..", "docs/operate/placement.md")))
         .contains(String.join("\n", lines.subList(0, 4)));
   }
 

@@ -1,4 +1,4 @@
-// Shows docs/routes.md, the reference of the HTTP API.
+// Shows docs/reference/routes.md, the reference of the HTTP API.
 
 /* global document, location, TextDecoder */
 

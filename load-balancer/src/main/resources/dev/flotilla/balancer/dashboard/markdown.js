@@ -21,7 +21,8 @@ function inline(words, link) {
     } else if (target?.startsWith('#')) {
       nodes.push(link(label.replaceAll('`', ''), target.slice(1)));
     } else if (label !== undefined) {
-      nodes.push(`${label} (docs/${target})`);
+      // A link without a folder is one of the runbook, to a page beside it.
+      nodes.push(`${label} (docs/${target.startsWith('../') ? target.slice(3) : `operate/${target}`})`);
     } else {
       nodes.push(strong === undefined ? h('em', { text: emphasis }) : h('strong', { text: strong }));
     }

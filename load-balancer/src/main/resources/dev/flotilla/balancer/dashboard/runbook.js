@@ -43,6 +43,6 @@ export async function openRunbook(name) {
     body.replaceChildren(...blocks(found.lines, link));
     dialog.scrollTop = 0;
   } catch (error) {
-    body.replaceChildren(h('p', { text: `Cannot be read (${error.message}). See docs/runbook.md.` }));
+    body.replaceChildren(h('p', { text: `Cannot be read (${error.message}). See docs/operate/runbook.md.` }));
   }
 }

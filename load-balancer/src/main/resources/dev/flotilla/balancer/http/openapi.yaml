@@ -645,7 +645,7 @@ paths:
                         subjects: {type: array, items: {type: string}}
                         groups: {type: array, items: {type: string}}
                         commands: {type: array, items: {type: string}}
-                        runbook: {type: string, description: Section of docs/runbook.md.}
+                        runbook: {type: string, description: Section of docs/operate/runbook.md.}
                         since: {type: integer, format: int64, nullable: true, description: Milliseconds since 1970.}
                   nodes: {type: array, items: {$ref: "#/components/schemas/Member"}}
                   groups:

@@ -12,10 +12,10 @@ import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /**
- * docs/redis-commands.md lists the commands of a port. Only its introduction is written by hand.
+ * docs/reference/redis-commands.md lists the commands of a port. Only its introduction is written by hand.
  */
 final class RedisCommandsPageTest {
-  private static final Path PAGE = Path.of("..", "docs", "redis-commands.md");
+  private static final Path PAGE = Path.of("..", "docs/reference/redis-commands.md");
 
   @Test
   void thePageHasEveryCommand() throws Exception {

@@ -12,7 +12,7 @@
  *
  * <ul>
  *   <li>"Thesis" is Diego Ongaro, "Consensus: Bridging Theory and Practice", 2014.
- *   <li>H1, H2 and so on are the hazards listed in {@code docs/hazards.md}.
+ *   <li>H1, H2 and so on are the hazards listed in {@code docs/internals/hazards.md}.
  *   <li>The <em>effective</em> membership is the latest one in the log, committed or not.
  *   <li>An <em>incarnation</em> is the random identity of one replica of a node. A node that loses
  *       its disk returns as a new replica with another incarnation. Once a membership has

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The schema of an access file; {@code docs/access.md} describes the keys. */
+/** The schema of an access file; {@code docs/operate/access.md} describes the keys. */
 record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   private static final Pattern TOKEN = Pattern.compile("sha256:([0-9a-f]{64})");
   private static final String ROOT = "root";

@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema of the cluster file; {@code docs/configuration.md} describes the keys. Optional keys
+ * The schema of the cluster file; {@code docs/reference/configuration.md} describes the keys. Optional keys
  * are {@link Nullable} or have a {@link Setting} with a default.
  */
 public record ClusterDocument(

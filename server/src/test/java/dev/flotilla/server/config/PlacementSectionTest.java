@@ -44,7 +44,7 @@ class PlacementSectionTest {
 
   @Test
   void everySettingIsAKeyThatIsCheckedAndHasItsDefaultInTheManual() throws IOException {
-    String manual = Files.readString(Path.of("..", "docs", "configuration.md"));
+    String manual = Files.readString(Path.of("..", "docs/reference/configuration.md"));
     PlacementSettings.DEFAULT
         .all()
         .forEach((key, value) -> {

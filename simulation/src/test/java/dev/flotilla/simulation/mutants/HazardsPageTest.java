@@ -13,9 +13,9 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Each row of docs/hazards.md lists the mutants that stand for its hazard. */
+/** Each row of docs/internals/hazards.md lists the mutants that stand for its hazard. */
 final class HazardsPageTest {
-  private static final Path PAGE = Path.of("..", "docs", "hazards.md");
+  private static final Path PAGE = Path.of("..", "docs/internals/hazards.md");
   private static final Pattern ROW = Pattern.compile("(?m)^\\| (H\\d+) \\|.*\\| ([^|]*)\\|$");
   private static final Pattern NAME = Pattern.compile("`([a-z-]+)`");
   private static final Pattern HAZARD = Pattern.compile("H\\d+");

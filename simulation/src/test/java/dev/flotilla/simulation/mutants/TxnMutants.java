@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 
 /**
  * Transactions over several groups. Each mutant names the rule of the protocol that it removes, as
- * docs/verification.md lists them.
+ * docs/internals/verification.md lists them.
  */
 final class TxnMutants {
   private TxnMutants() {}

@@ -55,7 +55,7 @@ final class BehaviourTest {
   @Test
   void everyRouteHasAStep() throws IOException {
     List<String> steps = Answer.lines("steps.txt");
-    String page = Files.readString(Release.THIS.root().resolve("docs/routes.md"));
+    String page = Files.readString(Release.THIS.root().resolve("docs/reference/routes.md"));
     assertThat(ROUTE.matcher(page).results().map(route -> route.group(1)))
         .hasSizeGreaterThan(40)
         .allSatisfy(route -> {

@@ -21,7 +21,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * docs/routes.md says what the OpenAPI description says, which {@code OpenApiTest} compares with a
+ * docs/reference/routes.md says what the OpenAPI description says, which {@code OpenApiTest} compares with a
  * running balancer. The dashboard shows the same page.
  */
 final class ApiPageTest {
@@ -43,7 +43,7 @@ final class ApiPageTest {
 
   @Test
   void theGuideHasEveryRouteOfANode() throws IOException {
-    String guide = Files.readString(ROOT.resolve("docs/api.md"));
+    String guide = Files.readString(ROOT.resolve("docs/develop/http.md"));
     String section = guide.substring(guide.indexOf("## A node's routes"));
 
     assertThat(
@@ -80,7 +80,7 @@ final class ApiPageTest {
         """
         # Routes of a balancer
 
-        This is the reference of every route, written from `/openapi.yaml`. [The HTTP API](api.md) has examples, the
+        This is the reference of every route, written from `/openapi.yaml`. [The HTTP API](../develop/http.md) has examples, the
         rights that each route needs, and the routes of a node.
 
         %s
@@ -89,7 +89,7 @@ final class ApiPageTest {
         %s
         """
             .formatted(api.at("/info/description").asString(), String.join("\n", index));
-    MarkdownPage.assertGenerated("routes.md", head + "\n" + String.join("\n\n", blocks) + "\n");
+    MarkdownPage.assertGenerated("reference/routes.md", head + "\n" + String.join("\n\n", blocks) + "\n");
   }
 
   private void route(String route, JsonNode item, JsonNode operation) {

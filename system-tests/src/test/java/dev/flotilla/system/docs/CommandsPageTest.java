@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * docs/commands.md has every command and option, in the words of the help. The page's introduction,
+ * docs/reference/commands.md has every command and option, in the words of the help. The page's introduction,
  * the order of its sections and their examples are written by hand, and stay when it is written
  * again. {@link ManualIT} runs the examples.
  */
@@ -50,7 +50,7 @@ final class CommandsPageTest {
 
   @Test
   void thePageHasEveryCommandWithItsOptionsAndAnExample() throws IOException {
-    String old = Files.readString(MarkdownPage.ROOT.resolve("docs/commands.md"));
+    String old = Files.readString(MarkdownPage.ROOT.resolve("docs/reference/commands.md"));
     Map<String, String> examples = new LinkedHashMap<>();
     EXAMPLE.matcher(old).results().forEach(found -> examples.put(found.group(1), found.group(2)));
     List<CommandSpec> ordered =
@@ -76,7 +76,7 @@ final class CommandsPageTest {
       blocks.add(examples.getOrDefault(command.qualifiedName(), ""));
     }
     blocks.removeIf(String::isBlank);
-    MarkdownPage.assertGenerated("commands.md", String.join("\n\n", blocks) + "\n");
+    MarkdownPage.assertGenerated("reference/commands.md", String.join("\n\n", blocks) + "\n");
 
     assertThat(commands)
         .filteredOn(command -> command.subcommands().isEmpty())

@@ -22,9 +22,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** docs/configuration.md lists every key, and those for tuning with their defaults. */
+/** docs/reference/configuration.md lists every key, and those for tuning with their defaults. */
 final class ConfigurationPageTest {
-  private static final Path PAGE = Path.of("..", "docs", "configuration.md");
+  private static final Path PAGE = Path.of("..", "docs/reference/configuration.md");
   private static final Pattern ROW =
       Pattern.compile("(?m)^\\| `((?:timings|limits|reads)\\.[a-z-]+)` \\| `([^`]+)` \\|");
 

@@ -34,7 +34,7 @@ public record MarkdownPage(Path file, String text) {
   static List<MarkdownPage> manual() throws IOException {
     List<MarkdownPage> pages = new ArrayList<>();
     for (Path folder : List.of(ROOT, ROOT.resolve("docs"))) {
-      try (Stream<Path> files = Files.list(folder)) {
+      try (Stream<Path> files = Files.walk(folder, folder.equals(ROOT) ? 1 : 3)) {
         for (Path file : files.filter(path -> path.toString().endsWith(".md")).sorted().toList()) {
           pages.add(read(file));
         }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * docs/metrics.md lists exactly the metrics that a node and a balancer serve. {@code
+ * docs/reference/metrics.md lists exactly the metrics that a node and a balancer serve. {@code
  * -Dflotilla.docs=write} writes the page.
  */
 final class MetricsPageTest {
@@ -39,7 +39,7 @@ final class MetricsPageTest {
 
   @Test
   void thePageNamesEveryMetricAndNoOther() throws Exception {
-    MarkdownPage.assertGenerated("metrics.md", page());
+    MarkdownPage.assertGenerated("reference/metrics.md", page());
   }
 
   private String page() throws Exception {
@@ -75,7 +75,7 @@ final class MetricsPageTest {
                     + " also have the label `node`.",
                 "No label holds a key, and a group's series end when it is removed. Alert rules"
                     + " and dashboards are in `deploy/`.",
-                "The [Java client](client.md#metrics-and-log) has metrics of its own.",
+                "The [Java client](../develop/java.md#metrics-and-log) has metrics of its own.",
                 "",
                 "## Nodes",
                 ""));

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs the programs and commands of "Coming from Redis". Only the port is replaced. */
 @Tag("slow")
 final class RedisRecipesTest {
-  private static final Path PAGE = MarkdownPage.ROOT.resolve("docs/coming-from-redis.md");
+  private static final Path PAGE = MarkdownPage.ROOT.resolve("docs/start/coming-from-redis.md");
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /** A block whose first line is a comment with the name of its file. */

@@ -44,10 +44,10 @@ class GreedyCallersIT {
   /** More than the balancer's memory for requests, so that it must have been given back. */
   private static final long MIN_READ_BYTES = 128L << 20;
 
-  /** docs/deploy.md: memory for a node or a balancer. */
+  /** docs/operate/deploy.md: memory for a node or a balancer. */
   private static final long PROCESS_MIB = 1_024;
 
-  /** docs/configuration.md: memory for {@code up} in one process. */
+  /** docs/reference/configuration.md: memory for {@code up} in one process. */
   private static final long ONE_PROCESS_MIB = 2_048;
 
   @TempDir private Path directory;

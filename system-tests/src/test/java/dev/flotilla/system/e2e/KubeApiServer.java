@@ -29,7 +29,7 @@ import org.awaitility.Awaitility;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The real kube-apiserver on a loopback port, with the flags of docs/kubernetes.md. */
+/** The real kube-apiserver on a loopback port, with the flags of docs/develop/kube-apiserver.md. */
 final class KubeApiServer implements AutoCloseable {
   private static final String TOKEN = "token-of-the-test";
   private static final JsonMapper JSON = new JsonMapper();

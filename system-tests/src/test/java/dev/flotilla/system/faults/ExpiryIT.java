@@ -29,7 +29,7 @@ final class ExpiryIT {
   private static final int SECONDS = Integer.getInteger("flotilla.expiry.seconds", 12);
   private static final boolean IS_SHORT = System.getProperty("flotilla.expiry.seconds") == null;
 
-  /** "On time" in docs/guarantees.md: the clocks' difference, 0 here, and a round trip. */
+  /** "On time" in docs/concepts/guarantees.md: the clocks' difference, 0 here, and a round trip. */
   private static final Duration ROUND_TRIP = Duration.ofMillis(100);
 
   private static final Path DIRECTORY =

@@ -29,8 +29,8 @@ import tools.jackson.databind.JsonNode;
  * and find anything is {@link ObservabilityIT}'s to say.
  */
 class ObservabilityFilesTest {
-  private static final Path RUNBOOK = RuleFiles.ROOT.resolve("docs/runbook.md");
-  private static final String RUNBOOK_LINK = "docs/runbook.md#";
+  private static final Path RUNBOOK = RuleFiles.ROOT.resolve("docs/operate/runbook.md");
+  private static final String RUNBOOK_LINK = "docs/operate/runbook.md#";
   private static final Pattern ALERT = Pattern.compile("\\bFlotilla[A-Z]\\w+");
   private static final Pattern TEMPLATE = Pattern.compile("\\{\\{.*?\\}\\}");
 

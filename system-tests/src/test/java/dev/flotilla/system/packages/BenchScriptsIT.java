@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** The scripts of docs/bench.md, at sizes whose figures mean nothing. No speed is asserted. */
+/** The scripts of docs/internals/measuring.md, at sizes whose figures mean nothing. No speed is asserted. */
 @EnabledOnOs(OS.LINUX)
 final class BenchScriptsIT {
   private record Script(String command, String prints) {}
@@ -51,7 +51,7 @@ final class BenchScriptsIT {
   void everyScriptOfTheManualIsNamedHere() throws IOException {
     List<String> named =
         Pattern.compile("bench/(\\w+/)?run( [a-z]+| --engine| --slow-disk| --only cost)?")
-            .matcher(Files.readString(CHECKOUT.resolve("docs/bench.md")))
+            .matcher(Files.readString(CHECKOUT.resolve("docs/internals/measuring.md")))
             .results()
             .map(MatchResult::group)
             .map(BenchScriptsIT::script)

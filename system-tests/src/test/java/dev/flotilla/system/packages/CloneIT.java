@@ -61,7 +61,7 @@ final class CloneIT {
   @Test
   void theClientIsInstalledAndDeployedAsTheManualSays(@TempDir Path remote) throws Exception {
     List<String> steps =
-        ManualNote.runBy(CloneIT.class, "docs/client.md", "Versions and repositories");
+        ManualNote.runBy(CloneIT.class, "docs/develop/java.md", "Versions and repositories");
     assertThat(steps).hasSize(2);
 
     user.run("sh", "-c", steps.getFirst());

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The files of deploy/packages/build.sh, made from the jars of this build. */
 @EnabledOnOs(OS.LINUX)
 final class PackagesIT {
-  private static final String DEPLOY = "docs/deploy.md";
+  private static final String DEPLOY = "docs/operate/deploy.md";
 
   @TempDir private static Path temp;
   private static Path packages;
@@ -253,7 +253,7 @@ final class PackagesIT {
         .contains("flotilla.addresses", "flotilla.cache-ttl", "flotilla.tls.ca")
         .as("in the manual, where some are short for flotilla.NAME")
         .allSatisfy(name ->
-            assertThat(CHECKOUT.resolve("docs/client.md"))
+            assertThat(CHECKOUT.resolve("docs/develop/java.md"))
                 .content()
                 .containsPattern("`(flotilla)?" + name.replace("flotilla.", ".") + "[`=.]"));
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the {@code sh} blocks of docs/restore.md, and compares each {@code text} block with the
+ * Runs the {@code sh} blocks of docs/operate/restore.md, and compares each {@code text} block with the
  * output of the command before it. Only the ports and the time of day are replaced.
  */
 final class RestorePageIT {
@@ -46,7 +46,7 @@ final class RestorePageIT {
     String printed = "";
     int compared = 0;
     for (MatchResult block :
-        BLOCK.matcher(Files.readString(root.resolve("docs/restore.md"))).results().toList()) {
+        BLOCK.matcher(Files.readString(root.resolve("docs/operate/restore.md"))).results().toList()) {
       if (block.group(1).equals("text")) {
         assertThat(printed).isEqualTo(block.group(2));
         compared++;

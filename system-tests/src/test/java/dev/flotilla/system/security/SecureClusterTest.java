@@ -100,12 +100,12 @@ class SecureClusterTest {
   private static HttpApi client;
 
   /**
-   * Does what docs/security.md says for three machines. All are this one: 10.0.0.3 becomes
+   * Does what docs/operate/security.md says for three machines. All are this one: 10.0.0.3 becomes
    * 127.0.0.3, and the ports move to free ones.
    */
   @BeforeAll
   static void start() throws Exception {
-    String page = Files.readString(Path.of("..", "docs", "security.md"));
+    String page = Files.readString(Path.of("..", "docs/operate/security.md"));
     section = page.substring(page.indexOf("## Three machines"), page.indexOf("## Kubernetes"));
     Matcher yaml = Pattern.compile("```yaml\n(.*?)```", Pattern.DOTALL).matcher(section);
     assertThat(yaml.find()).isTrue();

@@ -40,7 +40,7 @@ final class OperatorSurface {
     surface.values("", chart, chart);
     surface.routes(new YAMLMapper().readTree(OPEN_API));
     METRIC
-        .matcher(Files.readString(Path.of("../docs/metrics.md")))
+        .matcher(Files.readString(Path.of("../docs/reference/metrics.md")))
         .results()
         .forEach(metric -> surface.lines.add("metric " + metric.group(1)));
     return surface.lines;

@@ -241,7 +241,7 @@ public final class Format1Migration {
     String advice =
         cause instanceof NoSpaceException || DiskFullException.isCauseOf(cause)
             ? "The migration needs as much free space as the folder takes. Make room, and start again."
-            : "See docs/upgrade.md, \"If a migration fails\".";
+            : "See docs/operate/upgrade.md, \"If a migration fails\".";
     return new ServerException(
         ServerException.Reason.STORAGE,
         "%s cannot migrate %s from format 1: %s"
