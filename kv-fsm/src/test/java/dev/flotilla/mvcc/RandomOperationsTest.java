@@ -25,11 +25,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Random commands and queries get the answers that the model gives. */
+@Tag("slow")
 class RandomOperationsTest {
   private static final MvccSettings SETTINGS =
       new MvccSettings(1 << 20, 128, 1_000, 1 << 20, 2, 7, 16, 3_000, 12_000, 100);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Loses majorities after each step of a move, recovers them, and lets the mover finish. With {@code
  * -Dflotilla.recovery=all} the survivors lag by more distances, and a second move is covered.
  */
+@Tag("slow")
 final class RecoveryDuringMovesTest {
   private static final boolean ALL = "all".equals(System.getProperty("flotilla.recovery"));
 

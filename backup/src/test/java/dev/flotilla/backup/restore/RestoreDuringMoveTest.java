@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A slot with the keys {s}1, {s}2 … moves away in vain, then away, then back. */
@@ -126,6 +127,7 @@ final class RestoreDuringMoveTest {
   }
 
   @Test
+  @Tag("slow")
   void aCutAfterAnyStepHasExactlyTheWritesSoFar() throws IOException {
     for (Moment cut : moments) {
       assertHasKeys(restore(cut.first, cut.second), cut.keys);

@@ -10,11 +10,13 @@ import java.util.Deque;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Moves under load and faults. {@code -Dflotilla.move.seeds=1000} runs more schedules. */
+@Tag("slow")
 class MoverScheduleTest {
   /** Few moves of many pages. */
   private static final MoveSettings SMALL_PAGES =

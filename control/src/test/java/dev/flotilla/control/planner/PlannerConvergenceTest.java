@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -128,6 +129,7 @@ class PlannerConvergenceTest {
 
   /** {@code PlannerBenchmark} measures the time of a plan at this size. */
   @Test
+  @Tag("slow")
   void aThousandNodesAreBalancedWithLittleMoreThanTheFewestMoves() {
     Random random = new Random(1);
     for (int node = 0; node < 1_000; node++) {

@@ -23,10 +23,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A whole small cluster in this JVM: real sockets, real disk. */
+@Tag("slow")
 class JvmClusterTest {
   private static final Duration STOP_BUDGET = Duration.ofSeconds(10);
 

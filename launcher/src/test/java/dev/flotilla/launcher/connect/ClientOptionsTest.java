@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ class ClientOptionsTest {
   private final CommandRun run = CommandRun.quick();
 
   @Test
+  @Tag("slow")
   void aValueComesOverTls(@TempDir Path folder) throws Exception {
     Path store = folder.resolve("server.p12");
     keytool(store, "-genkeypair", "-keyalg", "EC", "-dname", "CN=db", "-ext", "san=ip:127.0.0.1");

@@ -20,6 +20,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -88,6 +89,7 @@ class FileImportTest {
   }
 
   @Test
+  @Tag("slow")
   void aLongStreamIsFoundIncompleteAtItsEnd() throws IOException {
     String part = export(20, 1 << 20).lines().limit(19).collect(Collectors.joining("\n"));
     assertThatThrownBy(() -> written(part)).hasMessageStartingWith("The export is incomplete");

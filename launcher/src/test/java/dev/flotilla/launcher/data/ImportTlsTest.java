@@ -32,10 +32,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code import --etcd} from a plain source to a port that requires a certificate. */
+@Tag("slow")
 class ImportTlsTest {
   /** Holds one key and counts writes. */
   private static final class OneKeyStore extends KVGrpc.KVImplBase {

@@ -8,6 +8,7 @@ import dev.flotilla.launcher.exit.ExitCode;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -103,6 +104,7 @@ final class TxnCommandTest {
         "begin\nset a 1\n{\"op\":\ncommit\n",
         "begin\nset a 1\nabort\ncommit\n"
       })
+  @Tag("slow")
   void theShellSendsNoPartOfATransactionWithAMistake(String lines) {
     assertThat(shell(lines)).isNotZero();
 

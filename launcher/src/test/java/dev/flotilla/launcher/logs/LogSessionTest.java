@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -190,6 +191,7 @@ class LogSessionTest {
   }
 
   @Test
+  @Tag("slow")
   void onlyWhatFitsIntoMemoryIsGiven() throws IOException {
     String line = at(1, "x".repeat(500_000));
     for (int i = 0; i < 40; i++) {

@@ -17,6 +17,7 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A change that never ends, and a user who stops waiting for it. */
@@ -46,6 +47,7 @@ final class InterruptedCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void aProcessSaysSoBeforeASignalEndsIt() throws IOException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     String classPath = System.getProperty("java.class.path");

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -158,6 +159,7 @@ final class JwtVerifierTest {
   }
 
   @Test
+  @Tag("slow")
   void keysRotateAndSurviveABrokenFile() throws Exception {
     RSAKey next = new RSAKeyGenerator(2_048).generate();
     String older = signed(claims());

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** JSON Web Tokens at the HTTP port, from an issuer that is asked over HTTP. */
@@ -29,6 +30,7 @@ final class JwtApiTest {
   }
 
   @Test
+  @Tag("slow")
   void theFirstTokenOfARotatedKeyIsAccepted() {
     issuer.rotate();
     assertThat(status("/v1/kv/app/k", issuer.token("ann", "reader"))).isEqualTo(404);

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class EtcdLeaseTest {
@@ -72,6 +73,7 @@ final class EtcdLeaseTest {
   }
 
   @Test
+  @Tag("slow")
   void allLeasesAreListed() {
     for (int id = 1; id <= 1_200; id++) {
       grant(id, 60);

@@ -32,6 +32,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Writes, lists and watches while slots move between real state machines. */
@@ -144,6 +145,7 @@ final class MovingSlotsTest {
   }
 
   @Test
+  @Tag("slow")
   void nothingIsLostRepeatedOrReorderedUnderRandomMoves() {
     for (long seed = 1; seed <= Integer.getInteger("flotilla.moves.seeds", 12); seed++) {
       close();

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
  * transfers, membership changes, snapshots, compactions and messages of a node outside the group,
  * every event checked. {@code -Dcore.seeds=N} runs more of them, {@code -Dcore.seed=S} one.
  */
+@Tag("slow")
 class RandomScheduleTest {
   private static final long MILLIS = CoreCluster.MILLIS;
   private static final TreeSet<Integer> NODES = new TreeSet<>(Set.of(1, 2, 3, 4, 5));

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,7 @@ final class LogCrashTest {
   }
 
   @Test
+  @Tag("slow")
   void nothingSyncedIsLostAndNothingIsInvented() throws IOException {
     for (long seed = 0; seed < SEEDS; seed++) {
       run(seed, false, STEPS);

@@ -8,6 +8,7 @@ import dev.flotilla.raft.core.RaftOptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Groups share nodes, disks and connections, and nothing of what makes a leader. */
@@ -71,6 +72,7 @@ final class ManyGroupsTest {
 
   /** The votes of all groups together take longer to store than an election may take. */
   @Test
+  @Tag("slow")
   void allGroupsFindLeadersOnADiskWithSlowSyncs() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(7, 3, 128)) {
       cluster.syncNanos = 8_000_000;

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A survivor's part in the recovery of a lost majority. */
@@ -115,6 +116,7 @@ final class ReplicaCopierTest {
   }
 
   @Test
+  @Tag("slow")
   void aFullDiskFailsTheCopyAndNotTheNode() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       int id = survivor(cluster);

@@ -53,6 +53,7 @@ final class SnapshotFlowTest {
 
   /** H43: the leader must learn of the failure, or it waits for this snapshot for ever. */
   @Test
+  @Tag("slow")
   void aSnapshotWithoutRoomForItsFolderIsTriedAgain() throws IOException {
     try (RuntimeCluster cluster = withAFollowerFarBehind(3)) {
       SimulatedDisk disk = cluster.nodes.get(cluster.awaitLeader(GROUP)).disk;
@@ -73,6 +74,7 @@ final class SnapshotFlowTest {
   }
 
   @Test
+  @Tag("slow")
   void aCheckpointWithoutRoomLeavesNoFolder() throws IOException {
     try (RuntimeCluster cluster = withAFollowerFarBehind(3)) {
       SimulatedDisk disk = cluster.nodes.get(cluster.awaitLeader(GROUP)).disk;

@@ -14,9 +14,11 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The first bytes at a node's port are HTTP, a command that is executed, or refused in a line. */
+@Tag("slow")
 class LineFuzzTest {
   private final NodeHttpTest.FakeNode node = new NodeHttpTest.FakeNode();
   private final ClusterConfig config = new LocalLayout(8080, 1, 3).config("c", Path.of("/unused"));

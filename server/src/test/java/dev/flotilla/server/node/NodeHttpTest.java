@@ -38,6 +38,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -182,6 +183,7 @@ class NodeHttpTest {
   }
 
   @Test
+  @Tag("slow")
   void requestsThatTakeLongLeaveRoomForProbes() throws Exception {
     CompletableFuture<NodeStatus> hangs = new CompletableFuture<>();
     node.answer = hangs;

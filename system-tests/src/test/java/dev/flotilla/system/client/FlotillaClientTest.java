@@ -59,10 +59,12 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Java client against real nodes of two groups, in this JVM. */
+@Tag("slow")
 class FlotillaClientTest {
   @TempDir private static Path temp;
 

@@ -48,6 +48,7 @@ final class StoredDataTest {
   private String balancer = "";
 
   @Test
+  @Tag("slow")
   void format1OpensAfterAKill() throws Exception {
     opensWhole("format-1-killed");
   }

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -28,6 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
  * {@code READ} lists what it said since then, {@code CLOSE} hangs up, {@code WAIT} lets seconds
  * pass.
  */
+@Tag("slow")
 final class EtcdCasesTest {
   private static final JsonMapper JSON = new JsonMapper();
 

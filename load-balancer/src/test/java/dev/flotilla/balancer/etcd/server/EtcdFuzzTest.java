@@ -18,12 +18,14 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * JSON requests that are nearly valid, over a connection without a socket, to a keyspace with one
  * key and one lease. An input is a path and, in the next line, the body.
  */
+@Tag("slow")
 final class EtcdFuzzTest {
   private static final String LEASE = "/v3/lease/grant\n{\"ID\":7,\"TTL\":30}";
   private static final String KEY = "/v3/kv/put\n{\"key\":\"YQ==\",\"value\":\"MQ==\",\"lease\":7}";
