@@ -77,7 +77,7 @@ final class ReservedSpace {
   private boolean createFile() throws IOException {
     disk.delete(path);
     try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE_NEW)) {
-      Zeros.write(file, 0, bytes);
+      Zeros.CHUNKS.write(file, 0, bytes);
       file.sync();
     } catch (IOException e) {
       disk.delete(path);

@@ -15,6 +15,8 @@ final class Segment {
   final DiskFile file;
   private long end;
   private long allocated;
+  private long appendedBatches;
+  private long appendedBytes;
 
   Segment(long sequence, String path, DiskFile file, long end, long allocated) {
     this.sequence = sequence;
@@ -46,10 +48,12 @@ final class Segment {
       throw new IOException(path + " would exceed the maximum segment offset");
     }
     file.write(end, batch);
+    appendedBatches++;
+    appendedBytes += after - end;
     if (after > allocated) {
       allocated = after;
       try {
-        Zeros.write(file, after, after + zeros);
+        zerosAhead().write(file, after, after + zeros);
         allocated = after + zeros;
       } catch (IOException e) {
         // The batch itself is written; only later ones are slower.
@@ -59,5 +63,10 @@ final class Segment {
       }
     }
     end = after;
+  }
+
+  /** How to fill the space for the next batches, if they are like those of this segment. */
+  Zeros zerosAhead() {
+    return Zeros.forBatchesOf(appendedBytes / Math.max(1, appendedBatches));
   }
 }

@@ -41,11 +41,11 @@ final class SegmentAllocator {
   /** Creates a segment at once, with zeros up to {@code allocated} bytes and a durable name. */
   Segment create(long sequence, long allocated) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
-    return publish(path, stage(path, sequence, allocated), sequence, allocated);
+    return publish(path, stage(path, sequence, allocated, Zeros.PAGES), sequence, allocated);
   }
 
   /** Starts to create a segment, unless one is being created or waits to be taken. */
-  void prepare(long sequence, long allocated) {
+  void prepare(long sequence, long allocated, Zeros zeros) {
     if (preparing != null) {
       return;
     }
@@ -53,7 +53,7 @@ final class SegmentAllocator {
     preparing = promise;
     background.submit(() -> {
       try {
-        promise.complete(prepared(sequence, allocated));
+        promise.complete(prepared(sequence, allocated, zeros));
       } catch (IOException e) {
         failed("the next segment could not be made", e);
         promise.complete(Optional.empty());
@@ -156,11 +156,12 @@ final class SegmentAllocator {
   }
 
   /** A failure to write the new segment is harmless: the log continues in the current one. */
-  private Optional<Segment> prepared(long sequence, long allocated) throws IOException {
+  private Optional<Segment> prepared(long sequence, long allocated, Zeros zeros)
+      throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
     DiskFile file;
     try {
-      file = stage(path, sequence, allocated);
+      file = stage(path, sequence, allocated, zeros);
     } catch (IOException e) {
       if (!failureLogged) {
         LOG.warn("cannot prepare log segment {}, will try again: {}", path, e.toString());
@@ -173,13 +174,14 @@ final class SegmentAllocator {
     return Optional.of(segment);
   }
 
-  private DiskFile stage(String path, long sequence, long allocated) throws IOException {
+  private DiskFile stage(String path, long sequence, long allocated, Zeros zeros)
+      throws IOException {
     String staging = path + LogFormat.STAGING_SUFFIX;
     disk.delete(staging);
     DiskFile file = disk.open(staging, Disk.OpenMode.CREATE_NEW);
     try {
       file.write(0, SegmentHeader.encode(identity, sequence));
-      Zeros.write(file, LogFormat.SEGMENT_HEADER_BYTES, allocated);
+      zeros.write(file, LogFormat.SEGMENT_HEADER_BYTES, allocated);
       return file;
     } catch (IOException e) {
       DiskFiles.closeAfter(e, file);

@@ -331,7 +331,10 @@ public final class WriteAheadLog implements AutoCloseable {
     if (active.end() >= prepareAt) {
       reserved.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;
-      allocator.prepare(active.sequence + 1, LogFormat.align(options.segmentBytes() + slack));
+      allocator.prepare(
+          active.sequence + 1,
+          LogFormat.align(options.segmentBytes() + slack),
+          active.zerosAhead());
       prepareAt = active.end() + Math.max(1, options.segmentBytes() / RETRY_DIVISOR);
     }
     if (active.end() < options.segmentBytes()) {
