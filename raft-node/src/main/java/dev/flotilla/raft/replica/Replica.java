@@ -55,7 +55,7 @@ public final class Replica implements Effects {
   public final ReplicaCuts cuts;
   public final ReplicaCompaction compaction;
   private final ClientRequests requests;
-  private final ReplicaIdentity identity;
+  private final ReplicaSender sender;
   private final LeaderClock leaderClock;
   private final ReplicaContext context;
   private final RaftCore core;
@@ -101,7 +101,7 @@ public final class Replica implements Effects {
     this.name = recovered.spec().name();
     this.events = new ReplicaEvents(context.events, context.options.name(), group, name);
     this.folder = recovered.folder();
-    this.identity = folder.identity();
+    ReplicaIdentity identity = folder.identity();
     this.stored = recovered.log();
     this.stateMachine = recovered.stateMachine();
     long applied = stateMachine.published.index();
@@ -119,6 +119,8 @@ public final class Replica implements Effects {
             context.clock,
             stateMachine.machine.clockMillis(),
             () -> core.reachedByQuorum(context.wallClocks::millis));
+    this.sender =
+        new ReplicaSender(context.peers, group, identity.incarnation(), leaderClock, metrics);
     this.requests = new ClientRequests(context, stateMachine, leaderClock);
     this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
     this.transfers = new ReplicaTransfers(context, this);
@@ -382,7 +384,7 @@ public final class Replica implements Effects {
         stored.setHardState(hard.hardState());
         writtenHardState = hard.hardState();
       }
-      case Effect.Send send -> send(send);
+      case Effect.Send send -> sender.send(send);
       case Effect.ApplyUpTo apply -> applyQueue.extend(apply.index());
       case Effect.ProposalAccepted accepted -> {
         if (accepted.proposalId() == wakeProposalId) {
@@ -425,19 +427,6 @@ public final class Replica implements Effects {
         events.members(changed, term, leader);
       }
     }
-  }
-
-  private void send(Effect.Send send) {
-    if (send.message() instanceof Message.Heartbeat) {
-      metrics.heartbeatsSent.incrementAndGet();
-    }
-    long groupMillis =
-        switch (send.message()) {
-          case Message.Heartbeat heartbeat -> leaderClock.millis();
-          case Message.VoteReply vote -> leaderClock.millis();
-          default -> 0;
-        };
-    context.peers.add(group, send, identity.incarnation(), groupMillis);
   }
 
   private void install(SnapshotMeta base) {
@@ -584,6 +573,9 @@ public final class Replica implements Effects {
 
   /** No request stays unanswered when a replica ends (H31). */
   private void answerOpen(ErrorCode error, String message) {
+    if (role == Role.LEADER) {
+      sender.endPause();
+    }
     requests.close(error, message);
     applyQueue.refuseReads(error, message);
     applyQueue.abandonHashes();

@@ -2,8 +2,12 @@ package dev.flotilla.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.raft.core.RaftOptions;
 import java.io.IOException;
 import java.util.List;
@@ -128,6 +132,28 @@ final class ManyGroupsTest {
       assertThat(groups())
           .allMatch(group -> isLedByAnother(cluster, group, gone))
           .noneMatch(group -> cluster.replica(gone, group).getRole() == Role.ROLE_LEADER);
+    }
+  }
+
+  /** H55: the node's keep-alives go on, and do not stand in for its replica that has stopped. */
+  @Test
+  void h55AnIdleLeaderThatStopsIsMissedWithinAnElectionTimeout() throws IOException {
+    try (RuntimeCluster cluster = quiescent(6)) {
+      int leader = cluster.leaderNow(1);
+      cluster.write("set a 1");
+      cluster.run(300);
+      // A stale read sends nothing, and the state machine fails on this one.
+      Request.Builder read =
+          Request.newBuilder()
+              .setId(cluster.client.nextId())
+              .setGroup(1)
+              .setQuery(ByteString.copyFromUtf8("get"))
+              .setConsistency(ReadConsistency.READ_CONSISTENCY_STALE);
+      RequestBatch batch = RequestBatch.newBuilder().addRequests(read).build();
+      cluster.nodes.get(leader).assembly().submit(cluster.client, batch);
+      cluster.run(1_200);
+      assertThat(cluster.replica(leader, 1).getRole()).isEqualTo(Role.ROLE_FAILED);
+      assertThat(isLedByAnother(cluster, 1, leader)).isTrue();
     }
   }
 

@@ -54,9 +54,6 @@ import org.slf4j.LoggerFactory;
 public final class NodeInstance {
   private static final Logger LOG = LoggerFactory.getLogger(NodeInstance.class);
 
-  /** With fewer groups, heartbeats are cheap, and they detect failures sooner than keep-alives. */
-  private static final int MIN_GROUPS_TO_QUIESCE = 8;
-
   private final ClusterConfig.Node self;
 
   private final DirectoryLock lock;
@@ -282,7 +279,7 @@ public final class NodeInstance {
         self.name(),
         config.clusterId(),
         config.grpcAddresses(),
-        tuning.raft(heapBytes).withQuiesce(replicas >= MIN_GROUPS_TO_QUIESCE),
+        IdleHeartbeats.choose(tuning.raft(heapBytes), replicas),
         tuning.wal(),
         tuning.snapshots(),
         tuning.node(heapBytes),
