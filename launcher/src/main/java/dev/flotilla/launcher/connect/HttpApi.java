@@ -84,6 +84,11 @@ public final class HttpApi {
     this.tls = tls;
   }
 
+  /** The same client, which waits no longer than this. */
+  public HttpApi within(Duration limit) {
+    return new HttpApi(server, limit.compareTo(timeout) < 0 ? limit : timeout, tls, token);
+  }
+
   /**
    * A response with any status.
    *

@@ -56,8 +56,13 @@ public interface KeyCommands {
       @Option(names = "--raw", description = "Prints the value's bytes and no line end.")
           boolean raw,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
-    Response answer =
-        options.client().send("GET", keyPath(key, "consistency", consistency)).orFail(key);
+    HttpApi balancer = options.client();
+    Response answer = balancer.send("GET", keyPath(key, "consistency", consistency));
+    if (answer.isAbsent()) {
+      throw CommandFailure.notFound(
+          "There is no key " + key + ".", KeyspaceHint.of(balancer, key).orElse(""));
+    }
+    answer.orFail(key);
     if (options.json()) {
       terminal().line(Json.text(document(key, answer)));
       return ExitCode.DONE;

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.shell;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -64,6 +65,19 @@ final class ShellCommandTest {
 
   private static void await(Callable<Boolean> condition) {
     Awaitility.await().pollDelay(Duration.ZERO).atMost(Duration.ofMinutes(2)).until(condition);
+  }
+
+  @Test
+  void getNamesTheEtcdKeyspaceOnlyIfThatHasTheKey() {
+    try (FlotillaClient client = FlotillaClient.connect(cluster.node)) {
+      client.keyspace().put("services/web", "8080");
+    }
+    for (String key : List.of("services/web", "services/", "absent")) {
+      CommandRun get = new CommandRun();
+      assertThat(get.run("get", key, "-c", cluster.balancer)).isEqualTo(ExitCode.NOT_FOUND);
+      assertThat(get.err()).contains("There is no key " + key + ".");
+      assertThat(get.err().contains("etcdctl get")).as(key).isEqualTo(key.equals("services/web"));
+    }
   }
 
   private int pipe(String lines, String... options) {
