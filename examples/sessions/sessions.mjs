@@ -1,10 +1,29 @@
-const kv = (process.argv[2] ?? "http://127.0.0.1:8080") + "/v1/kv";
+import { randomUUID } from "node:crypto";
+import { setTimeout as pause } from "node:timers/promises";
 
-// Log in.
-await fetch(`${kv}/session/c3b8?ttl=30m`, { method: "PUT", body: "alice" });
+const kv = (process.argv[2] ?? "http://127.0.0.1:8080") + "/v1/kv";
+const clientId = randomUUID();
+let lastNumber = 0;
+
+// Every attempt has the same id and number, so the request takes effect once. After an error it may have taken effect.
+async function send(method, path, { headers, body } = {}) {
+  headers = { ...headers, "X-Client-Id": clientId, "X-Request-Seq": `${++lastNumber}` };
+  for (let attempt = 1; ; attempt++) {
+    const answer = await fetch(kv + path, { method, headers, body, signal: AbortSignal.timeout(10_000) })
+      .then(async (got) => ({ ok: got.ok, status: got.status, headers: got.headers, text: await got.text() }))
+      .catch((error) => ({ status: 504, text: `${error}` }));
+    if (answer.ok || answer.status === 404 || answer.status === 412) return answer;
+    if (attempt === 5 || (answer.status < 500 && answer.status !== 429)) throw new Error(answer.text);
+    await pause(200 * attempt);
+  }
+}
+
+// Log in. Whoever knows the session's id can act as its user, so it is random.
+const path = `/session/${randomUUID()}`;
+await send("PUT", `${path}?ttl=30m`, { body: "alice" });
 
 // With each request of the user: read the session and let it live for another 30 minutes.
-const session = await fetch(`${kv}/session/c3b8?touch=30m&include=value`, { method: "POST" });
-console.log(session.ok ? await session.text() : "please log in");
+const session = await send("POST", `${path}?touch=30m&include=value`);
+console.log(session.ok ? session.text : "please log in");
 
-await fetch(`${kv}/session/c3b8`, { method: "DELETE" }); // log out
+await send("DELETE", path); // log out

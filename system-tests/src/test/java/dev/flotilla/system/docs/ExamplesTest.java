@@ -3,15 +3,28 @@ package dev.flotilla.system.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.system.cluster.SmallCluster;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpClient.Version;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -84,7 +97,61 @@ class ExamplesTest {
   @MethodSource("programs")
   @Timeout(value = 60, unit = TimeUnit.SECONDS)
   void aProgramDoesWhatItsFolderSays(Path file) throws IOException, InterruptedException {
-    List<String> command = command(file);
+    assertOutput(file, command(file));
+  }
+
+  private static List<Path> nodePrograms() throws IOException {
+    return programs().stream().filter(file -> file.toString().endsWith(".mjs")).toList();
+  }
+
+  /** A retry without its number would count a call twice, or find its own lock taken. */
+  @ParameterizedTest
+  @MethodSource("nodePrograms")
+  @Timeout(value = 60, unit = TimeUnit.SECONDS)
+  void aNodeProgramDoesTheSameWhenEveryFirstAnswerIsLost(Path file) throws Exception {
+    AtomicInteger requests = new AtomicInteger();
+    HttpServer proxy =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    try (HttpClient client = HttpClient.newBuilder().version(Version.HTTP_1_1).build()) {
+      proxy.createContext(
+          "/",
+          exchange -> {
+            try (exchange) {
+              HttpResponse<byte[]> answer = forward(client, exchange);
+              if (requests.incrementAndGet() % 2 == 0) {
+                exchange.getResponseHeaders().put("ETag", answer.headers().allValues("ETag"));
+                int length = answer.body().length;
+                exchange.sendResponseHeaders(answer.statusCode(), length == 0 ? -1 : length);
+                exchange.getResponseBody().write(answer.body());
+              }
+            }
+          });
+      proxy.start();
+      String url = "http://127.0.0.1:" + proxy.getAddress().getPort();
+      assertOutput(file, List.of("node", file.toString(), url));
+    } finally {
+      proxy.stop(0);
+    }
+  }
+
+  /** To other keys than those of the program's plain run. */
+  private static HttpResponse<byte[]> forward(HttpClient client, HttpExchange exchange)
+      throws IOException {
+    String path = exchange.getRequestURI().toString().replace("/v1/kv/", "/v1/kv/lossy/");
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(cluster.balancer + path))
+            .method(
+                exchange.getRequestMethod(),
+                BodyPublishers.ofByteArray(exchange.getRequestBody().readAllBytes()));
+    for (String name : List.of("X-Client-Id", "X-Request-Seq", "If-Match", "If-None-Match")) {
+      Optional.ofNullable(exchange.getRequestHeaders().getFirst(name))
+          .ifPresent(value -> request.header(name, value));
+    }
+    return client.sendAsync(request.build(), BodyHandlers.ofByteArray()).join();
+  }
+
+  private static void assertOutput(Path file, List<String> command)
+      throws IOException, InterruptedException {
     assumeTrue(command.getFirst().startsWith("/") || StartScript.isOnPath(command.getFirst()));
     Path errors = temp.resolve("errors");
     Process process = new ProcessBuilder(command).redirectError(errors.toFile()).start();
