@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds all that a release consists of. docs/operate/deploy.md describes the files.
+# Builds all that a release consists of. docs/start/install.md describes the files.
 #
 #   deploy/packages/build.sh [--arch ARCH] [--output DIR] [--built] [--image [OPTION...]]
 #

@@ -1,4 +1,4 @@
-# Flotilla on Kubernetes. docs/operate/deploy.md describes installation and upgrades. values.schema.json refuses unknown keys.
+# Flotilla on Kubernetes. docs/operate/helm.md describes installation and upgrades. values.schema.json refuses unknown keys.
 
 nameOverride: ""
 # Names of pods and volumes start with its first 30 characters. Never change it once the cluster has data.

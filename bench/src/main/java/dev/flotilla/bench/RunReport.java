@@ -10,8 +10,8 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * The results of a run. The JSON format is documented in docs/internals/measuring.md: fields may be added, but
- * existing fields must not change.
+ * The results of a run. The JSON format is documented in docs/internals/measuring.md: fields may be
+ * added, but existing fields must not change.
  *
  * @param pace closed, fixed or poisson
  * @param rate operations due in a second; 0 in a closed loop

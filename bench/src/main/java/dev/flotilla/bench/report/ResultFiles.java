@@ -14,8 +14,8 @@ import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The stored results in {@code docs/internals/benchmarks}, and the pages that show them. Only the text
- * between a page's two markers is generated.
+ * The stored results in {@code docs/internals/benchmarks}, and the pages that show them. Only the
+ * text between a page's two markers is generated.
  *
  * @param root of the repository, or of a copy of its pages
  */

@@ -144,7 +144,8 @@ final class ResultFilesTest {
 
     ResultFiles.store(MANUAL.read(), copy);
 
-    assertThat(copy).hasSameBinaryContentAs(MANUAL.root().resolve("docs/internals/benchmarks/targets.jsonl"));
+    assertThat(copy)
+        .hasSameBinaryContentAs(MANUAL.root().resolve("docs/internals/benchmarks/targets.jsonl"));
   }
 
   @Test

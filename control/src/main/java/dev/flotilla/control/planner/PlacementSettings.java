@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The planner's settings, as operators write them; {@code docs/operate/placement.md} describes each.
- * Immutable.
+ * The planner's settings, as operators write them; {@code docs/operate/placement.md} describes
+ * each. Immutable.
  */
 public final class PlacementSettings {
   public static final PlacementSettings DEFAULT = new PlacementSettings(new TreeMap<>());

@@ -43,6 +43,6 @@ public final class PluginLoader {
   private static CommandFailure absent(Path folder) {
     return CommandFailure.badConfiguration(
         "The libraries for S3 and encryption are not in " + folder + ".",
-        "Install them as docs/operate/deploy.md says.");
+        "Install them as docs/start/install.md says.");
   }
 }

@@ -191,7 +191,8 @@ public final class ClusterTable {
       finding.commands().forEach(command -> lines.add("  " + command + arguments));
       String since =
           finding.sinceMillis() == 0 ? "" : "since " + time(finding.sinceMillis()) + ", ";
-      lines.add(terminal.dim("  " + since + "docs/operate/runbook.md: " + finding.runbook().heading()));
+      lines.add(
+          terminal.dim("  " + since + "docs/operate/runbook.md: " + finding.runbook().heading()));
     }
     UnaryOperator<String> serving =
         diagnosis.findings().isEmpty() ? terminal::green : terminal::yellow;

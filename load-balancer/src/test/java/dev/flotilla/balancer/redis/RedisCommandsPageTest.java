@@ -12,7 +12,8 @@ import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /**
- * docs/reference/redis-commands.md lists the commands of a port. Only its introduction is written by hand.
+ * docs/reference/redis-commands.md lists the commands of a port. Only its introduction is written
+ * by hand.
  */
 final class RedisCommandsPageTest {
   private static final Path PAGE = Path.of("..", "docs/reference/redis-commands.md");

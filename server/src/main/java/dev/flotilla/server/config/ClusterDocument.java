@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema of the cluster file; {@code docs/reference/configuration.md} describes the keys. Optional keys
- * are {@link Nullable} or have a {@link Setting} with a default.
+ * The schema of the cluster file; {@code docs/reference/configuration.md} describes the keys.
+ * Optional keys are {@link Nullable} or have a {@link Setting} with a default.
  */
 public record ClusterDocument(
     String cluster,

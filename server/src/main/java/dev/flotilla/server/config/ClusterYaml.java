@@ -33,7 +33,9 @@ import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 import tools.jackson.dataformat.yaml.YAMLWriteFeature;
 
-/** Reads and writes the cluster file. {@code docs/reference/configuration.md} describes every key. */
+/**
+ * Reads and writes the cluster file. {@code docs/reference/configuration.md} describes every key.
+ */
 public final class ClusterYaml {
   private static final String HEADER =
       """

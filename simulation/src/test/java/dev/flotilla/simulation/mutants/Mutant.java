@@ -7,8 +7,8 @@ import java.util.List;
  * A deliberate bug. A rule that the code keeps in two places is broken in both.
  *
  * @param name short, in kebab case
- * @param hazards numbers in {@code docs/internals/hazards.md}, a section of the thesis, or a rule of
- *     transactions
+ * @param hazards numbers in {@code docs/internals/hazards.md}, a section of the thesis, or a rule
+ *     of transactions
  * @param what the bug, in a few words
  * @param focus the kind of runs that must find it
  * @param seeds within how many of them

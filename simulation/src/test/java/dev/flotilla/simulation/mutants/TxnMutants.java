@@ -4,8 +4,35 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Transactions over several groups. Each mutant names the rule of the protocol that it removes, as
- * docs/internals/verification.md lists them.
+ * Transactions over several groups. Each mutant names the rule of the protocol that it removes, and
+ * is looked for in short runs with few keys ({@link ContendedRuns}).
+ *
+ * <ul>
+ *   <li>{@code abort_raises_fence}: An attempt that was aborted cannot commit.
+ *   <li>{@code decision_names_lock_numbers}: Resolve applies only the lock whose number the
+ *       decision lists, and not that of a late Prepare.
+ *   <li>{@code forget_after_all_resolves}, {@code refused_resolve_is_repeated}: A decision stays
+ *       until the owner of each slot has confirmed its Resolve.
+ *   <li>{@code each_attempt_has_new_id}: A late step of one attempt does not touch the locks of the
+ *       next.
+ *   <li>{@code doubt_forbids_rollback}, {@code doubt_ends_unknown}: While a Commit is in doubt, its
+ *       locks stay, and the caller is not told {@code not_applied}.
+ *   <li>{@code only_own_decision_commits}, {@code failure_goes_through_session}, {@code
+ *       anchor_ignores_layout}: All tries of a number get their answer from one session, and only
+ *       the attempt that stored it applies its locks.
+ *   <li>{@code read_keys_are_locked}, {@code commit_respects_locks}, {@code writes_respect_locks},
+ *       {@code locked_key_does_not_expire}: Prepare locks every key that it names, and nothing else
+ *       changes it.
+ *   <li>{@code reads_respect_locks}, {@code read_passes_only_later_locks}: A read waits for a lock
+ *       with a write, unless that was taken after the read began.
+ *   <li>{@code snapshot_reads_twice}, {@code snapshot_respects_locks}, {@code
+ *       absent_key_uses_slot_revision}: A snapshot notices every change between its two rounds.
+ *   <li>{@code frozen_slot_refuses_steps}, {@code locks_move}, {@code decisions_move}, {@code
+ *       fence_moves}: A move takes along all that steps have stored.
+ *   <li>{@code restore_applies_decided_locks}, {@code restore_leaves_no_locks}, {@code
+ *       commit_refuses_locks_below_floor}: A restore ends all transactions, and none from before it
+ *       commits later.
+ * </ul>
  */
 final class TxnMutants {
   private TxnMutants() {}

@@ -21,8 +21,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * docs/reference/routes.md says what the OpenAPI description says, which {@code OpenApiTest} compares with a
- * running balancer. The dashboard shows the same page.
+ * docs/reference/routes.md says what the OpenAPI description says, which {@code OpenApiTest}
+ * compares with a running balancer. The dashboard shows the same page.
  */
 final class ApiPageTest {
   private static final Path OPEN_API =
@@ -89,7 +89,8 @@ final class ApiPageTest {
         %s
         """
             .formatted(api.at("/info/description").asString(), String.join("\n", index));
-    MarkdownPage.assertGenerated("reference/routes.md", head + "\n" + String.join("\n\n", blocks) + "\n");
+    MarkdownPage.assertGenerated(
+        "reference/routes.md", head + "\n" + String.join("\n\n", blocks) + "\n");
   }
 
   private void route(String route, JsonNode item, JsonNode operation) {

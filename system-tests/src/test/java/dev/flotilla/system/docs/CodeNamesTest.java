@@ -32,7 +32,8 @@ final class CodeNamesTest {
     List<String> missing = new ArrayList<>();
     int checked = 0;
     for (String page : PAGES) {
-      Matcher named = NAMED.matcher(Files.readString(ROOT.resolve("docs/internals/" + page + ".md")));
+      Matcher named =
+          NAMED.matcher(Files.readString(ROOT.resolve("docs/internals/" + page + ".md")));
       while (named.find()) {
         checked++;
         String member = named.group(2);

@@ -24,9 +24,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * docs/reference/commands.md has every command and option, in the words of the help. The page's introduction,
- * the order of its sections and their examples are written by hand, and stay when it is written
- * again. {@link ManualIT} runs the examples.
+ * docs/reference/commands.md has every command and option, in the words of the help. The page's
+ * introduction, the order of its sections and their examples are written by hand, and stay when it
+ * is written again. {@link ManualIT} runs the examples.
  */
 final class CommandsPageTest {
   private static final String SHARED = "Shared options";

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** The scripts of docs/internals/measuring.md, at sizes whose figures mean nothing. No speed is asserted. */
+/**
+ * The scripts of docs/internals/measuring.md, at sizes whose figures mean nothing. No speed is
+ * asserted.
+ */
 @EnabledOnOs(OS.LINUX)
 final class BenchScriptsIT {
   private record Script(String command, String prints) {}

@@ -32,7 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The files of deploy/packages/build.sh, made from the jars of this build. */
 @EnabledOnOs(OS.LINUX)
 final class PackagesIT {
-  private static final String DEPLOY = "docs/operate/deploy.md";
+  private static final String INSTALL = "docs/start/install.md";
+  private static final String SYSTEMD = "docs/operate/systemd.md";
 
   @TempDir private static Path temp;
   private static Path packages;
@@ -57,7 +58,7 @@ final class PackagesIT {
         "zip, unzip, curl or dpkg-deb is missing");
     tools.run(CHECKOUT.resolve("deploy/packages/build.sh"), "--built", "--output", packages);
     unpacked = Files.createDirectory(temp.resolve("un packed"));
-    asRoot(unpacked, unpacked, manual(DEPLOY, "Packages").subList(0, 1));
+    asRoot(unpacked, unpacked, manual(INSTALL, "Packages").subList(0, 1));
     unpacked = only(unpacked, "flotilla-*[0-9]");
     userEnvironment =
         Map.of("JAVA_HOME", java, "PATH", pathWithoutMaven(), "FLOTILLA_START_CACHE", "off");
@@ -67,7 +68,7 @@ final class PackagesIT {
   void theArchiveRunsWithoutTheCheckout(@TempDir Path folder) throws Exception {
     Workplace user = new Workplace(folder, userEnvironment);
     assertThat(user.attempt("sh", "-c", "command -v mvn").exitCode()).isNotZero();
-    List<String> steps = manual(DEPLOY, "Packages");
+    List<String> steps = manual(INSTALL, "Packages");
     assertThat(steps).hasSize(2).last().asString().endsWith(" up");
     upAndTheReadmesCalls(user, unpacked.resolveSibling(steps.getLast().replace(" up", "")), "");
 
@@ -92,7 +93,7 @@ final class PackagesIT {
     Files.createSymbolicLink(
         Files.createDirectory(folder.resolve("target")).resolve("packages"), packages);
     asRoot(root, folder, manual("README.md", "Install"));
-    List<String> steps = new ArrayList<>(manual(DEPLOY, "systemd"));
+    List<String> steps = new ArrayList<>(manual(SYSTEMD, "The four steps"));
     // The page leaves it to the reader to bring the certificates to a machine.
     steps.replaceAll(step -> step.startsWith("flotilla cert") ? step + " && cp tls/* ." : step);
     asRoot(root, folder, steps);
@@ -160,7 +161,7 @@ final class PackagesIT {
       Files.createDirectories(root.resolve(name));
     }
 
-    asRoot(root, folder, manual(DEPLOY, "Without Debian's packages"));
+    asRoot(root, folder, manual(SYSTEMD, "Without Debian's packages"));
 
     assertOwnedByTheUser(root, "var/lib/flotilla");
     assertThat(root.resolve("etc/systemd/system/flotilla-node@.service"))
@@ -253,7 +254,7 @@ final class PackagesIT {
         .contains("flotilla.addresses", "flotilla.cache-ttl", "flotilla.tls.ca")
         .as("in the manual, where some are short for flotilla.NAME")
         .allSatisfy(name ->
-            assertThat(CHECKOUT.resolve("docs/develop/java.md"))
+            assertThat(CHECKOUT.resolve("docs/develop/spring.md"))
                 .content()
                 .containsPattern("`(flotilla)?" + name.replace("flotilla.", ".") + "[`=.]"));
 

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the {@code sh} blocks of docs/operate/restore.md, and compares each {@code text} block with the
- * output of the command before it. Only the ports and the time of day are replaced.
+ * Runs the {@code sh} blocks of docs/operate/restore.md, and compares each {@code text} block with
+ * the output of the command before it. Only the ports and the time of day are replaced.
  */
 final class RestorePageIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```(sh|text)\n(.*?)^```$");
@@ -46,7 +46,10 @@ final class RestorePageIT {
     String printed = "";
     int compared = 0;
     for (MatchResult block :
-        BLOCK.matcher(Files.readString(root.resolve("docs/operate/restore.md"))).results().toList()) {
+        BLOCK
+            .matcher(Files.readString(root.resolve("docs/operate/restore.md")))
+            .results()
+            .toList()) {
       if (block.group(1).equals("text")) {
         assertThat(printed).isEqualTo(block.group(2));
         compared++;
