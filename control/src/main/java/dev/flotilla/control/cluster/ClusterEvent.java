@@ -1,6 +1,5 @@
 package dev.flotilla.control.cluster;
 
-import dev.flotilla.proto.admin.v1.EventKind;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import java.util.Locale;
 import java.util.Optional;
@@ -32,6 +31,8 @@ public record ClusterEvent(
     FAILED,
     DISK,
     CONFIGURATION,
+    /** A backup reads from a node. */
+    BACKUP_STEP,
     REACHABLE,
     UNREACHABLE,
     LEADERLESS,
@@ -53,6 +54,7 @@ public record ClusterEvent(
             FAILED,
             DISK,
             CONFIGURATION,
+            BACKUP_STEP,
             STEP_DOWN,
             CHAOS,
             TOPOLOGY ->
@@ -80,7 +82,7 @@ public record ClusterEvent(
    * Converts an event reported by a node. Empty for events that add nothing: a follower that knows
    * its leader is implied by the leader's own event.
    */
-  static Optional<ClusterEvent> of(String node, NodeEvent event) {
+  static Optional<ClusterEvent> of(String node, NodeEvent event, EventSentences sentences) {
     Kind kind =
         switch (event.getKind()) {
           case EVENT_KIND_LEADER -> Kind.LEADER;
@@ -89,7 +91,9 @@ public record ClusterEvent(
           case EVENT_KIND_SNAPSHOT -> Kind.SNAPSHOT;
           case EVENT_KIND_FAILED -> Kind.FAILED;
           case EVENT_KIND_DISK_FULL, EVENT_KIND_DISK_AVAILABLE -> Kind.DISK;
-          case EVENT_KIND_ADMIN, EVENT_KIND_STARTED, EVENT_KIND_STOPPING -> Kind.CONFIGURATION;
+          case EVENT_KIND_ADMIN ->
+              EventSentences.isBackupStep(event) ? Kind.BACKUP_STEP : Kind.CONFIGURATION;
+          case EVENT_KIND_STARTED, EVENT_KIND_STOPPING -> Kind.CONFIGURATION;
           case EVENT_KIND_FOLLOWER, EVENT_KIND_NO_LEADER, EVENT_KIND_UNSPECIFIED, UNRECOGNIZED ->
               null;
         };
@@ -104,10 +108,7 @@ public record ClusterEvent(
           default -> Severity.INFO;
         };
     String group = event.getGroup() == 0 ? null : event.getGroupName();
-    String text =
-        event.getKind() == EventKind.EVENT_KIND_ADMIN
-            ? event.getCaller() + ": " + event.getText() + ": " + event.getResult()
-            : event.getText();
+    String text = sentences.of(node, event);
     return Optional.of(
         new ClusterEvent(event.getAtMillis(), kind, severity, group, node, event.getTerm(), text));
   }

@@ -283,6 +283,9 @@ final class ClusterJoin {
    */
   private List<ClusterEvent> events(List<Group> groups) {
     List<ClusterEvent> events = new ArrayList<>();
+    Map<Integer, String> groupNames = new HashMap<>();
+    groups.forEach(group -> groupNames.put(group.id(), group.name()));
+    EventSentences sentences = new EventSentences(groupNames);
     for (Node node : nodes.values()) {
       Optional<Node> last = before.node(node.id());
       if (last.isPresent() && last.get().answers() != node.answers()) {
@@ -290,7 +293,7 @@ final class ClusterJoin {
       }
       if (node.answers()) {
         node.status().getEventsList().stream()
-            .map(event -> ClusterEvent.of(node.name(), event))
+            .map(event -> ClusterEvent.of(node.name(), event, sentences))
             .flatMap(Optional::stream)
             .forEach(events::add);
       }

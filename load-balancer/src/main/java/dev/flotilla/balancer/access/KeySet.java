@@ -41,6 +41,10 @@ final class KeySet {
     }
   }
 
+  List<KeyInterval> intervals() {
+    return List.copyOf(intervals.values());
+  }
+
   boolean containsAll(KeyInterval wanted) {
     if (this == ALL) {
       return true; // asked for each event of each watch

@@ -2,6 +2,7 @@ package dev.flotilla.balancer.access;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
+import java.util.List;
 
 /** A caller's level, key permissions and rate limit. Immutable. */
 public final class Permissions {
@@ -24,6 +25,20 @@ public final class Permissions {
     this.readable = readable;
     this.writable = writable;
     this.operationsPerSecond = operationsPerSecond;
+  }
+
+  public Level level() {
+    return level;
+  }
+
+  /** Ascending, and apart from each other. */
+  public List<KeyInterval> readable() {
+    return readable.intervals();
+  }
+
+  /** Ascending, and apart from each other. */
+  public List<KeyInterval> writable() {
+    return writable.intervals();
   }
 
   public boolean includes(Level needed) {

@@ -163,7 +163,7 @@ public final class KeyspaceController {
     return HttpProblem.badRequest("cursor must be that of the page before");
   }
 
-  private static int limit(QueryString query) {
+  static int limit(QueryString query) {
     String text = query.text("limit").orElse(String.valueOf(DEFAULT_LIMIT));
     if (!text.matches("[1-9][0-9]{0,2}") || Integer.parseInt(text) > MAX_LIMIT) {
       throw HttpProblem.badRequest("limit must be 1 to " + MAX_LIMIT);

@@ -1,10 +1,15 @@
 package dev.flotilla.balancer.operator;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.range.KeyInterval;
+import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.http.ResponseEntity;
@@ -13,6 +18,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -28,11 +34,27 @@ public final class LogInController {
     this.gate = gate;
   }
 
-  /** Returns the current user; null when authentication is disabled. */
+  /** The current user, which is null when authentication is disabled, and its rights. */
   @GetMapping
   ObjectNode currentUser(WebRequest request) {
     Principal principal = request.caller().principal();
-    return JsonBody.object().put("user", principal == null ? null : principal.user());
+    Permissions may = request.permit().permissions();
+    ObjectNode json =
+        JsonBody.object()
+            .put("user", principal == null ? null : principal.user())
+            .put("level", may.level().name().toLowerCase(Locale.ROOT));
+    describe(may.readable(), json.putArray("readable"));
+    describe(may.writable(), json.putArray("writable"));
+    return json;
+  }
+
+  private static void describe(List<KeyInterval> ranges, ArrayNode json) {
+    for (KeyInterval range : ranges) {
+      ByteString end = range.end();
+      json.addObject()
+          .put("startBase64", range.start().toByteArray())
+          .put("endBase64", end == null ? null : end.toByteArray());
+    }
   }
 
   @PostMapping

@@ -35,6 +35,7 @@ final class AccessTable {
           new Rule("GET", pattern("/api/keyspace/keys"), USER, true, 0),
           new Rule("GET", pattern("/api/keyspace/leases"), USER, true, 0),
           new Rule("GET", pattern("/api/keyspace/locks"), USER, true, 0),
+          new Rule("GET", pattern("/api/elements"), USER, true, 0),
           rule("GET", "/metrics", OBSERVE, 0),
           rule("GET", "/api/status", OBSERVE, 0),
           rule("GET", "/api/events", OBSERVE, 0),

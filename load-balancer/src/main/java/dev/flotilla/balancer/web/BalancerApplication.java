@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.web;
 
 import dev.flotilla.balancer.operator.AccessController;
+import dev.flotilla.balancer.operator.ElementsController;
 import dev.flotilla.balancer.operator.EventsController;
 import dev.flotilla.balancer.operator.KeyspaceController;
 import dev.flotilla.balancer.operator.LogInController;
@@ -41,6 +42,7 @@ import tools.jackson.databind.json.JsonMapper;
   ProblemHandler.class,
   DashboardResources.class,
   AccessController.class,
+  ElementsController.class,
   EventsController.class,
   KeyspaceController.class,
   LogInController.class,

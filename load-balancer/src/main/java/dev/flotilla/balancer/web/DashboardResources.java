@@ -33,6 +33,10 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
   private static final PathPattern PAGE = PathPatternParser.defaultInstance.parse("/");
   private static final PathPattern FILES = PathPatternParser.defaultInstance.parse(UI + "**");
 
+  /** The other addresses of the one document, whose script shows the page that they name. */
+  private static final Pattern PAGES =
+      Pattern.compile("/ui/(groups|nodes|keys|etcd|backups|access|events|api|api\\.html)");
+
   /** Other names are refused before the class path is searched. */
   private static final Pattern FILE =
       Pattern.compile("/ui/(vendor/)?[\\w-]{1,40}(\\.\\w{1,8}){0,3}");
@@ -89,12 +93,12 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
     }
   }
 
-  /** Serves the page at {@code /}, and adds the headers that protect it. */
+  /** Serves the pages, and adds the headers that protect them. */
   @Override
   public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
     String path = exchange.getRequest().getPath().value();
     PathContainer parsed = exchange.getRequest().getPath().pathWithinApplication();
-    boolean isPage = PAGE.matches(parsed);
+    boolean isPage = PAGE.matches(parsed) || PAGES.matcher(path).matches();
     if (!isPage && !FILES.matches(parsed)) {
       return chain.filter(exchange);
     }

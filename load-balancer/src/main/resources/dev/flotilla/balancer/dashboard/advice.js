@@ -14,7 +14,8 @@ async function copy(code) {
   }
 }
 
-function command(text) {
+/** A command with a button that copies it. */
+export function command(text) {
   const code = h('code', { text });
   const press = () => copy(code).catch((error) => toast(`Not copied: ${error.message}`, 'warn'));
   const label = `Copy ${text}`;
@@ -43,7 +44,7 @@ function finding(from) {
   );
   function update(now) {
     const age = now.since === null ? 0 : (now.at - now.since) / 1000;
-    setText(since, now.since === null ? '' : `since ${clock(now.since)}, ${seconds(age)}`);
+    setText(since, now.since === null ? '' : `for ${seconds(age)}, since ${clock(now.since)}`);
   }
   return { root, update };
 }
@@ -61,7 +62,7 @@ export class AdviceView {
       finding,
     );
     if (lostFocus) {
-      byId('groups-title').focus({ preventScroll: true });
+      byId('page-title').focus({ preventScroll: true });
     }
   }
 }

@@ -1,33 +1,49 @@
 // The targets of backups, each with its age.
 
+import { command } from './advice.js';
 import { byId, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
-import { millis } from './format.js';
+import { seconds } from './format.js';
+
+const COMMANDS = {
+  'Take one backup': 'flotilla backup create TARGET',
+  'Back up continuously': 'flotilla backup run TARGET',
+  'List the restore points': 'flotilla backup list TARGET',
+  'Check a target': 'flotilla backup verify TARGET',
+};
 
 /** Of one target, or of the worst. Pure. */
 export function ageText({ known, restorableAgeMillis }) {
   if (!known) {
     return 'not known';
   }
-  return restorableAgeMillis === null ? 'none yet' : `restorable to ${millis(restorableAgeMillis)} ago`;
+  return restorableAgeMillis === null ? 'none yet' : `${seconds(restorableAgeMillis / 1000)} old`;
+}
+
+function targetSentence(target) {
+  if (target.known && target.restorableAgeMillis === null) {
+    return `${target.late ? 'Late: there' : 'There'} is no restore point yet`;
+  }
+  return `${target.late ? 'Late: the' : 'The'} newest restore point is ${ageText(target)}`;
 }
 
 function expectation({ continuous, limitMillis }) {
   if (limitMillis === null) {
     return 'No further backup is expected.';
   }
-  return `${continuous ? 'flotilla backup run should write' : 'Single backups should go'} here. It is late after ${millis(limitMillis)}.`;
+  const what = continuous ? 'The backup service writes here' : 'Single backups go here';
+  return `${what}. The target counts as late after ${seconds(limitMillis / 1000)}.`;
 }
 
 function item({ name }) {
   const mark = icon('ok');
-  const age = h('strong', { class: 'step-state' });
+  const age = h('strong', { class: 'target-age' });
   const why = h('span', { class: 'step-why' });
-  const root = h('li', { class: 'step', 'data-testid': 'backup-target' }, mark, h('span', {}, age, h('span', { text: name })), why);
+  const root = h('li', { class: 'step', 'data-testid': 'backup-target' }, mark, h('code', { text: name }), age, why);
 
   function update(target) {
     const watched = target.known && target.limitMillis !== null;
     setIcon(mark, target.late ? 'warn' : watched ? 'ok' : 'info');
-    setText(age, `${target.late ? 'late: ' : ''}${ageText(target)}`);
+    setText(age, targetSentence(target));
     setAttr(root, 'data-late', target.late ? 'yes' : null);
     setText(why, expectation(target));
   }
@@ -36,9 +52,16 @@ function item({ name }) {
 }
 
 export class BackupsView {
+  constructor() {
+    const pair = ([what, line]) => h('div', {}, h('dt', { text: what }), h('dd', {}, command(line)));
+    byId('backup-commands').append(...Object.entries(COMMANDS).map(pair));
+  }
+
   update({ backup }) {
     const targets = backup?.targets ?? [];
     show(byId('backups'), targets.length > 0);
+    show(byId('no-backups'), targets.length === 0);
+    setText(byId('no-backups-title'), backup === null ? 'This cluster has no backup yet' : 'No node tells of a target at the moment');
     reconcile(byId('backup-targets'), targets, (target) => target.name, item);
   }
 }

@@ -39,6 +39,24 @@ export function percentEncoded(bytes) {
   return text;
 }
 
+/** The reverse of {@link percentEncoded}. */
+export function percentDecoded(text) {
+  const parts = text.split(/(%[0-9A-Fa-f]{2})/);
+  return Uint8Array.from(parts.flatMap((part, i) => (i % 2 === 1 ? Number.parseInt(part.slice(1), 16) : [...utf8(part)])));
+}
+
+/** Orders keys as the cluster does. */
+export function compare(one, other) {
+  const at = one.findIndex((byte, i) => byte !== other[i]);
+  return at < 0 || at >= other.length ? one.length - other.length : one[at] - other[at];
+}
+
+/** The first key beyond all that begin with the prefix; null if there is none. */
+export function afterPrefix(prefix) {
+  const last = prefix.findLastIndex((byte) => byte !== 0xff);
+  return last < 0 ? null : Uint8Array.of(...prefix.subarray(0, last), prefix[last] + 1);
+}
+
 /** Decodes base64; null when the text is invalid. */
 export function fromBase64(text) {
   try {
@@ -73,6 +91,17 @@ export function keyLabel(bytes) {
   return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g, (char) => {
     return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });
+}
+
+/** Like {@link keyLabel}, for the start of a long value, which may cut a character in two. */
+export function excerptLabel(bytes, wholeSize) {
+  if (bytes.length === wholeSize) {
+    return keyLabel(bytes);
+  }
+  const text = [0, 1, 2, 3]
+    .map((dropped) => bytes.subarray(0, bytes.length - dropped))
+    .find((start) => textOf(start) !== null);
+  return `${keyLabel(text ?? bytes)}…`;
 }
 
 /** Whether a one-line input can hold the text unchanged. */

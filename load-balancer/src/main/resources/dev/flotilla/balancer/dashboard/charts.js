@@ -1,24 +1,26 @@
-// Requests per second and latency over the last 30 minutes, drawn by uPlot.
+// Requests per second and latency over a range that the user chooses, drawn by uPlot.
 
-import { byId, h, s, setText } from './dom.js';
-import { clock, micros, rate } from './format.js';
-import { HISTORY_SECONDS } from './state.js';
+import { byId, h, s, setAttr, setText, show } from './dom.js';
+import { clock, integer, micros, rate } from './format.js';
+import { store, stored } from './theme.js';
 import uPlot from './vendor/uPlot.esm.js';
 
-const HEIGHT = 160;
+const STORED_RANGE = 'flotilla.range';
+const TIME_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900];
+const DEFAULT_RANGE_SECONDS = 300;
 
 /** Lines differ in dash as well as in colour. */
 const RATE_LINES = [
-  { name: 'get', colour: '--line-1', dash: [] },
+  { name: 'get', colour: '--line-1', dash: [], filled: true },
   { name: 'put', colour: '--line-2', dash: [8, 4] },
-  { name: 'delete', colour: '--line-3', dash: [2, 3] },
-  { name: 'scan', colour: '--line-4', dash: [10, 3, 2, 3] },
-  { name: 'other', colour: '--line-5', dash: [14, 3] },
+  { name: 'delete', colour: '--line-3', dash: [2, 3], hiddenAtZero: true },
+  { name: 'scan', colour: '--line-4', dash: [10, 3, 2, 3], hiddenAtZero: true },
+  { name: 'other', colour: '--line-5', dash: [14, 3], hiddenAtZero: true },
   { name: 'failed', colour: '--line-bad', dash: [4, 2], hiddenAtZero: true },
 ];
 
 const LATENCY_LINES = [
-  { name: 'p50', colour: '--line-1', dash: [] },
+  { name: 'p50', colour: '--line-1', dash: [], filled: true },
   { name: 'p99', colour: '--line-2', dash: [8, 4] },
   { name: 'p99.9', colour: '--line-3', dash: [2, 3] },
 ];
@@ -40,18 +42,17 @@ function axis(values, size) {
   return {
     stroke: () => colour('--muted'),
     grid: { stroke: () => colour('--grid'), width: 1 },
-    ticks: { stroke: () => colour('--grid'), width: 1, size: 4 },
+    ticks: { show: false },
     font: '11px system-ui, sans-serif',
     values,
     ...size,
   };
 }
 
-/** The 30 minutes up to the newest value. */
-function timeRange(u) {
-  const known = u.data[0];
-  const end = known !== undefined && known.length > 0 ? known[known.length - 1] : Date.now() / 1000;
-  return [end - HISTORY_SECONDS, end];
+/** The chosen range up to the newest value, or as much of it as has values. Pure. */
+export function timeRange(known, rangeSeconds) {
+  const end = known.at(-1) ?? Date.now() / 1000;
+  return [Math.min(end - 1, Math.max(known[0] ?? end, end - rangeSeconds)), end];
 }
 
 /** From 0 to 10 % above the maximum. Pure. */
@@ -69,6 +70,10 @@ export function latencyRange(u, min, max) {
   return [low, high > low ? high : low * 10];
 }
 
+function powersOfTen(u, axisIndex, min, max) {
+  return Array.from({ length: Math.round(Math.log10(max / min)) + 1 }, (_, i) => min * 10 ** i);
+}
+
 /** A chart with a legend of its own, which shows the newest values or those under the pointer. */
 class Chart {
   #plot;
@@ -78,9 +83,11 @@ class Chart {
   #at;
   #history;
   #box;
+  #span;
 
-  constructor(box, legend, lines, history, word, yScale, yAxis, drawOutages) {
+  constructor(box, legend, lines, history, word, yScale, yAxis, drawOutages, rangeSeconds) {
     this.#box = box;
+    this.#span = () => timeRange(history.columns[0], rangeSeconds()).reduce((from, to) => to - from);
     this.#lines = lines;
     this.#history = history;
     this.#word = word;
@@ -90,22 +97,25 @@ class Chart {
       this.#values.push(value);
       legend.append(h('li', {}, sample(line), h('span', { text: line.name }), value));
     }
-    legend.append(this.#at);
+    legend.prepend(this.#at);
     this.#plot = new uPlot(
       {
-        width: this.#width(),
-        height: HEIGHT,
-        padding: [8, 28, 0, 0],
+        ...this.#size(),
+        padding: [14, 26, 0, 0],
         legend: { show: false },
         cursor: { drag: { x: false, y: false, setScale: false }, y: false, sync: { key: 'charts' } },
-        scales: { x: { time: true, range: timeRange }, y: yScale },
-        axes: [axis(times, { space: 90, size: 28 }), axis(yAxis, { size: 62 })],
+        scales: { x: { time: true, range: () => timeRange(history.columns[0], rangeSeconds()) }, y: yScale },
+        axes: [
+          axis(times, { space: 90, size: 24, incrs: TIME_STEPS, grid: { show: false } }),
+          axis(yAxis, { space: 28, size: 54, ...(yScale.distr === 3 ? { splits: powersOfTen } : {}) }),
+        ],
         series: [
           {},
           ...lines.map((line) => ({
             label: line.name,
             stroke: (plot, index) =>
               line.hiddenAtZero && !plot.data?.[index]?.some((value) => value > 0) ? 'transparent' : colour(line.colour),
+            fill: line.filled ? () => `${colour(line.colour)}1f` : undefined,
             dash: line.dash,
             width: 1.5,
             spanGaps: false,
@@ -120,19 +130,19 @@ class Chart {
     new ResizeObserver(() => this.#resize()).observe(box);
   }
 
-  #width() {
-    return Math.max(240, Math.floor(this.#box.clientWidth));
+  /** The box has no size while another page is shown. */
+  #size() {
+    return { width: Math.max(240, this.#box.clientWidth), height: Math.max(90, this.#box.clientHeight) };
   }
 
   #resize() {
-    if (this.#plot !== undefined && this.#plot.width !== this.#width()) {
-      this.#plot.setSize({ width: this.#width(), height: HEIGHT });
-    }
+    this.#plot.setSize(this.#size());
   }
 
   update() {
     this.#plot.setData(this.#history.columns);
     this.#box.dataset.points = this.#history.columns[0].length;
+    this.#box.dataset.seconds = Math.round(this.#span());
     this.#drawLegend();
   }
 
@@ -152,9 +162,10 @@ class Chart {
     const isPointed = typeof pointed === 'number' && pointed <= newest;
     const at = isPointed ? pointed : newest;
     this.#lines.forEach((line, i) => {
+      show(this.#values[i].parentElement, !line.hiddenAtZero || columns[i + 1].some((value) => value > 0));
       setText(this.#values[i], at < 0 ? '–' : this.#word(columns[i + 1][at]));
     });
-    setText(this.#at, at < 0 ? '' : `${isPointed ? 'at' : 'now,'} ${clock(columns[0][at] * 1000)}`);
+    setText(this.#at, isPointed ? `at ${clock(columns[0][at] * 1000)}` : '');
   }
 }
 
@@ -162,11 +173,11 @@ class Chart {
 function sample(line) {
   const root = s(
     'svg',
-    { class: 'line-sample', viewBox: '0 0 24 8', width: 24, height: 8, 'aria-hidden': 'true' },
+    { class: 'line-sample', viewBox: '0 0 18 8', width: 18, height: 8, 'aria-hidden': 'true' },
     s('line', {
       x1: 0,
       y1: 4,
-      x2: 24,
+      x2: 18,
       y2: 4,
       'stroke-dasharray': line.dash.length === 0 ? null : line.dash.join(' '),
     }),
@@ -178,8 +189,11 @@ function sample(line) {
 export class ChartsView {
   #charts;
   #seen = 0;
+  #buttons = [...byId('chart-range').querySelectorAll('button')];
+  #rangeSeconds = DEFAULT_RANGE_SECONDS;
 
   constructor(state) {
+    const rangeSeconds = () => this.#rangeSeconds;
     /** Marks the times in which a group took no writes. */
     const drawOutages = (u) => {
       const { left, top, width, height } = u.bbox;
@@ -190,7 +204,7 @@ export class ChartsView {
         if (lost.size > 0) {
           const from = x(at);
           const to = x(state.moments[i + 1]?.at ?? at);
-          u.ctx.fillRect(from, top, Math.max(1, to - from), height);
+          u.ctx.fillRect(from, top, to > left ? Math.max(1, to - from) : 0, height);
         }
       });
       u.ctx.restore();
@@ -203,8 +217,9 @@ export class ChartsView {
         state.rates,
         rate,
         { range: rateRange },
-        (u, splits) => splits.map(rate),
+        (u, splits) => splits.map((value) => (Number.isInteger(value) ? integer(value) : rate(value))),
         drawOutages,
+        rangeSeconds,
       ),
       new Chart(
         byId('chart-latency'),
@@ -215,8 +230,23 @@ export class ChartsView {
         { distr: 3, log: 10, range: latencyRange },
         (u, splits) => splits.map((value) => (value === null ? '' : micros(value))),
         drawOutages,
+        rangeSeconds,
       ),
     ];
+    for (const button of this.#buttons) {
+      button.addEventListener('click', () => {
+        store(STORED_RANGE, button.dataset.seconds);
+        this.#choose(button.dataset.seconds);
+      });
+    }
+    this.#choose(stored(STORED_RANGE));
+  }
+
+  #choose(seconds) {
+    const isOffered = this.#buttons.some((button) => button.dataset.seconds === seconds);
+    this.#rangeSeconds = isOffered ? Number(seconds) : DEFAULT_RANGE_SECONDS;
+    this.#buttons.forEach((button) => setAttr(button, 'aria-pressed', Number(button.dataset.seconds) === this.#rangeSeconds));
+    this.#charts.forEach((chart) => chart.update());
   }
 
   update(state) {
@@ -224,6 +254,7 @@ export class ChartsView {
     const newest = columns.length === 0 ? 0 : columns[columns.length - 1];
     if (newest !== this.#seen) {
       this.#seen = newest;
+      show(byId('outage-note'), state.moments.some(({ at, lost }) => lost.size > 0 && at / 1000 > newest - this.#rangeSeconds));
       this.#charts.forEach((chart) => chart.update());
     }
   }

@@ -1,15 +1,17 @@
 // The live feed: what happened to the cluster, newest first, at most 200 events.
 
-import { byId, h, icon, setAttr, setText, show } from './dom.js';
+import { byId, h, icon, reconcile, setAttr, setText, show } from './dom.js';
 import { dateAndClock, isoInstant, when } from './format.js';
 
 export const MAX_EVENTS = 200;
 
-const SEVERITY = {
-  info: { word: 'info', icon: 'info' },
-  warn: { word: 'warning', icon: 'warn' },
-  bad: { word: 'bad', icon: 'bad' },
-};
+/** The overview shows this many. */
+const LATEST = 6;
+
+const SEVERITY = { info: 'Info', warn: 'Warning', bad: 'Critical' };
+
+/** Kinds that every election and every backup has many of. Another event tells the outcome. */
+const STEPS = new Set(['election', 'backup-step']);
 
 const MAX_TEXT = 500;
 
@@ -31,6 +33,11 @@ export function feedEvent(raw) {
     node,
     text: raw.text.slice(0, MAX_TEXT),
   };
+}
+
+/** The event as a sentence. Names keep their case, so only an article gets a capital. Pure. */
+export function eventSentence({ text }) {
+  return text.replace(/^(?:the|an?) /, (word) => word[0].toUpperCase() + word.slice(1)).replace(/(?<![.!?])$/, '.');
 }
 
 /**
@@ -72,85 +79,55 @@ export class FeedLog {
 }
 
 export class FeedView {
-  #list = byId('feed');
-  #empty = byId('feed-empty');
   #log = new FeedLog();
-  #waiting = [];
-  #buttons = new Map();
   #hidden = new Set();
+  #details = byId('feed-details');
 
   constructor() {
     for (const severity of Object.keys(SEVERITY)) {
-      const button = byId(`feed-${severity}`);
-      this.#buttons.set(severity, button);
-      button.addEventListener('click', () => this.#toggle(severity));
+      byId(`feed-${severity}`).addEventListener('click', () => {
+        if (!this.#hidden.delete(severity)) {
+          this.#hidden.add(severity);
+        }
+        this.update();
+      });
     }
+    this.#details.addEventListener('change', () => this.update());
   }
 
-  /** Queues a raw event for the next {@link update}. */
+  /** Keeps a raw event for the next {@link update}. */
   take(raw) {
     const event = feedEvent(raw);
     if (event !== null) {
-      this.#waiting.push(event);
-      if (this.#waiting.length > MAX_EVENTS) {
-        this.#waiting.shift();
-      }
+      this.#log.add(event);
     }
   }
 
   update() {
-    for (const event of this.#waiting) {
-      const at = this.#log.add(event);
-      if (at >= 0) {
-        this.#list.insertBefore(item(event), this.#list.children[at] ?? null);
-      }
+    const outcomes = this.#log.events.filter((event) => !STEPS.has(event.kind));
+    const events = this.#details.checked ? this.#log.events : outcomes;
+    for (const severity of Object.keys(SEVERITY)) {
+      const button = byId(`feed-${severity}`);
+      setAttr(button, 'aria-pressed', !this.#hidden.has(severity));
+      setText(button.querySelector('.count'), String(events.filter((event) => event.severity === severity).length));
     }
-    this.#waiting.length = 0;
-    while (this.#list.children.length > this.#log.events.length) {
-      this.#list.lastElementChild.remove();
-    }
-    this.#count();
-  }
-
-  #toggle(severity) {
-    if (this.#hidden.has(severity)) {
-      this.#hidden.delete(severity);
-    } else {
-      this.#hidden.add(severity);
-    }
-    setAttr(this.#list, 'data-hide', [...this.#hidden].join(' '));
-    this.#count();
-  }
-
-  #count() {
-    let visible = 0;
-    for (const [severity, button] of this.#buttons) {
-      const count = this.#log.events.filter((event) => event.severity === severity).length;
-      const shown = !this.#hidden.has(severity);
-      setAttr(button, 'aria-pressed', shown);
-      setText(button.querySelector('.count'), String(count));
-      visible += shown ? count : 0;
-    }
-    show(this.#empty, visible === 0);
-    const none = 'No events since this balancer started to watch.';
-    const filtered = 'Every event is filtered out.';
-    setText(this.#empty, this.#log.events.length === 0 ? none : filtered);
+    const shown = events.filter((event) => !this.#hidden.has(event.severity));
+    reconcile(byId('feed'), shown, (event) => event.key, item);
+    reconcile(byId('feed-latest'), outcomes.slice(0, LATEST), (event) => event.key, item);
+    show(byId('feed-empty'), shown.length === 0);
+    const none = 'Nothing has happened since this balancer started.';
+    setText(byId('feed-empty'), this.#log.events.length === 0 ? none : 'The filters hide every event.');
   }
 }
 
 function item(event) {
-  const { word, icon: symbol } = SEVERITY[event.severity];
-  const where = [event.group, event.node].filter((part) => part !== null).join(' · ');
-  return h(
+  const time = h('time', { datetime: isoInstant(event.at), title: dateAndClock(event.at) });
+  const root = h(
     'li',
     { 'data-testid': 'feed-item', 'data-kind': event.kind, 'data-severity': event.severity },
-    h('time', {
-      datetime: isoInstant(event.at),
-      title: dateAndClock(event.at),
-      text: when(event.at, Date.now()),
-    }),
-    h('span', { class: 'severity' }, icon(symbol), h('span', { text: word })),
-    h('span', { class: 'feed-text', text: event.text }),
-    h('span', { class: 'feed-where', text: where === '' ? event.kind : `${event.kind} · ${where}` }),
+    h('span', { class: 'severity' }, icon(event.severity), h('span', { text: SEVERITY[event.severity] })),
+    h('span', { class: 'feed-text', text: eventSentence(event), title: eventSentence(event) }),
+    time,
   );
+  return { root, update: () => setText(time, when(event.at, Date.now())) };
 }

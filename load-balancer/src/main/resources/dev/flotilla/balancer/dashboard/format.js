@@ -56,7 +56,7 @@ export function seconds(value) {
   const units = [
     ['d', 86_400],
     ['h', 3_600],
-    ['m', 60],
+    ['min', 60],
     ['s', 1],
   ];
   const first = units.findIndex(([, size]) => total >= size);
@@ -146,8 +146,8 @@ export function isoInstant(epochMillis) {
 }
 
 /** 1 group, 2 groups. */
-export function count(value, noun) {
-  return `${integer(value)} ${noun}${value === 1 ? '' : 's'}`;
+export function count(value, noun, plural = `${noun}s`) {
+  return `${integer(value)} ${value === 1 ? noun : plural}`;
 }
 
 /** a, b and c; beyond `limit` names: a, b and 5 more. */

@@ -1,4 +1,4 @@
-// The cards, one per group. A healthy group is a small tile until it is opened.
+// The cards, one per group. A healthy group is one line until it is opened.
 
 import { byId, prefersReducedMotion, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
 import { integer, list, percent, rate, size } from './format.js';
@@ -7,11 +7,8 @@ import { levelOf } from './state.js';
 import { strip } from './strip.js';
 import { groupWord } from './verdict.js';
 
-/** Further groups in trouble stay coloured tiles: one dead node can affect many groups. */
+/** Further groups in trouble stay closed: one dead node can affect many groups. */
 const MAX_OPENED_BY_TROUBLE = 3;
-
-/** Up to this many groups, tiles also show their load. */
-const FEW = 12;
 
 /** The filter is shown for this many groups or more. */
 const FILTER_FROM = 5;
@@ -108,7 +105,6 @@ export class GroupsView {
     const filtered = this.#filter.value !== '' || this.#onlyTrouble.checked;
     show(byId('group-tools'), filtered || groups.length >= FILTER_FROM);
     setText(byId('groups-expand'), this.#isAnyOpen() ? 'Collapse all' : 'Expand all');
-    setAttr(this.#cards, 'data-few', groups.length <= FEW ? '' : null);
     setText(byId('groups-note'), this.#note(groups, found));
 
     const lostFocus = reconcile(
@@ -118,7 +114,7 @@ export class GroupsView {
       (group) => this.#card(group),
     );
     if (lostFocus) {
-      byId('groups-title').focus({ preventScroll: true });
+      byId('page-title').focus({ preventScroll: true });
     }
   }
 
@@ -162,18 +158,17 @@ export class GroupsView {
     const name = group.name;
     const titleId = `group-${group.id}-title`;
     const levelIcon = icon('ok');
-    const levelWord = h('span', { class: 'level' });
+    const levelWord = h('span');
     const leader = h('strong');
     const term = h('span');
     const share = h('span');
     const reads = h('span');
     const writes = h('span');
     const failed = h('span');
+    const keys = h('span');
     const stored = h('span');
     const past = strip();
     const table = memberTable(name, (action, node) => this.#actions.fault(action, node));
-    const brief = h('span', { class: 'brief' });
-    const load = h('span', { class: 'load' });
     const fold = h('button', {
       type: 'button',
       class: 'fold',
@@ -183,11 +178,12 @@ export class GroupsView {
           this.#draw();
         },
       },
-    }, levelIcon, h('span', { id: titleId, class: 'name', text: name }), brief, load);
+    }, icon('chevron'), h('span', { id: titleId, class: 'name', text: name }));
     const stepDown = h('button', {
       type: 'button',
       class: 'small',
       'data-testid': 'step-down',
+      'data-needs': 'operate',
       'aria-label': `Step down the leader of ${name}`,
       text: 'Step down',
       on: { click: () => this.#actions.stepDown(name) },
@@ -204,14 +200,15 @@ export class GroupsView {
         'div',
         { class: 'card-head' },
         h('h3', {}, fold),
-        levelWord,
+        h('span', { class: 'level' }, levelIcon, levelWord),
         h(
           'dl',
           { class: 'facts' },
           fact('Leader', leader),
           fact('Term', term),
           group.kind === 'kv' ? fact('Share', share) : fact('Kind', group.kind),
-          fact('Keys', stored),
+          fact('Keys', keys),
+          fact('Size', stored),
           fact('Reads/s', reads),
           fact('Writes/s', writes),
           fact('Failed/s', failed),
@@ -228,7 +225,7 @@ export class GroupsView {
       setAttr(root, 'data-quorum', now.quorum);
       setAttr(root, 'data-level', level);
       setIcon(levelIcon, now.state === 'founding' ? 'candidate' : level);
-      setText(levelWord, groupWord(now));
+      setText(levelWord, now.state === 'active' ? groupWord(now) : `${groupWord(now)}; ${now.state}`);
       setText(leader, now.leader ?? 'none');
       setAttr(leader, 'data-mark', now.leader === null ? 'bad' : null);
       setText(term, integer(now.term));
@@ -237,14 +234,12 @@ export class GroupsView {
       setText(writes, rate(now.rates.writes));
       setText(failed, rate(now.rates.failed));
       setAttr(failed, 'data-mark', (now.rates.failed ?? 0) >= 0.05 ? 'warn' : null);
-      setText(stored, `${integer(now.keys)} in ${size(now.bytes)}`);
+      setText(keys, integer(now.keys));
+      setText(stored, size(now.bytes));
       setAttr(stepDown, 'aria-disabled', now.leader === null ? 'true' : null);
-      setText(brief, now.state === 'active' ? (now.leader ?? 'no leader') : now.state);
-      setText(load, `${integer(now.keys)} keys, ${rate(now.rates.reads + now.rates.writes)}/s`);
       const open = this.#isOpen(name);
-      const hadFocus = !open && root.contains(document.activeElement);
+      const hadFocus = !open && table.root.contains(document.activeElement);
       setAttr(fold, 'aria-expanded', open);
-      setAttr(fold, 'title', `${name}: ${groupWord(now)}`);
       setAttr(root, 'data-open', open);
       if (open) {
         past.update(this.#state.moments, name);

@@ -1,33 +1,11 @@
 // The page header: cluster id, connection state and a one-line health summary.
 
-import { ageText } from './backups.js';
 import { announce } from './dialogs.js';
 import { byId, setAttr, setIcon, setText, show } from './dom.js';
-import { clock, integer, micros, NONE, rate } from './format.js';
-import { totalRate } from './state.js';
+import { clock, NONE } from './format.js';
 import { connectionWord, oldDataSentence, shownVerdict } from './verdict.js';
 
 const TITLE_MARK = { ok: '✓', warn: '!', bad: '✗', unknown: '?' };
-
-/** The balancer's current traffic in one line. Pure. */
-export function totalsLine(balancer) {
-  const p99 = balancer.latencyMicros === null ? NONE : micros(balancer.latencyMicros.p99);
-  return [
-    `${rate(totalRate(balancer.rates))} requests/s`,
-    `p99 ${p99}`,
-    `${rate(balancer.failed)} failed/s`,
-    `${rate(balancer.retries)} retries/s`,
-    `${integer(balancer.inFlight)} in flight`,
-  ].join(' · ');
-}
-
-/** The age of the newest point that the worst target can restore, and whether any is late. Pure. */
-export function backupLook(backup) {
-  if (backup === null) {
-    return { text: 'none', late: false };
-  }
-  return { text: ageText(backup), late: backup.targets.some((target) => target.late) };
-}
 
 export class HeaderView {
   #verdict = byId('verdict');
@@ -50,9 +28,11 @@ export class HeaderView {
 
     const { level, text } = shownVerdict(snapshot, connection);
     setAttr(this.#verdict, 'data-level', level);
+    setAttr(byId('status'), 'data-level', level);
     setIcon(this.#verdictIcon, level);
     setText(byId('verdict-text'), text);
-    const title = `${TITLE_MARK[level]} ${text} – Flotilla`;
+    const page = `${byId('page-title').textContent} – Flotilla`;
+    const title = connection.state === 'forbidden' ? page : `${TITLE_MARK[level]} ${page} – ${text}`;
     if (document.title !== title) {
       document.title = title;
     }
@@ -75,12 +55,9 @@ export class HeaderView {
     setText(byId('version'), snapshot.version ?? NONE);
     show(byId('chaos-on'), snapshot.chaos);
     show(byId('insecure'), snapshot.insecure);
-    const backup = backupLook(snapshot.backup);
-    setText(byId('backup'), backup.late ? `late: ${backup.text}` : backup.text);
-    setAttr(byId('backup'), 'data-mark', backup.late ? 'warn' : null);
     const grafana = byId('grafana');
     show(grafana, snapshot.grafana !== null);
     setAttr(grafana, 'href', snapshot.grafana ?? '#');
-    setText(byId('totals'), totalsLine(snapshot.balancer));
+    show(byId('to-advice'), snapshot.findings.length > 0);
   }
 }

@@ -1,126 +1,114 @@
-// The list of the key explorer: keys with a prefix, a page at a time.
+// The list of the key browser: the keys and folders below a prefix that the user may read.
 
-import { hexOf, keyLabel } from './bytes.js';
-import { byId, h, reconcile, setAttr, setText, show } from './dom.js';
-import { clock, count, size } from './format.js';
-import { describe, Failure } from './http.js';
+import { compare, keyLabel, textOf, utf8 } from './bytes.js';
+import { byId, h, icon, setAttr } from './dom.js';
+import { typeName } from './elements.js';
+import { BATCH, foldedPage, folderOf, within } from './folding.js';
+import { count, seconds, size } from './format.js';
 import { list } from './kv.js';
+import { Pager } from './pager.js';
+import { address, go } from './router.js';
+import { session } from './session.js';
 
-const PAGE_SIZE = 50;
+/** A folder of one key is shown as that key. */
+const isFolder = (row) => row.folder !== null && (row.count > 1 || row.more);
 
-/** Maximum number of pages remembered for the back button. */
-const MAX_BACK = 200;
+/** Pure. */
+function summary({ rows, next }, number, prefix) {
+  if (rows.length === 0 && next === null && number === 1) {
+    return prefix.length === 0 ? 'There are no keys yet.' : 'No key begins with this prefix.';
+  }
+  const folders = rows.filter(isFolder).length;
+  const parts = [folders > 0 ? count(folders, 'folder') : null, rows.length > folders || folders === 0 ? count(rows.length - folders, 'key') : null];
+  const found = parts.filter((part) => part !== null).join(' and ');
+  return number === 1 && next === null ? found : `Page ${number} has ${found}`;
+}
 
 export class KeyList {
-  #prefix = byId('prefix-input');
+  #input = byId('prefix-input');
   #items = byId('key-list');
-  #note = byId('list-note');
-  #onOpen;
-  #listed = null;
-  /** Cursors of the pages before this one; null = the first page. */
-  #before = [];
-  #cursor = null;
-  #next = null;
-  #generation = 0;
+  #pager = new Pager('list');
+  #prefix = null;
+  #selected = null;
+  #links = [];
 
-  /** @param onOpen called with a key's bytes */
-  constructor(onOpen) {
-    this.#onOpen = onOpen;
+  constructor() {
     byId('list-form').addEventListener('submit', (event) => {
       event.preventDefault();
-      this.#first(this.#prefix.value);
-    });
-    byId('list-first').addEventListener('click', () => {
-      if (this.#cursor !== null) {
-        this.#first(this.#listed);
-      }
-    });
-    byId('list-back').addEventListener('click', () => {
-      if (this.#before.length > 0) {
-        this.#load(this.#before[this.#before.length - 1], this.#before.slice(0, -1));
-      }
-    });
-    byId('list-next').addEventListener('click', () => {
-      if (this.#next !== null) {
-        this.#load(this.#next, [...this.#before, this.#cursor].slice(-MAX_BACK));
-      }
+      this.#prefix = null;
+      go(address('keys', { prefix: utf8(this.#input.value) }));
     });
   }
 
-  #first(prefix) {
-    this.#listed = prefix;
-    this.#load(null, []);
-  }
-
-  async #load(cursor, before) {
-    const generation = ++this.#generation;
-    this.#items.setAttribute('aria-busy', 'true');
-    try {
-      const page = await list(this.#listed, cursor, PAGE_SIZE);
-      if (generation !== this.#generation) {
-        return;
-      }
-      this.#cursor = cursor;
-      this.#before = before;
-      this.#next = page.cursor;
-      this.#draw(page.keys);
-    } catch (error) {
-      if (generation === this.#generation) {
-        const why = error instanceof Failure ? describe(error) : String(error.message);
-        setText(this.#note, `Cannot list the keys. ${why}`);
-      }
-    } finally {
-      if (generation === this.#generation) {
-        this.#items.removeAttribute('aria-busy');
-      }
+  /**
+   * @param key the one to mark; empty = none
+   * @param afresh whether to read again although the prefix is the same
+   */
+  show(prefix, key, afresh) {
+    this.#selected = key;
+    this.#mark();
+    if (!afresh && this.#prefix !== null && compare(prefix, this.#prefix) === 0) {
+      return;
     }
-  }
-
-  #draw(keys) {
-    const lost = reconcile(
-      this.#items,
-      keys,
-      (key) => hexOf(key.key),
-      (key) => this.#item(key),
-    );
-    if (lost) {
-      this.#note.focus();
+    this.#prefix = prefix;
+    this.#input.value = textOf(prefix) ?? '';
+    const hadFocus = [this.#items, byId('key-path')].some((part) => part.contains(document.activeElement));
+    this.#drawPath(prefix);
+    if (hadFocus) {
+      byId('key-path').lastElementChild.focus({ preventScroll: true });
     }
-    const of = this.#listed === '' ? '' : ` with the prefix “${this.#listed}”`;
-    const more = this.#next === null ? 'That is the end.' : 'More may follow on the next page.';
-    setText(this.#note, `${count(keys.length, 'key')}${of} on this page. ${more}`);
-    show(byId('list-pager'), this.#next !== null || this.#cursor !== null);
-    setAttr(byId('list-first'), 'aria-disabled', this.#cursor === null ? 'true' : null);
-    setAttr(byId('list-back'), 'aria-disabled', this.#before.length === 0 ? 'true' : null);
-    setAttr(byId('list-next'), 'aria-disabled', this.#next === null ? 'true' : null);
-  }
-
-  #item(key) {
-    const about = h('span', { class: 'muted' });
-    const root = h(
-      'li',
-      {},
-      h(
-        'button',
-        {
-          type: 'button',
-          class: 'key-row',
-          'data-testid': 'key-row',
-          on: { click: () => this.#onOpen(key.key) },
-        },
-        h('bdi', { class: 'key-name', text: keyLabel(key.key) }),
-        about,
-      ),
-    );
-    return {
-      root,
-      update: (now) => {
-        const parts = [`revision ${now.revision}`, now.type === null ? size(now.size) : `Redis ${now.type}`];
-        if (now.expiresAt !== null) {
-          parts.push(`expires about ${clock(now.expiresAt)}`);
-        }
-        setText(about, parts.join(' · '));
+    const ranges = within(session.readable, prefix);
+    this.#pager.open({
+      read: (position) => foldedPage(list, ranges, prefix, position),
+      clear: () => this.#items.replaceChildren(),
+      draw: (page, number) => {
+        this.#links = [];
+        this.#items.replaceChildren(...page.rows.map((row) => this.#item(row, prefix)));
+        this.#items.scrollTop = 0;
+        this.#mark();
+        return ranges.length > 0 ? summary(page, number, prefix) : `You may read no keys${prefix.length > 0 ? ' with this prefix' : ''}.`;
       },
-    };
+    });
+  }
+
+  reload() {
+    this.#pager.reload();
+  }
+
+  #drawPath(prefix) {
+    const seesAll = session.readable.some(({ start, end }) => start.length === 0 && end === null);
+    const links = [h('a', { href: address('keys'), text: seesAll ? 'All keys' : 'Your keys' })];
+    for (let from = 0; from < prefix.length; ) {
+      const part = folderOf(prefix, from) ?? prefix;
+      links.push(icon('chevron'), h('a', { href: address('keys', { prefix: part }) }, h('bdi', { class: 'key-name', text: keyLabel(part.subarray(from)) })));
+      from = part.length;
+    }
+    links.at(-1).setAttribute('aria-current', 'location');
+    byId('key-path').replaceChildren(...links);
+  }
+
+  #mark() {
+    this.#links.forEach(({ link, key }) => setAttr(link, 'aria-current', compare(key, this.#selected) === 0 ? 'true' : null));
+  }
+
+  #item(row, prefix) {
+    const name = (bytes) => h('bdi', { class: 'key-name', text: keyLabel(bytes.length > prefix.length ? bytes.subarray(prefix.length) : bytes) });
+    if (isFolder(row)) {
+      const keys = row.more ? `${Math.min(row.count, BATCH)}+ keys` : count(row.count, 'key');
+      const props = { class: 'key-row', 'data-testid': 'folder-row', href: address('keys', { prefix: row.folder }) };
+      return h('li', {}, h('a', props, icon('folder'), name(row.folder), h('span', { class: 'note', text: keys })));
+    }
+    const { key, type, size: bytes, expiresAt } = row.first;
+    const about = [type === null ? size(bytes) : null, expiresAt === null ? null : `expires in ${seconds((expiresAt - Date.now()) / 1000)}`];
+    const link = h(
+      'a',
+      { class: 'key-row', 'data-testid': 'key-row', href: address('keys', { prefix, key }) },
+      icon('key'),
+      name(key),
+      h('span', { class: 'note', text: about.filter((part) => part !== null).reverse().join(' · ') }),
+      h('span', { class: 'tag', 'data-type': type, text: typeName(type ?? 'string') }),
+    );
+    this.#links.push({ link, key });
+    return h('li', {}, link);
   }
 }

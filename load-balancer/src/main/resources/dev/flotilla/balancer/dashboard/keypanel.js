@@ -1,7 +1,7 @@
 // The view of the key editor. Its logic is in keys.js.
 
 import { byId, setAttr, setText, show } from './dom.js';
-import { clock, NONE, seconds, size } from './format.js';
+import { NONE, seconds, size } from './format.js';
 import { savingMeans } from './value.js';
 
 export class KeyPanel {
@@ -122,25 +122,33 @@ export class KeyPanel {
    * @param fixed whether the key is one that cannot be typed
    * @param writing whether a write is in flight
    * @param dirty whether the value has unsaved changes
+   * @param permitted whether the user may write the key
    */
-  draw({ loaded, fixed, writing, dirty }) {
+  draw({ loaded, fixed, writing, dirty, permitted }) {
     const found = loaded !== null && loaded.found;
-    const readOnly = found && !loaded.editable;
+    const isCollection = found && loaded.bytes === null;
+    const readOnly = !permitted || (found && !loaded.editable);
     setAttr(this.#form, 'aria-busy', writing ? 'true' : null);
     this.#input.readOnly = fixed;
     this.#value.readOnly = readOnly;
-    this.#value.classList.toggle('fixed', readOnly);
+    this.#value.classList.toggle('fixed', found && !loaded.editable);
     show(byId('key-other'), fixed);
-    show(byId('key-meta'), loaded !== null);
+    show(byId('key-meta'), found);
+    show(byId('key-string'), !isCollection && (found || permitted));
+    show(byId('key-ttl-line'), !readOnly);
+    show(byId('key-actions'), permitted);
+    show(byId('key-save'), !isCollection);
     setText(byId('key-revision'), found ? String(loaded.revision) : 'absent');
     setText(byId('key-group'), loaded?.group ?? NONE);
-    setText(byId('key-size'), found && loaded.bytes !== null ? size(loaded.bytes) : NONE);
-    setText(byId('key-read-at'), loaded === null ? NONE : clock(loaded.readAt));
-    setText(byId('key-note'), found ? loaded.note : '');
+    if (!isCollection) {
+      setText(byId('key-type'), 'string');
+      setText(byId('key-size'), found ? size(loaded.bytes) : NONE);
+    }
+    setText(byId('key-note'), found ? (permitted ? loaded.note : `${loaded.note} You may only read this key.`.trim()) : '');
     const losesTtl = found && loaded.expiresAt !== null;
     setText(
       byId('key-ttl-note'),
-      losesTtl ? 'Saving without a TTL removes the expiry.' : 'Empty: the key stays until deleted.',
+      losesTtl ? 'Saving without one removes the expiry.' : 'Without one, the key stays until it is deleted.',
     );
     setAttr(byId('key-save'), 'aria-disabled', readOnly || writing ? 'true' : null);
     setAttr(byId('key-delete'), 'aria-disabled', writing ? 'true' : null);

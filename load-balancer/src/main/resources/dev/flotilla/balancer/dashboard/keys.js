@@ -2,10 +2,12 @@
 
 import { fitsOneLine, fromTextarea, hexOf, keyLabel, textOf, utf8 } from './bytes.js';
 import { ask } from './dialogs.js';
+import { ElementsView } from './elements.js';
 import { clock } from './format.js';
 import { describe, Failure } from './http.js';
 import { KeyPanel } from './keypanel.js';
 import { get, put, remove, revisionIn } from './kv.js';
+import { mayWrite } from './session.js';
 import { collectionLook, conflictSentence, valueLook, writeObstacle } from './value.js';
 
 function why(error) {
@@ -37,8 +39,12 @@ export class KeyEditor {
   #writing = false;
   /** Whether a write of this key had an unknown outcome since it was read. */
   #outcomeUnknown = false;
+  #elements = new ElementsView();
+  #onWritten;
 
-  constructor() {
+  /** @param onWritten called after a key was saved or deleted */
+  constructor(onWritten) {
+    this.#onWritten = onWritten;
     this.#draw();
   }
 
@@ -61,6 +67,11 @@ export class KeyEditor {
     if (!this.#writing && (await this.#mayDiscard())) {
       await this.#read();
     }
+  }
+
+  /** Draws again, because the user's rights have become known. */
+  redraw() {
+    this.#draw();
   }
 
   /** Updates the displayed time to live. */
@@ -178,7 +189,7 @@ export class KeyEditor {
   /** Shows the result of a read. */
   #showLoaded(key, answer) {
     const value = answer.found ? answer.value : new Uint8Array();
-    const look = value === null ? collectionLook(answer.reason) : valueLook(value);
+    const look = value === null ? collectionLook() : valueLook(value);
     this.#panel.value = look.text;
     if (look.editable && this.#panel.value !== look.text) {
       look.editable = false;
@@ -198,13 +209,11 @@ export class KeyEditor {
     this.#outcomeUnknown = false;
     this.#panel.ttl = '';
     this.#panel.offer(null);
-    const at = clock(answer.readAt);
-    this.#panel.tell(
-      answer.found
-        ? `Read ${keyLabel(key)} at ${at}: revision ${revision}.`
-        : `${keyLabel(key)} is absent as of ${at}.`,
-    );
+    this.#panel.tell(answer.found ? `Read at ${clock(answer.readAt)}.` : `There is no key ${keyLabel(key)}.`);
     this.#draw();
+    if (value === null) {
+      this.#elements.open(key);
+    }
   }
 
   async #write(condition) {
@@ -266,6 +275,7 @@ export class KeyEditor {
     this.#draw();
     try {
       this.#panel.tell(await act(isShown));
+      this.#onWritten();
     } catch (error) {
       this.#failed(error, failedWord, key, isShown());
     } finally {
@@ -313,6 +323,10 @@ export class KeyEditor {
       fixed: this.#fixed !== null,
       writing: this.#writing,
       dirty: this.#isDirty(),
+      permitted: mayWrite(this.#key()),
     });
+    if (this.#loaded?.bytes !== null) {
+      this.#elements.close();
+    }
   }
 }

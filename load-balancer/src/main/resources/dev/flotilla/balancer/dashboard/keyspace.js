@@ -1,60 +1,23 @@
-// The keys, leases and locks of etcd's clients, and the users and roles, one page at a time.
+// The keys, leases and locks of etcd's clients, one page at a time.
 
-/* global IntersectionObserver */
-
-import { fromBase64, keyLabel, percentEncoded, textOf, utf8 } from './bytes.js';
-import { byId, h, setAttr, setText, show } from './dom.js';
-import { clock, count, integer, NONE, seconds, size } from './format.js';
-import { describe, json } from './http.js';
+import { excerptLabel, fromBase64, keyLabel, percentEncoded, textOf, utf8 } from './bytes.js';
+import { byId, h, setAttr, show } from './dom.js';
+import { count, integer, NONE, seconds, size } from './format.js';
+import { json } from './http.js';
+import { drawTable, Pager } from './pager.js';
+import { prefixOf, session } from './session.js';
 
 const PAGE_ROWS = 25;
 
 const label = (base64) => keyLabel(fromBase64(base64));
-const words = (texts) => texts.map((text) => keyLabel(utf8(text))).join(', ') || NONE;
-
-/** The balancer sends only the start of a long value, and may cut a character in two. Pure. */
-export function valueLabel(bytes, wholeSize) {
-  if (bytes.length === wholeSize) {
-    return keyLabel(bytes);
-  }
-  const text = [0, 1, 2, 3]
-    .map((dropped) => bytes.subarray(0, bytes.length - dropped))
-    .find((start) => textOf(start) !== null);
-  return `${keyLabel(text ?? bytes)}…`;
-}
-
-function ofKeyspace(kind) {
-  return async ({ group, prefix, cursor }) => {
-    const query = Object.entries({ group, prefix, cursor, limit: String(PAGE_ROWS) })
-      .filter(([, value]) => value)
-      .map(([name, value]) => `${name}=${percentEncoded(utf8(value))}`);
-    const page = await json('GET', `/api/keyspace/${kind}?${query.join('&')}`);
-    return { ...page, rows: page[kind], remark: '' };
-  };
-}
-
-/** The balancer answers with all users and roles, so the pages are cut here. */
-function ofAccess(kind) {
-  return async ({ cursor }) => {
-    const access = await json('GET', '/api/access');
-    const from = cursor ?? 0;
-    const to = from + PAGE_ROWS;
-    return {
-      rows: access[kind].slice(from, to),
-      cursor: to < access[kind].length ? to : null,
-      remark: access.enabled ? '' : 'Access control is off, so everybody may do everything.',
-    };
-  };
-}
 
 const VIEWS = {
   keys: {
     noun: 'key',
-    load: ofKeyspace('keys'),
-    filters: ['group', 'prefix'],
+    hasPrefix: true,
     columns: {
       Key: (key) => label(key.keyBase64),
-      Value: (key) => valueLabel(fromBase64(key.valueBase64), key.size),
+      Value: (key) => excerptLabel(fromBase64(key.valueBase64), key.size),
       Size: (key) => size(key.size),
       Revision: (key) => String(key.revision),
       Lease: (key) => key.lease ?? NONE,
@@ -62,20 +25,18 @@ const VIEWS = {
   },
   leases: {
     noun: 'lease',
-    load: ofKeyspace('leases'),
-    filters: ['group'],
+    hasPrefix: false,
     columns: {
       Lease: (lease) => lease.id,
       Keys: (lease) => [...lease.keysBase64.map(label), ...(lease.moreKeys ? ['…'] : [])].join(', ') || NONE,
-      Owner: (lease) => words(lease.owner === null ? [] : [lease.owner]),
-      TTL: (lease) => seconds(lease.grantedSeconds),
+      Owner: (lease) => (lease.owner === null ? NONE : keyLabel(utf8(lease.owner))),
+      'Granted for': (lease) => seconds(lease.grantedSeconds),
       Left: (lease) => seconds(lease.remainingSeconds),
     },
   },
   locks: {
     noun: 'lock',
-    load: ofKeyspace('locks'),
-    filters: ['group', 'prefix'],
+    hasPrefix: true,
     columns: {
       'Lock or election': (lock) => label(lock.nameBase64),
       "Holder's lease": (lock) => lock.lease,
@@ -83,115 +44,63 @@ const VIEWS = {
       Waiting: (lock) => integer(lock.waiters),
     },
   },
-  users: {
-    noun: 'user',
-    load: ofAccess('users'),
-    filters: [],
-    columns: {
-      User: (user) => words([user.name]),
-      Roles: (user) => words(user.roles),
-      Tokens: (user) => integer(user.tokens),
-      Password: (user) => (user.password ? 'yes' : 'no'),
-      'Rate limit': (user) => (user.operationsPerSecond === 0 ? NONE : `${integer(user.operationsPerSecond)}/s`),
-    },
-  },
-  roles: {
-    noun: 'role',
-    load: ofAccess('roles'),
-    filters: [],
-    columns: {
-      Role: (role) => words([role.name]),
-      Level: (role) => role.level ?? NONE,
-      Reads: (role) => words(role.read),
-      Writes: (role) => words(role.write),
-    },
-  },
 };
+
+async function read(kind, parameters) {
+  const query = Object.entries({ ...parameters, limit: String(PAGE_ROWS) })
+    .filter(([, value]) => value)
+    .map(([name, value]) => `${name}=${percentEncoded(utf8(value))}`);
+  const page = await json('GET', `/api/keyspace/${kind}?${query.join('&')}`);
+  return { ...page, rows: page[kind], next: page.cursor };
+}
 
 export class KeyspaceView {
   #buttons = [...byId('keyspace-views').querySelectorAll('button')];
-  #view = VIEWS.keys;
-  #filter = {};
-  /** Where each page up to the shown one begins. */
-  #cursors = [null];
-  #next = null;
-  #requests = 0;
+  #prefix = byId('keyspace-prefix');
+  #group = byId('keyspace-group');
+  #pager = new Pager('keyspace');
+  #kind = 'keys';
 
   constructor() {
     for (const button of this.#buttons) {
       button.addEventListener('click', () => {
         this.#buttons.forEach((each) => setAttr(each, 'aria-pressed', each === button));
-        this.#view = VIEWS[button.dataset.view];
-        this.#first();
+        this.#kind = button.dataset.view;
+        this.#list();
       });
     }
     byId('keyspace-form').addEventListener('submit', (event) => {
       event.preventDefault();
-      this.#first();
+      this.#list();
     });
-    byId('keyspace-group').addEventListener('change', () => this.#first());
-    byId('keyspace-back').addEventListener('click', () => this.#load(this.#cursors.slice(0, -1)));
-    byId('keyspace-next').addEventListener('click', () => this.#load([...this.#cursors, this.#next]));
+    this.#group.addEventListener('change', () => this.#list());
+  }
 
-    // A page that only watches the cluster reads no keys.
-    const seen = new IntersectionObserver((entries) => {
-      if (entries.some((entry) => entry.isIntersecting)) {
-        seen.disconnect();
-        if (this.#requests === 0) {
-          this.#first();
+  /** A list needs the right to its whole prefix, so it begins with the user's first. */
+  enter() {
+    const first = session.readable.map(prefixOf).find((prefix) => prefix !== null);
+    this.#prefix.value ||= (first && textOf(first)) ?? '';
+    this.#list();
+  }
+
+  #list() {
+    const kind = this.#kind;
+    const { noun, hasPrefix, columns } = VIEWS[kind];
+    const filter = { group: this.#group.value, prefix: hasPrefix ? this.#prefix.value : null };
+    const table = byId('keyspace-table');
+    show(this.#prefix, hasPrefix);
+    this.#pager.open({
+      read: (cursor) => read(kind, { ...filter, cursor }),
+      clear: () => drawTable(table, {}, []),
+      draw: ({ rows, next, group, groups }, number) => {
+        this.#group.replaceChildren(...groups.map((name) => h('option', { text: name, selected: name === group })));
+        show(this.#group, groups.length > 1);
+        drawTable(table, columns, rows);
+        if (number > 1 || next !== null) {
+          return `Page ${number} has ${count(rows.length, noun)}`;
         }
-      }
+        return rows.length > 0 ? count(rows.length, noun) : `There are no ${noun}s${filter.prefix ? ' with this prefix' : ''}.`;
+      },
     });
-    seen.observe(byId('keyspace'));
-  }
-
-  #first() {
-    const { filters } = this.#view;
-    this.#filter = Object.fromEntries(filters.map((name) => [name, byId(`keyspace-${name}`).value]));
-    show(byId('keyspace-prefix').parentElement, filters.includes('prefix'));
-    show(byId('keyspace-group').parentElement, filters.includes('group'));
-    this.#load([null]);
-  }
-
-  async #load(cursors) {
-    const request = ++this.#requests;
-    setText(byId('keyspace-note'), 'Reading.');
-    this.#offer(false, false);
-    let page = { rows: [], cursor: null };
-    let failure = null;
-    try {
-      page = await this.#view.load({ ...this.#filter, cursor: cursors.at(-1) });
-    } catch (error) {
-      failure = error;
-    }
-    if (request === this.#requests) {
-      this.#cursors = cursors;
-      this.#next = page.cursor;
-      this.#draw(page);
-      setText(byId('keyspace-note'), failure === null ? this.#summary(page) : describe(failure));
-      this.#offer(cursors.length > 1, page.cursor !== null);
-    }
-  }
-
-  #offer(back, next) {
-    byId('keyspace-back').disabled = !back;
-    byId('keyspace-next').disabled = !next;
-  }
-
-  #summary({ rows, cursor, remark }) {
-    const found = `Page ${this.#cursors.length} has ${count(rows.length, this.#view.noun)}`;
-    return `${found}, as of ${clock(Date.now())}. ${cursor === null ? '' : 'The list goes on. '}${remark}`.trim();
-  }
-
-  #draw({ rows, group, groups }) {
-    if (groups !== undefined) {
-      const option = (name) => h('option', { text: name, selected: name === group });
-      byId('keyspace-group').replaceChildren(...groups.map(option));
-    }
-    const columns = Object.entries(this.#view.columns);
-    const cells = (row) => columns.map(([, text]) => h('td', { text: text(row) }));
-    byId('keyspace-titles').replaceChildren(...columns.map(([title]) => h('th', { scope: 'col', text: title })));
-    byId('keyspace-rows').replaceChildren(...rows.map((row) => h('tr', {}, ...cells(row))));
-    show(byId('keyspace-table'), rows.length > 0);
   }
 }

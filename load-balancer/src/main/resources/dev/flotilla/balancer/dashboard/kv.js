@@ -66,7 +66,7 @@ export function preconditionHeaders({ etag = null, absent = false }) {
  * Reads a key, linearizably.
  *
  * @returns {found: true, value, etag, expiresAt, group, readAt}, or {found: false, group, readAt}.
- *     A Redis collection has the value null, and a `reason` that names its type
+ *     A Redis collection has the value null
  */
 export async function get(key) {
   try {
@@ -88,7 +88,6 @@ export async function get(key) {
       return {
         found: true,
         value: null,
-        reason: error.detail,
         etag: `"${error.revision}"`,
         expiresAt: expiresAt(error.expiresIn, Date.now()),
         group: error.group,
@@ -140,16 +139,17 @@ export async function remove(key, condition) {
 }
 
 /**
- * One page of keys with a prefix.
+ * One page of the keys in a range.
  *
+ * @param end null = the range has no end
  * @param cursor from the page before; null = the first page
  * @returns {keys: [{key: Uint8Array, revision, size, type, expiresAt}], cursor}
  */
-export async function list(prefix, cursor, limit) {
-  const parts = [`limit=${limit}`, `prefix=${percentEncoded(utf8(prefix))}`];
-  if (cursor !== null) {
-    parts.push(`cursor=${percentEncoded(utf8(cursor))}`);
-  }
+export async function list({ start, end, cursor }, limit) {
+  const parts = Object.entries({ start, end, cursor: cursor === null ? null : utf8(cursor) })
+    .filter(([, bytes]) => bytes !== null && bytes.length > 0)
+    .map(([name, bytes]) => `${name}=${percentEncoded(bytes)}`)
+    .concat(`limit=${limit}`);
   const page = await json('GET', `/v1/kv?${parts.join('&')}`);
   const keys = Array.isArray(page.keys) ? page.keys.slice(0, limit).map((raw) => listed(raw ?? {})) : [];
   return {

@@ -1,9 +1,11 @@
 // Wires the parts: the stream feeds the state, the views draw it once per frame at most.
 
+import { AccessView } from './access.js';
 import { Actions } from './actions.js';
 import { AdviceView } from './advice.js';
-import { utf8 } from './bytes.js';
+import { ApiView } from './api.js';
 import { BackupsView } from './backups.js';
+import { textOf, utf8 } from './bytes.js';
 import { ChartsView } from './charts.js';
 import { toast } from './dialogs.js';
 import { byId } from './dom.js';
@@ -14,9 +16,11 @@ import { KeyList } from './keylist.js';
 import { KeyEditor } from './keys.js';
 import { KeyspaceView } from './keyspace.js';
 import { LocateView } from './locate.js';
-import { startLogIn } from './login.js';
 import { NodesView } from './nodes.js';
+import { drawOverview } from './overview.js';
 import { PlacementView } from './placement.js';
+import { address, currentPage, go, parameter, startRouter } from './router.js';
+import { hasLevel, session, showLogIn, startSession } from './session.js';
 import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
 import { State } from './state.js';
@@ -42,10 +46,15 @@ const groups = new GroupsView({
   stepDown: (group) => actions.stepDown(group),
   fault: (action, node) => actions.fault(action, node),
 });
-const editor = new KeyEditor();
-new KeyList((key) => editor.open(key));
-new KeyspaceView();
-const locate = new LocateView((key) => editor.open(utf8(key)));
+const keys = new KeyList();
+const editor = new KeyEditor(() => keys.reload());
+const keyspace = new KeyspaceView();
+const access = new AccessView();
+const api = new ApiView();
+const locate = new LocateView((key) => go(address('keys', { key: utf8(key) })));
+
+/** The group that the address names, until a snapshot has come to look it up in. */
+let wantedGroup = null;
 
 const faulty = new Set();
 
@@ -83,10 +92,15 @@ function drawAll() {
   drawHeader();
   draw('feed', () => feed.update());
   if (snapshot !== null) {
-    draw('totals', () => header.describe(snapshot));
+    draw('cluster', () => header.describe(snapshot));
+    draw('overview', () => drawOverview(snapshot));
     draw('advice', () => advice.update(snapshot));
     draw('shares', () => shares.update(snapshot));
     draw('groups', () => groups.update(state));
+    if (wantedGroup !== null && !groups.reveal(wantedGroup)) {
+      toast(`There is no group ${wantedGroup}.`, 'warn');
+    }
+    wantedGroup = null;
     draw('nodes', () => nodes.update(snapshot));
     draw('placement', () => placement.update(snapshot));
     draw('backups', () => backups.update(snapshot));
@@ -109,9 +123,39 @@ const stream = new Stream({
   onChange: drawHeader,
 });
 
+/** Pages read their data when they are entered, so a page that only watches the cluster reads no keys. */
+function showPage(page, entered) {
+  drawHeader();
+  if (page === 'api') {
+    api.show();
+  } else if (session.level === 'anyone') {
+    showLogIn();
+  } else if (page === 'groups') {
+    wantedGroup = textOf(parameter('group')) || null;
+    schedule();
+  }
+  if (session.level === null) {
+    return;
+  }
+  if (page === 'keys') {
+    const key = parameter('key');
+    keys.show(parameter('prefix'), key, entered);
+    if (key.length > 0) {
+      editor.open(key).then(() => byId('key-input').scrollIntoView({ block: 'nearest' }));
+    }
+  } else if (page === 'etcd' && entered) {
+    keyspace.enter();
+  } else if (page === 'access' && entered) {
+    access.enter();
+  }
+}
+
 const help = byId('help-dialog');
 
-function focusOn(id) {
+function focusOn(page, id) {
+  if (currentPage() !== page) {
+    go(address(page));
+  }
   const node = byId(id);
   node.focus();
   node.select?.();
@@ -119,23 +163,35 @@ function focusOn(id) {
 
 startShortcuts(
   {
-    '/': () => focusOn('locate-input'),
-    k: () => focusOn('key-input'),
-    p: () => focusOn('prefix-input'),
-    f: () => focusOn('group-filter'),
-    e: () => focusOn('feed'),
+    '/': () => focusOn('groups', 'locate-input'),
+    k: () => focusOn('keys', 'key-input'),
+    p: () => focusOn('keys', 'prefix-input'),
+    f: () => focusOn('groups', 'group-filter'),
+    e: () => go(address('events')),
+    o: () => go(address('overview')),
     t: nextTheme,
     '?': () => help.showModal(),
   },
   (number) => {
     const group = state.snapshot?.groups.find((g) => g.id === number);
-    if (group === undefined || !groups.reveal(group.name)) {
+    if (group === undefined) {
       toast(`There is no group ${number}.`, 'warn');
+    } else {
+      go(address('groups', { group: utf8(group.name) }));
     }
   },
 );
 byId('help-open').addEventListener('click', () => help.showModal());
 setInterval(() => editor.tick(Date.now()), 1_000);
 
-startLogIn(isLive, () => stream.forbid());
+// The reference of the API is open to everybody.
+window.addEventListener('log-in-needed', () => currentPage() === 'api' || showLogIn());
+startRouter(showPage);
+await startSession(isLive, () => {
+  if (!hasLevel('observe')) {
+    stream.forbid();
+  }
+  editor.redraw();
+  showPage(currentPage(), true);
+});
 stream.start();

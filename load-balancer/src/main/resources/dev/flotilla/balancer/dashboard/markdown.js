@@ -31,15 +31,15 @@ function inline(words, link) {
 }
 
 function row(line, tag, link) {
-  const cells = line.replace(/^\||\|$/g, '').split(/(?<!\\)\|/);
-  return h('tr', {}, ...cells.map((cell) => h(tag, {}, ...inline(cell.trim(), link))));
+  const cells = line.replace(/^\||\|$/g, '').split(/(?<!\\)\|/).map((cell) => cell.trim());
+  return h('tr', {}, ...cells.map((cell) => h(tag, {}, ...(cell === '' ? [] : inline(cell, link)))));
 }
 
 function table(lines, link) {
   const [head, , ...rows] = lines;
   return h(
     'table',
-    { class: 'runbook-table' },
+    {},
     h('thead', {}, row(head, 'th', link)),
     h('tbody', {}, ...rows.map((line) => row(line, 'td', link))),
   );

@@ -72,7 +72,7 @@ function faultCell(node, onFault) {
       on: { click: () => onFault(action, node) },
     }),
   );
-  return cell(8, h('span', { class: 'fault-buttons' }, ...buttons));
+  return cell(8, h('span', { class: 'fault-buttons', 'data-needs': 'operate' }, ...buttons));
 }
 
 /** The role's label, with "no vote" for a non-voter in a role that usually votes. Pure. */

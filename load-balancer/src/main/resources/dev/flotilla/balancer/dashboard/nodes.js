@@ -1,4 +1,4 @@
-// The table of nodes with their health, and its summary in the page's header.
+// The table of nodes with their health, and its summary on the overview.
 
 import { byId, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
 import { integer, list, NONE, size } from './format.js';
@@ -15,14 +15,20 @@ const COLUMNS = [
   ['Zone', 'part'],
   ['State', 'part'],
   ['Score', 'number'],
-  ['Replicas', 'number'],
+  ['Replicas', 'part'],
   ['Leads', 'number'],
   ['Disk free', 'number'],
   ['Reason', 'problem'],
 ];
 
-function levelOf(node) {
+export function nodeLevel(node) {
   return LEVEL[node.health] ?? 'warn';
+}
+
+/** The worst first, and among equals those for which an operator has ordered something. Pure. */
+export function worstFirst(nodes) {
+  const rank = (node) => 2 * LEVELS.indexOf(nodeLevel(node)) + (node.orders.length > 0 ? 0 : 1);
+  return nodes.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** The node's health, and what an operator has ordered for it. Pure. */
@@ -51,15 +57,16 @@ function row({ name }) {
   const root = h('tr', { role: 'row', 'data-testid': 'node-row', 'data-node': name }, head, zone, state, score, replicas, leads, disk, reason);
 
   function update(now) {
-    setAttr(root, 'data-level', levelOf(now));
+    setAttr(root, 'data-level', nodeLevel(now));
     setAttr(root, 'data-health', now.health);
-    setIcon(mark, levelOf(now));
+    setIcon(mark, nodeLevel(now));
     setText(words, stateWords(now));
     setText(address, now.address ?? '');
     setText(zone, now.zone ?? NONE);
+    setAttr(zone, 'data-empty', now.zone === null ? 'yes' : null);
     setText(score, integer(now.score));
-    setText(replicas, integer(now.groups.length));
-    setAttr(replicas, 'title', list(now.groups, 12));
+    setText(replicas, now.groups.length === 0 ? 'none' : list(now.groups, 5));
+    setAttr(replicas, 'title', list(now.groups, 40));
     setText(leads, now.answers ? integer(now.leaders) : NONE);
     setText(disk, now.answers ? size(now.diskFreeBytes) : NONE);
     setText(reason, now.reason ?? '');
@@ -75,14 +82,13 @@ export class NodesView {
   }
 
   update({ nodes }) {
-    const rank = (node) => 2 * LEVELS.indexOf(levelOf(node)) + (node.orders.length > 0 ? 0 : 1);
-    const sorted = nodes.toSorted((a, b) => rank(a) - rank(b));
+    const sorted = worstFirst(nodes);
     reconcile(byId('node-rows'), sorted.slice(0, MAX_ROWS), (node) => node.name, row);
     show(byId('node-table'), nodes.length > 0);
     const hidden = nodes.length > MAX_ROWS ? `The first ${MAX_ROWS} of ${nodes.length}; flotilla nodes lists all.` : '';
     setText(byId('nodes-note'), nodes.length === 0 ? 'Not known until the group meta answers.' : hidden);
     const summary = byId('nodes-summary');
     setText(summary, nodes.length === 0 ? NONE : nodesSummary(nodes));
-    setAttr(summary, 'data-mark', sorted.length === 0 || levelOf(sorted[0]) === 'ok' ? null : levelOf(sorted[0]));
+    setAttr(summary, 'data-mark', sorted.length === 0 || nodeLevel(sorted[0]) === 'ok' ? null : nodeLevel(sorted[0]));
   }
 }

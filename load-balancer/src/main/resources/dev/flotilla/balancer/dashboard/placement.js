@@ -17,13 +17,13 @@ export function placementNote({ placement, progress, groups }) {
     return 'Not known until the group meta answers.';
   }
   if (!placement.available) {
-    return 'The cluster repairs and balances itself after flotilla upgrade finalize.';
+    return 'The cluster repairs and balances itself after “flotilla upgrade finalize”.';
   }
   const { paused, steps, moreSteps } = placement;
   return [
-    paused ? 'Paused until flotilla placement resume.' : null,
+    paused ? 'The planner is paused; “flotilla placement resume” starts it again.' : null,
     steps.length === 0 ? withoutSteps(progress, groups) : null,
-    moreSteps > 0 ? `flotilla placement lists ${count(moreSteps, 'more step')}.` : null,
+    moreSteps > 0 ? `“flotilla placement” lists ${count(moreSteps, 'more step')}.` : null,
   ].filter((part) => part !== null).join(' ');
 }
 
@@ -40,7 +40,7 @@ function item() {
     setIcon(mark, waits ? 'unknown' : 'candidate');
     setText(state, step.state === 'running' ? `running for ${seconds(step.seconds)}` : step.state);
     setText(action, step.action);
-    setText(why, `Why: ${step.reason}.${waits ? ` Waits: ${step.waitsFor}.` : ''}`);
+    setText(why, `Reason: ${step.reason}.${waits ? ` Held up: ${step.waitsFor}.` : ''}`);
   }
 
   return { root, update };

@@ -4,6 +4,7 @@ import { byId, h, reconcile, setAttr, setText, show } from './dom.js';
 import { count, integer, list, micros, percent, seconds, size } from './format.js';
 
 const SLOTS = 16_384;
+const COLOURS = 4;
 
 /** What moves and what waits, in a line. Pure. */
 export function progressText({ slotsTotal, slotsLeft, bytesLeft, secondsLeft, longestPauseMicros, moves, steps }) {
@@ -49,9 +50,10 @@ function drawBar(bar, groups, slotsOf) {
     bar,
     groups.filter((group) => group.kind === 'kv' && slotsOf(group) > 0),
     (group) => group.name,
-    ({ name }) => {
+    ({ id, name }) => {
       const share = h('span', { class: 'share-percent' });
       const root = h('li', { 'data-group': name }, h('span', { text: name }), share);
+      root.dataset.colour = (id % COLOURS) + 1;
       const update = (group) => {
         const slots = slotsOf(group);
         root.style.flexGrow = slots;

@@ -1,4 +1,4 @@
-// A group's health over the last 30 minutes as a bar: green, amber, red, or empty if unknown.
+// A group's health over up to 30 minutes as a bar: green, amber, red, or empty if unknown.
 
 import { h, reconcile, s, setAttr, setText } from './dom.js';
 import { clock } from './format.js';
@@ -35,17 +35,20 @@ export function stretches(moments, name) {
 export function strip() {
   const bars = s('g');
   const word = h('span', { class: 'visually-hidden' });
+  const start = h('span', { class: 'muted' });
   const root = h(
     'div',
-    { class: 'strip', title: 'The last 30 minutes' },
-    h('span', { class: 'muted', text: '30 min' }),
+    { class: 'strip', title: 'Green: healthy. Amber: with a warning. Red: it took no writes.' },
+    start,
     s('svg', { viewBox: '0 0 1000 10', preserveAspectRatio: 'none', 'aria-hidden': 'true' }, bars),
     h('span', { class: 'muted', text: 'now' }),
     word,
   );
   function update(moments, name) {
     const end = moments[moments.length - 1]?.at ?? 0;
-    const x = (at) => Math.max(0, 1000 - ((end - at) / SPAN_MILLIS) * 1000);
+    const span = Math.min(SPAN_MILLIS, Math.max(1, end - (moments[0]?.at ?? 0)));
+    setText(start, `Health since ${clock(end - span)}`);
+    const x = (at) => Math.max(0, 1000 - ((end - at) / span) * 1000);
     const found = stretches(moments, name).filter(({ to }) => end - to <= SPAN_MILLIS);
     reconcile(
       bars,

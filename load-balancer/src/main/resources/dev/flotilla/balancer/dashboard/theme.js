@@ -2,6 +2,8 @@
 
 const STORED = 'flotilla.theme';
 
+const WORDS = { system: 'Automatic theme', dark: 'Dark theme', light: 'Light theme' };
+
 /** The mode after this one. The first press on "system" always changes what is seen. */
 export function nextMode(mode, systemIsDark) {
   const order = systemIsDark ? ['system', 'light', 'dark'] : ['system', 'dark', 'light'];
@@ -48,8 +50,8 @@ export function startTheme(button, onChange) {
 
   function apply() {
     document.documentElement.dataset.theme = effective(mode, dark.matches);
-    button.querySelector('.theme-word').textContent = mode;
-    button.setAttribute('aria-label', `Theme: ${mode}. Change the theme`);
+    button.querySelector('.theme-word').textContent = WORDS[mode];
+    button.setAttribute('aria-label', `${WORDS[mode]}. Change the theme`);
     onChange();
   }
 

@@ -2,7 +2,7 @@
 
 import { forTextarea, hexDump, textOf } from './bytes.js';
 import { size } from './format.js';
-import { describe, sentence } from './http.js';
+import { describe } from './http.js';
 
 /** Larger values are shown in part and not edited. */
 export const MAX_EDITED = 256 * 1024;
@@ -45,8 +45,8 @@ export function valueLook(bytes) {
 }
 
 /** Like {@link valueLook}, for a Redis collection. */
-export function collectionLook(reason) {
-  return { text: '', eol: '\n', editable: false, note: sentence(reason) };
+export function collectionLook() {
+  return { text: '', eol: '\n', editable: false, note: 'A collection is changed through the Redis port.' };
 }
 
 /** What saving will do, for the line beside the button. */

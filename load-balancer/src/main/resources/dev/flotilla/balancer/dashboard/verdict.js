@@ -39,7 +39,7 @@ export function shownVerdict(snapshot, connection) {
     const text =
       connection.state === 'reconnecting'
         ? 'Not known: the balancer does not answer'
-        : 'Not known yet: waiting for the first data';
+        : 'Waiting for the first data';
     return { level: 'unknown', text };
   }
   const now = verdict(snapshot);
@@ -66,7 +66,7 @@ export function connectionWord(connection, now) {
     case 'stale':
       return `Stale: last data ${seconds((now - connection.lastDataAt) / 1000)} ago`;
     default:
-      return `Reconnecting since ${seconds((now - connection.brokenSince) / 1000)}`;
+      return `Reconnecting for ${seconds((now - connection.brokenSince) / 1000)}`;
   }
 }
 

@@ -1097,7 +1097,18 @@ paths:
       summary: Who is logged in
       operationId: getLogIn
       responses:
-        "200": {description: The user., content: {application/json: {schema: {title: CurrentUser, type: object, properties: {user: {type: string, nullable: true}}}}}}
+        "200":
+          description: The user and its rights.
+          content:
+            application/json:
+              schema:
+                title: CurrentUser
+                type: object
+                properties:
+                  user: {type: string, nullable: true}
+                  level: {type: string, description: "`user`, `observe`, `operate` or `admin`."}
+                  readable: {type: array, items: {$ref: "#/components/schemas/KeyRange"}}
+                  writable: {type: array, items: {$ref: "#/components/schemas/KeyRange"}}
     post:
       summary: Log in the dashboard
       operationId: logIn
@@ -1115,6 +1126,37 @@ paths:
       operationId: logOut
       responses:
         "204": {description: Logged out.}
+  /api/elements:
+    get:
+      summary: Elements of a Redis collection
+      operationId: listElements
+      tags: [Dashboard]
+      description: |
+        Programs read collections through the Redis port. This route gives the dashboard a page of one. A sorted set is in
+        the order of its scores. Ranks shift when the collection changes.
+      parameters:
+        - {name: key, in: query, required: true, description: "As in `redis/0/jobs`.", schema: {type: string}}
+        - {name: from, in: query, description: The rank of the first element., schema: {type: integer, format: int64, minimum: 0, default: 0}}
+        - {$ref: "#/components/parameters/PageLimit"}
+      responses:
+        "200":
+          description: One page. It ends early after about 1 MiB.
+          content:
+            application/json:
+              schema:
+                title: ElementPage
+                type: object
+                properties:
+                  type: {type: string, description: As Redis's TYPE answers it.}
+                  size: {type: integer, format: int64, description: The number of all elements. A string is one.}
+                  elements: {type: array, items: {$ref: "#/components/schemas/Element"}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/NoLeader"}
+        "504": {$ref: "#/components/responses/Timeout"}
+        default: {$ref: "#/components/responses/Internal"}
   /api/keyspace/keys:
     get:
       summary: Keys of an etcd keyspace
@@ -1253,7 +1295,7 @@ paths:
         "304": {description: Nothing changed.}
   /ui/{asset}:
     get:
-      summary: Files of the dashboard
+      summary: Pages and files of the dashboard
       operationId: getDashboardFile
       tags: [Dashboard]
       parameters: [{name: asset, in: path, required: true, schema: {type: string}}]
@@ -1364,6 +1406,25 @@ components:
     Consistency: {type: string, enum: [linearizable, lease, stale], default: linearizable}
     Included: {type: string, enum: [value]}
     Outcome: {type: string, enum: [applied, not_applied, unknown]}
+    KeyRange:
+      type: object
+      properties:
+        startBase64: {type: string, description: The first key.}
+        endBase64: {type: string, nullable: true, description: The first key beyond the range. Null if it has no end.}
+    Element:
+      type: object
+      properties:
+        value: {$ref: "#/components/schemas/Excerpt"}
+        name: {$ref: "#/components/schemas/Excerpt"}
+        score: {type: string, description: Of a sorted set's member.}
+        id: {type: string, description: Of a stream's entry.}
+        fieldCount: {type: integer, description: Of a stream's entry.}
+        fields: {type: array, items: {type: object}, description: "The entry's first 20, each with `name` and `value`."}
+    Excerpt:
+      type: object
+      properties:
+        base64: {type: string, description: "The first 1,024 bytes."}
+        size: {type: integer, description: All bytes.}
     FormAnswer:
       type: object
       required: [response, error_code]

@@ -51,6 +51,7 @@ final class AccessTableTest {
       GET /api/keyspace/keys log-in yes    no     yes    no       no       yes
       GET /api/keyspace/locks log-in yes   no     yes    no       no       yes
       GET /api/keyspace/leases log-in yes  yes    yes    yes      yes      yes
+      GET /api/elements      log-in yes    no     yes    no       no       yes
       GET /metrics           log-in no     no     no     yes      yes      yes
       GET /api/status        log-in no     no     no     yes      yes      yes
       GET /api/events        log-in no     no     no     yes      yes      yes
@@ -130,7 +131,7 @@ final class AccessTableTest {
           case "GET /v1/kv", "DELETE /v1/kv", "GET /v1/kv:watch" -> "?prefix=app/";
           case "GET /api/keyspace/keys", "GET /api/keyspace/locks" -> "?prefix=app/";
           case "POST /v1/kv/{key}" -> "?add=1";
-          case "GET /api/locate" -> "?key=app/k";
+          case "GET /api/locate", "GET /api/elements" -> "?key=app/k";
           default -> "";
         };
     String body = BODIES.getOrDefault(path, "");
@@ -219,7 +220,8 @@ final class AccessTableTest {
     assertThat(cookie).contains("HttpOnly", "SameSite=Strict");
     HttpResponse<String> who =
         API.call("GET", "/api/log-in", "", "Cookie", cookie.split(";", 2)[0]);
-    assertThat(who.body()).isEqualTo("{\"user\":\"observer\"}");
+    assertThat(who.body())
+        .isEqualTo("{\"user\":\"observer\",\"level\":\"observe\",\"readable\":[],\"writable\":[]}");
     assertThat(cookie).doesNotContain("Secure");
     HttpResponse<String> encrypted =
         API.call(

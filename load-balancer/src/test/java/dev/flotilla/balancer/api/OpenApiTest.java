@@ -314,6 +314,12 @@ final class OpenApiTest {
   }
 
   private void dashboard() {
+    KV.reset();
+    API.call("PUT", "/v1/kv/k", "v");
+    for (String query : List.of("key=k", "key=k&limit=0", "key=none", "key=" + "k".repeat(5_000))) {
+      note("get /api/elements", API.call("GET", "/api/elements?" + query, ""));
+    }
+    failing(() -> note("get /api/elements", API.call("GET", "/api/elements?key=k", "")));
     note("get /api/ring", API.call("GET", "/api/ring", ""));
     note("get /api/locate", API.call("GET", "/api/locate?key=k", ""));
     note("get /api/locate", API.call("GET", "/api/locate", ""));

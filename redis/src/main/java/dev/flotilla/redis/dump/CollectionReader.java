@@ -173,7 +173,7 @@ public final class CollectionReader {
         entries, 0, entries.size() == items.size() && from + items.size() < stream.size());
   }
 
-  private static List<Element.Field> fields(ByteString payload) {
+  static List<Element.Field> fields(ByteString payload) {
     List<ByteString> words = PackedStrings.unpack(payload);
     List<Element.Field> fields = new ArrayList<>();
     for (int i = 0; i + 1 < words.size(); i += 2) {

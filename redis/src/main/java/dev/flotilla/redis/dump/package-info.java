@@ -1,6 +1,6 @@
 /**
- * Reads and writes whole collections in pieces, for export and import. It needs no engine: it sends
- * its requests through a function, and waits for their answers.
+ * Reads and writes whole collections in pieces, for export, import and the dashboard. It needs no
+ * engine: it sends its requests through a function, and waits for their answers.
  */
 @NullMarked
 package dev.flotilla.redis.dump;

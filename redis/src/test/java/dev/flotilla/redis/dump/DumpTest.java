@@ -17,6 +17,7 @@ import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -100,6 +101,35 @@ class DumpTest {
     assertThat(redis.call(length, "k")).isEqualTo(Reply.integer(2_300));
     assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(60));
     assertSame(type, rest(reader()), all);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LIST", "SET", "HASH", "ZSET", "STREAM"})
+  void pagesByRankHaveEveryElementAndReadOnlyTheirOwnParts(KeyType type) {
+    List<Element> all = elements(type, 600, 100);
+    writer(type, 0, false).append(all, null);
+
+    List<Element> read = new ArrayList<>();
+    for (int from = 0; from < 700; from += 70) {
+      int[] requests = {0};
+      beforeRequest = () -> requests[0]++;
+      CollectionPage page = page(from, 70).orElseThrow();
+      assertThat(page.type()).isEqualTo(type);
+      assertThat(page.size()).isEqualTo(600);
+      assertThat(page.elements()).hasSize(Math.clamp(600 - from, 0, 70));
+      assertThat(requests[0]).isLessThan(6);
+      read.addAll(page.elements());
+    }
+    assertSame(type, read, all);
+    if (type == KeyType.ZSET) {
+      assertThat(read).as("by score").isEqualTo(all.reversed());
+    }
+    redis.run("DEL k");
+    assertThat(page(0, 70)).isEmpty();
+  }
+
+  private Optional<CollectionPage> page(long from, int count) {
+    return CollectionPage.read(this::send, KEY, send(CollectionReader.request(KEY)), from, count);
   }
 
   @ParameterizedTest

@@ -95,8 +95,8 @@ final class Accessibility {
             && !(control.type === 'radio' && !control.checked)) {
           found.push('not reached: ' + control.outerHTML.slice(0, 120));
         }
-        delete control.dataset.tabbed;
       }
+      document.querySelectorAll('[data-tabbed]').forEach((each) => delete each.dataset.tabbed);
       return found;
       """;
 

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
-import org.openqa.selenium.OutputType;
 import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
@@ -45,17 +44,18 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class DashboardIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
-  private static final Path PICTURES = Browser.PICTURES;
 
   @TempDir private static Path directory;
 
   private static TestCluster cluster;
   private static ChromeDriver browser;
+  private static DashboardWindow window;
   private static Visitors visitors;
 
   @BeforeAll
   static void open() throws IOException {
     browser = Browser.open();
+    window = new DashboardWindow(browser);
     cluster = ClusterBuilder.in(directory).up("--processes", "--enable-chaos");
     browser.get("http://" + cluster.balancer() + "/");
   }
@@ -142,14 +142,18 @@ final class DashboardIT {
         && !find("findings").getText().contains("start n");
   }
 
+  /** Shows the members of all groups. */
+  private static void openGroups() {
+    window.open("groups");
+    await(() -> {
+      click(find("groups-expand"));
+      return find("groups-expand").getText().equals("Collapse all");
+    });
+  }
+
   private static String attribute(WebElement element, String name) {
     String value = element.getDomAttribute(name);
     return value == null ? "" : value;
-  }
-
-  private static void picture(String name) throws IOException {
-    byte[] png = browser.getScreenshotAs(OutputType.BYTES);
-    Files.write(PICTURES.resolve(name + ".png"), png);
   }
 
   /** Not by the mouse: a finding that appears above the groups moves everything below it. */
@@ -172,14 +176,17 @@ final class DashboardIT {
         Stream.generate(() -> new Visitors(_ -> reader.read("popular"))).limit(4).toList();
     await(() -> attribute(find("connection"), "data-state").equals("live"));
     await(DashboardIT::isWell);
+    window.open("groups");
     assertThat(browser.findElements(test("group-card")))
         .extracting(card -> attribute(card, "data-group"))
         .containsExactly("g1", "g2", "g3", "etcd", "meta");
     await(() -> browser.findElements(By.cssSelector("[data-open=true]")).isEmpty());
-    picture("1-healthy-collapsed");
+    window.picture("1-healthy-collapsed");
     click(find("groups-expand"));
     assertThat(browser.findElements(test("member-row"))).as("three for each group").hasSize(15);
     await(() -> !browser.findElements(By.cssSelector("[data-kind=leader]")).isEmpty());
+    window.picture("1-healthy-expanded");
+    window.open("overview");
     await(() -> browser.findElements(By.cssSelector("#chart-rate canvas")).size() == 1);
     // Half a minute of charts would be nicer to look at; a few points are enough to see that they
     // draw.
@@ -193,14 +200,14 @@ final class DashboardIT {
     }
     assertThat(browser.findElements(test("node-row"))).hasSize(9);
     assertThat(find("backup").getText()).isEqualTo("none");
-    assertThat(logErrors()).isEmpty();
+    assertThat(window.logErrors()).isEmpty();
     for (String theme : List.of("dark", "light")) {
-      await(() -> {
-        find("theme-toggle").click();
-        return find("theme-toggle").getText().contains(theme);
-      });
-      assertThat(Accessibility.tooFaint(browser)).as("contrast, " + theme).isEmpty();
-      picture("1-healthy-" + theme);
+      window.chooseTheme(theme);
+      for (String page : List.of("groups", "overview")) {
+        window.open(page);
+        assertThat(Accessibility.tooFaint(browser)).as("contrast, " + theme).isEmpty();
+      }
+      window.picture("1-healthy-" + theme);
     }
   }
 
@@ -220,25 +227,13 @@ final class DashboardIT {
   }
 
   private static long chartPoints() {
-    Object points =
-        browser.executeScript(
-            "return Number(document.querySelector('[data-testid=chart-rate]').dataset.points ||"
-                + " 0)");
-    return points instanceof Number number ? number.longValue() : 0;
-  }
-
-  /** What the browser's console holds: a refused script, an exception. */
-  private static List<String> logErrors() {
-    return browser.manage().logs().get("browser").getAll().stream()
-        .filter(entry -> entry.getLevel().intValue() >= java.util.logging.Level.SEVERE.intValue())
-        .map(entry -> entry.getMessage())
-        .filter(text -> !text.matches(".*/api/keyspace/.* 503 .*")) // a read during an election
-        .toList();
+    return Long.parseLong("0" + attribute(find("chart-rate"), "data-points"));
   }
 
   @Test
   @Order(2)
   void aKeyIsFoundInItsGroup() {
+    window.open("groups");
     WebElement input = find("locate-input");
     input.sendKeys("greeting");
     await(() -> !attribute(find("locate-result"), "data-group").isEmpty());
@@ -249,6 +244,7 @@ final class DashboardIT {
   @Test
   @Order(3)
   void aKeyIsWrittenReadAndNotOverwrittenBlindly() {
+    window.open("keys");
     find("key-input").sendKeys("greeting");
     find("key-value").sendKeys("hello");
     click(find("key-save"));
@@ -282,11 +278,12 @@ final class DashboardIT {
     assertThat(
             new CommandRun().run("import", file.toString(), "-c", "http://" + cluster.balancer()))
         .isZero();
+    window.open("keys");
     find("key-input").clear();
     find("key-input").sendKeys("redis/0/h");
     click(find("key-load"));
 
-    await(() -> browser.findElement(By.id("key-note")).getText().contains("holds a Redis hash"));
+    await(() -> browser.findElement(By.id("key-type")).getText().equals("hash"));
     assertThat(find("key-expiry").getText()).startsWith("in ");
     assertThat(find("key-save").getDomAttribute("aria-disabled")).isEqualTo("true");
   }
@@ -294,30 +291,40 @@ final class DashboardIT {
   @Test
   @Order(3)
   void etcdsKeysUsersAndTheApiAreListed() throws IOException {
-    DashboardPages pages = new DashboardPages(browser, "http://" + cluster.balancer(), PICTURES);
+    DashboardPages pages = new DashboardPages(browser, "http://" + cluster.balancer());
     pages.checkKeyspace();
     pages.checkApi();
+    pages.checkRangeOfCharts();
   }
 
   private static List<String> controlsWithoutName() {
-    return browser.findElements(By.cssSelector("button, input, textarea, select, a[href]")).stream()
-        .filter(control -> control.isDisplayed() && control.getAccessibleName().isBlank())
-        .map(control -> control.getDomProperty("outerHTML"))
-        .toList();
+    String shown =
+        "return [...document.querySelectorAll('button, input, textarea, select, a[href]')]"
+            + ".filter((control) => control.checkVisibility())";
+    return ((List<?>) browser.executeScript(shown))
+        .stream()
+            .map(WebElement.class::cast)
+            .filter(control -> control.getAccessibleName().isBlank() && control.isDisplayed())
+            .map(control -> control.getDomProperty("outerHTML"))
+            .toList();
   }
 
   @Test
   @Order(4)
   void everyControlHasANameAndTheKeyboardReachesIt() {
-    // A notice that goes away while the names are read takes its button along: then read again.
-    List<String> nameless =
-        new WebDriverWait(browser, TIMEOUT)
-            .ignoring(StaleElementReferenceException.class)
-            .until(page -> controlsWithoutName());
-    assertThat(nameless).isEmpty();
+    openGroups();
+    for (String page : DashboardWindow.PAGES) {
+      window.open(page);
+      // A notice that goes away while the names are read takes its button along: then read again.
+      List<String> nameless =
+          new WebDriverWait(browser, TIMEOUT)
+              .ignoring(StaleElementReferenceException.class)
+              .until(_ -> controlsWithoutName());
+      assertThat(nameless).as(page).isEmpty();
+      assertThat(Accessibility.notForKeyboards(browser)).as(page).isEmpty();
+    }
     assertThat(browser.findElement(By.tagName("html")).getDomAttribute("lang")).isEqualTo("en");
     assertThat(browser.findElements(By.cssSelector("main"))).hasSize(1);
-    assertThat(Accessibility.notForKeyboards(browser)).isEmpty();
     WebElement body = browser.findElement(By.tagName("body"));
     browser.executeScript("document.activeElement.blur(); window.scrollTo(0, 0)");
     body.sendKeys("?");
@@ -329,20 +336,22 @@ final class DashboardIT {
   @Test
   @Order(5)
   void aKilledLeaderIsFollowedByANewOneOnThePage() throws IOException {
+    openGroups();
     String old = attribute(card("g1"), "data-leader");
     assertThat(old).isNotEmpty();
     press(old, "kill");
     await(() -> attribute(row(old), "data-role").equals("UNREACHABLE"));
-    picture("2-election");
+    window.picture("2-election");
     await(() -> {
       String now = attribute(card("g1"), "data-leader");
       return !now.isEmpty() && !now.equals(old);
     });
     String now = attribute(card("g1"), "data-leader");
     assertThat(cluster.awaitLeaderOf("g1")).isEqualTo(now);
+    window.open("events");
     await(() -> find("feed").getText().contains(now + " leads g1"));
     assertThat(find("feed").getText()).contains(old);
-    picture("2-new-leader");
+    window.picture("2-new-leader");
   }
 
   /** The planner of this cluster is paused, so the repair waits. */
@@ -351,7 +360,10 @@ final class DashboardIT {
   void aDeadNodeIsShownWithTheRepairThatWaits() throws IOException {
     await(() -> attribute(find("node-row"), "data-health").equals("suspect"));
     String dead = attribute(find("node-row"), "data-node");
+    window.open("overview");
     assertThat(find("nodes-summary").getText()).contains("1 suspect");
+    assertThat(find("nodes-tile").getText()).containsSubsequence(dead, "suspect");
+    window.open("nodes");
 
     operate("/api/placement", Map.of("dead-after", "2s"));
     await(() -> attribute(find("node-row"), "data-health").equals("dead"));
@@ -361,8 +373,7 @@ final class DashboardIT {
     operate("/api/nodes/" + dead + "/pause", Map.of());
     await(() -> find("node-row").getText().contains("dead, paused"));
     assertThat(Accessibility.tooFaint(browser)).as("contrast of nodes and steps").isEmpty();
-    browser.executeScript("document.getElementById('nodes').scrollIntoView()");
-    picture("2-dead-node");
+    window.picture("2-dead-node");
     operate("/api/nodes/" + dead + "/resume", Map.of());
     operate("/api/placement", Map.of("dead-after", "10m"));
   }
@@ -378,7 +389,8 @@ final class DashboardIT {
   void theAgeOfTheNewestBackupIsShown(@TempDir Path target) {
     command("backup", "create", target.toString(), "--no-encryption");
 
-    await(() -> find("backup").getText().startsWith("restorable to "));
+    window.open("overview");
+    await(() -> find("backup").getText().matches("\\d+ .* old"));
   }
 
   /** States that this cluster never has. They are drawn and read before the next real snapshot. */
@@ -395,12 +407,12 @@ final class DashboardIT {
                 steps: [{ state: 'running', seconds: 75, action: 'move g1', reason: 'b is full' }] },
               backup: { continuous: true, restorableAgeMillis: 300000, targets: [{ name: 't', late: true }] },
             };
-            const files = ['state', 'nodes', 'placement', 'header'].map((name) => import(`/ui/${name}.js`));
-            return Promise.all(files).then(([state, nodes, placement, header]) => {
+            const files = ['state', 'nodes', 'placement', 'overview'].map((name) => import(`/ui/${name}.js`));
+            return Promise.all(files).then(([state, nodes, placement, overview]) => {
               const snapshot = state.normalise(raw);
               nodes.NodesView.prototype.update(snapshot);
               placement.PlacementView.prototype.update(snapshot);
-              header.HeaderView.prototype.describe(snapshot);
+              overview.drawOverview(snapshot);
               return ['node-rows', 'placement-note', 'steps', 'backup']
                 .map((id) => document.getElementById(id).textContent).join();
             });
@@ -413,15 +425,16 @@ final class DashboardIT {
             "20",
             "it loses packets",
             "2 more steps",
-            "running for 1 m 15 s",
+            "running for 1 min 15 s",
             "move g1",
             "b is full",
-            "late: restorable to 5 m ago");
+            "late: 5 min old");
   }
 
   @Test
   @Order(7)
   void aGroupWithoutQuorumIsUnmistakable() throws IOException {
+    openGroups();
     String leader = attribute(card("g1"), "data-leader");
     press(leader, "kill");
     await(() -> attribute(card("g1"), "data-quorum").equals("false"));
@@ -433,16 +446,21 @@ final class DashboardIT {
     // A user who opens the page now sees what happened before.
     browser.navigate().refresh();
     await(() -> chartPoints() > 0 && find("findings").getText().contains(advice));
+    window.open("events");
     await(() -> find("feed").getText().contains("g1 takes no writes: 1 of 3 voters answers"));
+    window.open("overview");
+    window.picture("3-without-quorum-overview");
+    window.open("groups");
     await(() -> {
       click(browser.findElement(By.cssSelector("[data-testid=finding] .finding-do > button")));
       return true; // unless the findings were drawn anew meanwhile
     });
     await(() -> find("runbook-dialog").getText().contains("Clients get 503 NO_LEADER"));
+    window.picture("3-runbook");
     browser.switchTo().activeElement().sendKeys(Keys.ESCAPE);
     await(() -> !find("runbook-dialog").isDisplayed());
     assertThat(attribute(card("g1"), "data-open")).as("opened by its trouble").isEqualTo("true");
-    picture("3-without-quorum");
+    window.picture("3-without-quorum");
     click(find("groups-expand"));
     for (String node : List.of("n1", "n2", "n3")) {
       if (attribute(row(node), "data-role").equals("UNREACHABLE")) {
@@ -456,6 +474,7 @@ final class DashboardIT {
   @Test
   @Order(8)
   void aLeaderStepsDownFromThePage() {
+    openGroups();
     await(DashboardIT::isWell);
     String old = attribute(card("g2"), "data-leader");
     click(card("g2").findElement(test("step-down")));
@@ -470,6 +489,7 @@ final class DashboardIT {
   @Test
   @Order(9)
   void aRunningNodeIsStartedAgain() throws IOException {
+    openGroups();
     await(DashboardIT::isWell);
     String leader = attribute(card("g3"), "data-leader");
     long pid = pid(leader);
@@ -482,6 +502,7 @@ final class DashboardIT {
   @Test
   @Order(9)
   void aRollingRestartIsShownAtItsNode() {
+    window.open("overview");
     await(DashboardIT::isWell);
     long pid = pid("n9");
 
@@ -512,12 +533,10 @@ final class DashboardIT {
 
   @Test
   @Order(10)
-  void withThirtyGroupsSharesMoveAndChartsAndKeysStayOnTheFirstScreen() throws IOException {
+  void withThirtyGroupsSharesMoveAndTheOverviewStaysOneScreen() throws IOException {
+    window.open("overview");
     await(DashboardIT::isWell);
-    click(find("groups-expand"));
-    browser.executeCdpCommand(
-        "Emulation.setDeviceMetricsOverride",
-        Map.of("width", 1_440, "height", 900, "deviceScaleFactor", 1, "mobile", false));
+    window.resize(1_440, 900);
     long slotsBefore = slotsOf("g1");
     HttpApi operator = new HttpApi(URI.create("http://" + cluster.balancer()), TIMEOUT);
     for (int group = 4; group <= 30; group++) {
@@ -533,22 +552,13 @@ final class DashboardIT {
     }
     await(() -> find("shares-wanted").findElements(By.tagName("li")).size() == 30);
     await(() -> slotsOf("g1") < slotsBefore && find("change").getText().contains("slots moved"));
-    // A finding, such as a slow disk of this machine, takes room of its own above the groups.
-    String roomBelowKeyInput =
-        """
-        const advice = document.getElementById('advice');
-        const open = [...document.querySelectorAll('[data-open=true]'), advice];
-        const taken = open.reduce((sum, each) => sum + each.offsetHeight, 0);
-        const bottom = document.getElementById('key-input').getBoundingClientRect().bottom;
-        return Math.round(innerHeight - (bottom + scrollY - taken));
-        """;
-    assertThat((Long) browser.executeScript(roomBelowKeyInput)).isPositive();
-    assertThat(browser.findElements(test("group-card")))
+    assertThat(window.roomBelowOverview()).isPositive();
+    assertThat(browser.findElements(test("groups-tile")))
         .hasSize(32)
         .allMatch(WebElement::isDisplayed);
+    assertThat(browser.findElements(test("group-card"))).hasSize(32);
     assertThat(Accessibility.tooFaint(browser)).as("contrast of shares").isEmpty();
-    browser.executeScript("window.scrollTo(0, 0)");
-    picture("6-thirty-groups");
+    window.picture("6-thirty-groups");
   }
 
   private static long slotsOf(String group) {
@@ -561,15 +571,12 @@ final class DashboardIT {
   @Test
   @Order(11)
   void aNarrowWindowHoldsEverythingWithoutScrollingSideways() throws IOException {
-    // A window of the browser is at least 500 wide, a phone is not.
-    browser.executeCdpCommand(
-        "Emulation.setDeviceMetricsOverride",
-        Map.of("width", 400, "height", 1_600, "deviceScaleFactor", 1, "mobile", true));
-    Object tooWide =
-        browser.executeScript(
-            "return document.documentElement.scrollWidth - document.documentElement.clientWidth");
-    picture("5-narrow");
-    assertThat(tooWide).isEqualTo(0L);
+    window.resize(400, 1_600);
+    for (String page : DashboardWindow.PAGES.reversed()) {
+      window.open(page);
+      assertThat(window.tooWide()).as(page).isZero();
+    }
+    window.picture("5-narrow");
     browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
   }
 
@@ -580,6 +587,6 @@ final class DashboardIT {
     await(() -> !attribute(find("connection"), "data-state").equals("live"));
     await(() -> find("old-banner").isDisplayed());
     assertThat(Accessibility.tooFaint(browser)).as("contrast of what is old").isEmpty();
-    picture("4-balancer-gone");
+    window.picture("4-balancer-gone");
   }
 }

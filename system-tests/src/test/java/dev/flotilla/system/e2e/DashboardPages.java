@@ -7,20 +7,18 @@ import dev.flotilla.client.Keyspace;
 import dev.flotilla.launcher.connect.HttpApi;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.openqa.selenium.By;
-import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
 /** The steps of {@link DashboardIT} through what the dashboard only lists. */
-record DashboardPages(ChromeDriver browser, String balancer, Path pictures) {
+record DashboardPages(ChromeDriver browser, String balancer) {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String MARKUP = "<img src=x onerror=alert(1)>";
 
@@ -35,23 +33,24 @@ record DashboardPages(ChromeDriver browser, String balancer, Path pictures) {
       keyspace.put("web/1", "up", keyspace.lease(Duration.ofMinutes(10)));
       long token = keyspace.lock("jobs/nightly").token();
 
+      window().open("etcd");
       browser.findElement(By.id("keyspace-prefix")).sendKeys("config/");
       List<String> first = press("#keyspace-load", "Page 1 has 25 keys");
       assertThat(first.getFirst()).startsWith("config/" + MARKUP + "|<b>bold</b>\\u000a|12 bytes|");
       assertThat(first.get(1)).startsWith("config/long|x" + "é".repeat(127) + "…|1,001 bytes|");
       assertThat(browser.findElements(By.cssSelector("#keyspace :is(img, b)"))).isEmpty();
       assertThat(Accessibility.tooFaint(browser)).as("contrast of etcd's keys").isEmpty();
-      picture("7-etcd-keys");
+      window().picture("7-etcd-keys");
       assertThat(press("#keyspace-next", "Page 2 has 7 keys").getLast())
           .startsWith("config/service/39|");
       assertThat(browser.findElement(By.id("keyspace-next")).isEnabled()).isFalse();
       assertThat(press("#keyspace-back", "Page 1 has 25 keys")).isEqualTo(first);
 
       assertThat(press("[data-view=leases]", " lease"))
-          .anyMatch(row -> row.contains("|web/1|–|10 m|"));
-      picture("7-etcd-leases");
+          .anyMatch(row -> row.contains("|web/1|–|10 min|"));
+      window().picture("7-etcd-leases");
       browser.executeScript("document.getElementById('keyspace-prefix').value = ''");
-      assertThat(press("[data-view=locks]", "has 1 lock").getFirst())
+      assertThat(press("[data-view=locks]", "1 lock").getFirst())
           .matches("jobs/nightly\\|[0-9a-f]{16}\\|" + token + "\\|0");
     }
 
@@ -60,27 +59,22 @@ record DashboardPages(ChromeDriver browser, String balancer, Path pictures) {
     admin
         .post("/api/access", Map.of("action", "add-user", "user", "ann", "role", "shop"))
         .orFail("");
-    assertThat(press("[data-view=roles]", " role")).contains("shop|–|" + MARKUP + "*|–");
-    assertThat(press("[data-view=users]", "Access control is off")).contains("ann|shop|1|no|–");
-    picture("7-users");
-    press(
-        "[data-view=keys]",
-        "Page 1 has 25 keys"); // for the tests of the keyboard and a narrow window
+    // For the tests of the keyboard and a narrow window.
+    press("[data-view=keys]", "Page 1 has 25 keys");
+    window().open("access");
+    assertThat(window().rows("#roles-table tr")).contains("shop|–|" + MARKUP + "*|–");
+    assertThat(browser.findElement(By.id("rights")).getText()).contains("Access control is off");
+    assertThat(window().rows("#users-table tr")).contains("ann|shop|1|no|–");
+    window().picture("7-users");
   }
 
   /** Returns the rows, with a bar between their cells, once the panel's note has this text. */
   private List<String> press(String control, String note) {
-    browser.executeScript("document.querySelector(arguments[0]).click()", control);
+    window().click(control);
     new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
         .withMessage(this::note)
         .until(_ -> note().contains(note));
-    Object rows =
-        browser.executeScript(
-            """
-            return [...document.getElementById('keyspace-rows').rows]
-              .map((row) => [...row.cells].map((cell) => cell.textContent).join('|'));
-            """);
-    return ((List<?>) rows).stream().map(String::valueOf).toList();
+    return window().rows("#keyspace-table tbody tr");
   }
 
   private String note() {
@@ -97,15 +91,16 @@ record DashboardPages(ChromeDriver browser, String balancer, Path pictures) {
       WebElement link =
           new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
               .until(page -> page.findElement(By.linkText("PUT /v1/kv/{key}")));
-      picture("8-api");
+      window().picture("8-api");
       link.click();
-      assertThat(browser.findElement(By.cssSelector("h2:target + p")).getText())
-          .startsWith("Sets a key");
-      picture("8-api-route");
+      new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
+          .until(page ->
+              page.findElement(By.cssSelector("h2:target + p")).getText().startsWith("Sets a key"));
+      window().picture("8-api-route");
       Object brokenLinks =
           browser.executeScript(
               """
-              return [...document.querySelectorAll('main a')]
+              return [...document.querySelectorAll('#api a[href^="#"]')]
                 .filter((link) => !document.getElementById(link.hash.slice(1))).length;
               """);
       assertThat(brokenLinks).isEqualTo(0L);
@@ -115,8 +110,23 @@ record DashboardPages(ChromeDriver browser, String balancer, Path pictures) {
     }
   }
 
-  private void picture(String name) throws IOException {
-    browser.executeScript("document.getElementById('keyspace')?.scrollIntoView()");
-    Files.write(pictures.resolve(name + ".png"), browser.getScreenshotAs(OutputType.BYTES));
+  /** The charts begin with their first value, until they have more than the chosen range. */
+  void checkRangeOfCharts() {
+    window().open("overview");
+    window().click("[data-seconds='1800']");
+    WebElement chart = browser.findElement(By.id("chart-rate"));
+    LongSupplier seconds = () -> Long.parseLong(chart.getDomAttribute("data-seconds"));
+    assertThat(seconds.getAsLong()).isLessThan(1_800);
+    Object range =
+        browser.executeScript(
+            "return import('/ui/charts.js').then(({ timeRange }) => timeRange([0, 500], 60))");
+    assertThat(range).isEqualTo(List.of(440L, 500L));
+    window().click("[data-seconds='60']");
+    assertThat(seconds.getAsLong()).isLessThanOrEqualTo(60);
+    assertThat(window().rows("#chart-range [aria-pressed=true][data-seconds='60']")).hasSize(1);
+  }
+
+  private DashboardWindow window() {
+    return new DashboardWindow(browser);
   }
 }

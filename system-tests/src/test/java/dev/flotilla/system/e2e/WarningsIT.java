@@ -18,7 +18,6 @@ import dev.flotilla.system.cluster.SuiteSecurity;
 import dev.flotilla.system.observability.LiveScrape;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +34,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.By;
-import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 
@@ -48,12 +46,14 @@ final class WarningsIT {
   @TempDir private static Path directory;
 
   private static ChromeDriver browser;
+  private static DashboardWindow window;
   private static InJvmCluster cluster;
   private static String balancer;
 
   @BeforeAll
   static void open() throws Exception {
     browser = Browser.open();
+    window = new DashboardWindow(browser);
     cluster = ClusterBuilder.in(directory).upInThisJvm(1, 3);
     balancer = "http://" + cluster.config().balancer().advertise();
     browser.get(balancer);
@@ -86,10 +86,6 @@ final class WarningsIT {
     return "exit " + code + "\n" + run.out() + run.err();
   }
 
-  private static void picture(String name) throws IOException {
-    Files.write(Browser.PICTURES.resolve(name + ".png"), browser.getScreenshotAs(OutputType.BYTES));
-  }
-
   @Test
   @Order(1)
   void aTaskThatKeepsFailingIsShownEverywhereUntilItEnds() throws Exception {
@@ -111,7 +107,7 @@ final class WarningsIT {
       soon(() -> assertThat(find("findings").getText()).contains(cause));
       assertThat(find("verdict").getText()).endsWith("need attention.");
       assertThat(find("nodes-summary").getText()).doesNotContain("healthy");
-      picture("9-failing-task");
+      window.picture("9-failing-task");
     }
     soon(() -> assertThat(command(directory, "status")).startsWith("exit 0").doesNotContain(cause));
   }
@@ -149,12 +145,16 @@ final class WarningsIT {
               .containsPattern("/mnt/gone: the newest restorable point is 1\\d min old; late")
               .contains("s old; no further backup is expected"));
     }
+    window.open("backups");
     soon(() ->
         assertThat(find("backup-targets").getText())
-            .contains("late: ", once.toRealPath().toString()));
-    assertThat(find("backup").getText()).startsWith("late: restorable to 1");
+            .contains("Late: ", once.toRealPath().toString()));
     assertThat(Accessibility.tooFaint(browser)).isEmpty();
-    picture("9-late-target");
+    window.picture("9-late-target-page");
+    window.open("overview");
+    assertThat(find("backup").getText()).matches("late: 1\\d min.* old");
+    assertThat(Accessibility.tooFaint(browser)).isEmpty();
+    window.picture("9-late-target");
 
     assertThat(command(directory, "backup", "retire", "/mnt/other"))
         .contains("exit 1", "It knows: ");
@@ -202,10 +202,14 @@ final class WarningsIT {
         assertThat(find("verdict").getText())
             .isEqualTo("You may not see the state of the cluster"));
     assertThat(find("forbidden").getText()).contains("level observe");
+    window.open("groups");
     assertThat(find("groups").isDisplayed()).isFalse();
-    find("prefix-input").sendKeys("shop/\n");
-    soon(() -> assertThat(find("key-list").getText()).contains("shop/1"));
     assertThat(Accessibility.tooFaint(browser)).isEmpty();
-    picture("9-without-observe");
+    window.open("keys");
+    assertThat(find("key-list").getText()).contains("shop/1");
+    find("prefix-input").sendKeys("shop/\n");
+    soon(() -> assertThat(window.rows("#key-list a")).containsExactly("1|1 byte|string"));
+    assertThat(Accessibility.tooFaint(browser)).isEmpty();
+    window.picture("9-without-observe");
   }
 }

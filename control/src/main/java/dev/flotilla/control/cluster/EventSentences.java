@@ -1,0 +1,85 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.proto.admin.v1.NodeEvent;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Words a node's events for an operator. Nodes word them for their audit logs, whose readers rely
+ * on the texts. A text that is not recognised here stays as it is.
+ */
+final class EventSentences {
+  private static final String CHECKPOINT = "take a checkpoint of ";
+  private static final Pattern CALLERS_PORT = Pattern.compile("/?(\\[[^]]+]|[0-9.]+):[0-9]+$");
+  private static final Pattern NUMBERED = Pattern.compile("\\b(group|node) ([0-9]{1,9})\\b");
+  private static final Pattern LEASE =
+      Pattern.compile("(take|release) the lease for backups to (.*)");
+  private static final Pattern STARTED = Pattern.compile("\\S+ runs (\\S+) for .*");
+
+  private final Map<Integer, String> groupNames;
+
+  EventSentences(Map<Integer, String> groupNames) {
+    this.groupNames = groupNames;
+  }
+
+  /** Whether it is one of the reads that every backup makes of every group. */
+  static boolean isBackupStep(NodeEvent event) {
+    return event.getText().startsWith(CHECKPOINT) || event.getResult().equals("began");
+  }
+
+  String of(String node, NodeEvent event) {
+    return switch (event.getKind()) {
+      case EVENT_KIND_ADMIN ->
+          event.getCaller().equals("planner") ? ofPlanner(event) : ofRequest(node, event);
+      case EVENT_KIND_STARTED -> {
+        Matcher started = STARTED.matcher(event.getText());
+        yield started.matches()
+            ? node + " has started with version " + started.group(1)
+            : event.getText();
+      }
+      default -> event.getText();
+    };
+  }
+
+  private static String ofPlanner(NodeEvent event) {
+    String verb =
+        switch (event.getResult()) {
+          case "started" -> "begins to ";
+          case "done" -> "has finished its step to ";
+          default -> "has given up its step to ";
+        };
+    return "the planner " + verb + event.getText();
+  }
+
+  private String ofRequest(String node, NodeEvent event) {
+    String caller = CALLERS_PORT.matcher(event.getCaller()).replaceFirst("$1");
+    String result = event.getResult();
+    Matcher lease = LEASE.matcher(event.getText());
+    if (lease.matches() && result.equals("done")) {
+      String verb = lease.group(1).equals("take") ? "has begun to write" : "no longer writes";
+      return "%s %s to the backup target %s".formatted(caller, verb, lease.group(2));
+    }
+    String command = named(event.getText());
+    if (command.startsWith(CHECKPOINT)) {
+      return "%s took a checkpoint of %s for a backup by %s"
+          .formatted(node, command.substring(CHECKPOINT.length()), caller);
+    }
+    String asked = caller + " asked " + node + " to " + command;
+    return result.equals("done") || result.equals("began")
+        ? asked
+        : asked + " (" + named(result) + ")";
+  }
+
+  private String named(String text) {
+    return NUMBERED
+        .matcher(text)
+        .replaceAll(found -> {
+          int id = Integer.parseInt(found.group(2));
+          return Matcher.quoteReplacement(
+              found.group(1).equals("node")
+                  ? "n" + id
+                  : groupNames.getOrDefault(id, found.group()));
+        });
+  }
+}

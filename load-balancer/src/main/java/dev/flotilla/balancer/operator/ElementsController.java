@@ -1,0 +1,111 @@
+package dev.flotilla.balancer.operator;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.calls.KvCalls;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.http.QueryString;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.redis.dump.CollectionPage;
+import dev.flotilla.redis.dump.CollectionReader;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.resp.DoubleText;
+import java.util.Set;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** The elements of a Redis collection, in pages for the dashboard. Each read passes the gate. */
+@RestController
+public final class ElementsController {
+  private static final int SHOWN_BYTES = 1 << 10;
+  private static final int SHOWN_FIELDS_OF_ENTRY = 20;
+
+  private final KvCalls calls;
+
+  ElementsController(KvCalls calls) {
+    this.calls = calls;
+  }
+
+  @GetMapping("/api/elements")
+  ObjectNode elements(WebRequest request) {
+    QueryString query = QueryString.parse(request.query(), Set.of("key", "from", "limit"));
+    ByteString key = ByteString.copyFrom(query.bytes("key"));
+    CollectionPage page = read(request, key, from(query), KeyspaceController.limit(query));
+    ObjectNode json =
+        JsonBody.object().put("type", page.type().redisName()).put("size", page.size());
+    ArrayNode elements = json.putArray("elements");
+    page.elements().forEach(element -> describe(element, elements.addObject()));
+    return json;
+  }
+
+  private CollectionPage read(WebRequest request, ByteString key, long from, int limit) {
+    KvAnswer root = execute(request, CollectionReader.request(key));
+    if (cause(root) instanceof KvAnswer.Failed failed) {
+      throw calls.problem(failed);
+    }
+    try {
+      return CollectionPage.read(parts -> readParts(request, parts), key, root, from, limit)
+          .orElseThrow(() -> HttpProblem.notFound("the key is absent"));
+    } catch (DumpException e) {
+      throw HttpProblem.internal(ResponseMeta.NONE, "the key cannot be read: " + e.getMessage());
+    }
+  }
+
+  /** After an answer that is too large, the reader asks for fewer parts. */
+  private KvAnswer readParts(WebRequest request, KvRequest parts) {
+    KvAnswer answer = execute(request, parts);
+    if (cause(answer) instanceof KvAnswer.Failed failed && failed.code() != FailureCode.TOO_LARGE) {
+      throw calls.problem(failed);
+    }
+    return answer;
+  }
+
+  private static KvAnswer execute(WebRequest request, KvRequest read) {
+    return KvCalls.await(request.permit().execute(read, CallOptions.DEFAULT));
+  }
+
+  private static KvAnswer cause(KvAnswer answer) {
+    return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
+  }
+
+  private static long from(QueryString query) {
+    String text = query.text("from").orElse("0");
+    if (!text.matches("[0-9]{1,15}")) {
+      throw HttpProblem.badRequest("from must be a rank, counted from 0");
+    }
+    return Long.parseLong(text);
+  }
+
+  private static void describe(Element element, ObjectNode json) {
+    switch (element) {
+      case Element.Value(ByteString value) -> json.set("value", beginning(value));
+      case Element.Field(ByteString name, ByteString value) -> {
+        json.set("name", beginning(name));
+        json.set("value", beginning(value));
+      }
+      case Element.Scored(ByteString member, double score) ->
+          json.put("score", DoubleText.of(score)).set("value", beginning(member));
+      case Element.Entry entry -> {
+        json.put("id", entry.id().toString()).put("fieldCount", entry.fields().size());
+        ArrayNode fields = json.putArray("fields");
+        entry.fields().stream()
+            .limit(SHOWN_FIELDS_OF_ENTRY)
+            .forEach(field -> describe(field, fields.addObject()));
+      }
+    }
+  }
+
+  private static ObjectNode beginning(ByteString bytes) {
+    return JsonBody.object()
+        .put("base64", bytes.substring(0, Math.min(bytes.size(), SHOWN_BYTES)).toByteArray())
+        .put("size", bytes.size());
+  }
+}

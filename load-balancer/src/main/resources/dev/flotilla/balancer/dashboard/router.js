@@ -1,0 +1,95 @@
+// The pages and their addresses. All are parts of one document, so the stream and the charts last.
+
+import { percentDecoded, percentEncoded } from './bytes.js';
+import { byId, setAttr, setText } from './dom.js';
+
+const PAGES = {
+  overview: { title: 'Overview', about: '' },
+  groups: { title: 'Groups', about: 'Each group keeps its share of the keys on several nodes.' },
+  nodes: { title: 'Nodes', about: 'The health of each node, with the worst first.' },
+  backups: { title: 'Backups', about: 'How recent a state each target can restore.' },
+  events: { title: 'Events', about: 'What this balancer has seen happen to the cluster.' },
+  keys: { title: 'Keys', about: 'The keys of HTTP, Java and Redis clients.' },
+  etcd: { title: 'etcd', about: "The keys, leases and locks of etcd's clients." },
+  access: { title: 'Access', about: 'Who may do what.' },
+  api: { title: 'API', about: 'Every HTTP route of this balancer.' },
+};
+
+/** Places in the single page of release 0.3, for bookmarks. */
+const OLD_ANCHORS = { '#groups': 'groups', '#nodes': 'nodes', '#backups': 'backups', '#keys': 'keys', '#keyspace': 'etcd' };
+
+let onShow = null;
+let shown = null;
+
+/** The page at a path, or null. Pure. */
+function pageAt(path) {
+  const name = { '/': 'overview', '/ui/index.html': 'overview', '/ui/api.html': 'api' }[path] ?? path.replace(/^\/ui\//, '');
+  return Object.hasOwn(PAGES, name) ? name : null;
+}
+
+/** The address of a page. Parameters are bytes, because a key need not be text. Pure. */
+export function address(page, parameters = {}) {
+  const query = Object.entries(parameters)
+    .filter(([, bytes]) => bytes !== null && bytes.length > 0)
+    .map(([name, bytes]) => `${name}=${percentEncoded(bytes)}`);
+  return `${page === 'overview' ? '/' : `/ui/${page}`}${query.length === 0 ? '' : `?${query.join('&')}`}`;
+}
+
+/** A parameter of the present address, as bytes; empty if it is absent. */
+export function parameter(name) {
+  const pair = location.search.slice(1).split('&').find((each) => each.startsWith(`${name}=`));
+  return percentDecoded(pair?.slice(name.length + 1) ?? '');
+}
+
+export function currentPage() {
+  return shown;
+}
+
+export function go(url) {
+  if (url !== location.pathname + location.search + location.hash) {
+    history.pushState(null, '', url);
+  }
+  draw();
+}
+
+function draw() {
+  const page = pageAt(location.pathname) ?? 'overview';
+  const before = shown;
+  shown = page;
+  if (page !== before) {
+    document.documentElement.dataset.page = page;
+    for (const part of document.querySelectorAll('[data-pages]')) {
+      part.toggleAttribute('data-shown', part.dataset.pages.split(' ').includes(page));
+    }
+    for (const link of document.querySelectorAll('[data-link]')) {
+      setAttr(link, 'aria-current', link.dataset.link === page ? 'page' : null);
+    }
+    setText(byId('page-title'), PAGES[page].title);
+    setText(byId('page-about'), PAGES[page].about);
+    if (before !== null) {
+      window.scrollTo(0, 0);
+      byId('page-title').focus({ preventScroll: true });
+    }
+  }
+  onShow(page, page !== before);
+}
+
+function follow(event) {
+  const link = event.target.closest('a[href^="/"]');
+  const isPlain = event.button === 0 && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey);
+  if (link !== null && isPlain && pageAt(link.pathname) !== null) {
+    event.preventDefault();
+    go(link.getAttribute('href'));
+  }
+}
+
+/** @param listener called with the page and whether it was entered, after each change of the address */
+export function startRouter(listener) {
+  onShow = listener;
+  if (location.pathname === '/' && Object.hasOwn(OLD_ANCHORS, location.hash)) {
+    history.replaceState(null, '', address(OLD_ANCHORS[location.hash]));
+  }
+  document.addEventListener('click', follow);
+  window.addEventListener('popstate', draw);
+  draw();
+}

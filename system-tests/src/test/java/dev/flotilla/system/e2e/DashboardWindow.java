@@ -1,0 +1,113 @@
+package dev.flotilla.system.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.logging.Level;
+import org.openqa.selenium.By;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.logging.LogEntry;
+import org.openqa.selenium.support.ui.WebDriverWait;
+
+/** What the tests of the dashboard do with its window. */
+record DashboardWindow(ChromeDriver browser) {
+  static final List<String> PAGES =
+      List.of("overview", "groups", "nodes", "backups", "events", "keys", "etcd", "access", "api");
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  /** Follows the link in the navigation, and waits until the page has read its data. */
+  void open(String page) {
+    click("[data-link=" + page + "]");
+    assertThat(browser.findElement(By.tagName("html")).getDomAttribute("data-page"))
+        .isEqualTo(page);
+    awaitAnswers();
+  }
+
+  void awaitAnswers() {
+    String script =
+        """
+        const page = document.documentElement.dataset.page;
+        return !document.querySelector('main').innerText.includes('Reading…')
+          && (page !== 'api' || document.querySelector('#api-index a') !== null);
+        """;
+    new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
+        .until(_ -> browser.executeScript(script));
+  }
+
+  /** Not by the mouse: a finding that appears moves everything below it. */
+  void click(String selector) {
+    browser.executeScript("document.querySelector(arguments[0]).click()", selector);
+  }
+
+  /** The text of each element that the selector finds, with a bar between its children. */
+  List<String> rows(String selector) {
+    Object rows =
+        browser.executeScript(
+            """
+            return [...document.querySelectorAll(arguments[0])].map((row) => [...row.children]
+              .filter((cell) => !cell.matches('svg')).map((cell) => cell.textContent).join('|'));
+            """,
+            selector);
+    return ((List<?>) rows).stream().map(String::valueOf).toList();
+  }
+
+  /** A window of the browser is at least 500 wide, a phone is not. */
+  void resize(int width, int height) {
+    browser.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
+  }
+
+  void chooseTheme(String theme) {
+    new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(10))
+        .until(_ -> {
+          click("#theme-toggle");
+          String label = browser.findElement(By.id("theme-toggle")).getAccessibleName();
+          return label.regionMatches(true, 0, theme, 0, theme.length());
+        });
+    assertThat(browser.findElement(By.tagName("html")).getDomAttribute("data-theme"))
+        .isEqualTo(theme);
+  }
+
+  /** The pixels by which the page is wider than the window. */
+  long tooWide() {
+    return (Long)
+        browser.executeScript(
+            "return document.documentElement.scrollWidth - document.documentElement.clientWidth");
+  }
+
+  /**
+   * The pixels that the window has left below the overview. A finding, such as a slow disk of this
+   * machine, takes room of its own, which is not counted.
+   */
+  long roomBelowOverview() {
+    return (Long)
+        browser.executeScript(
+            """
+            const advice = document.getElementById('advice');
+            advice.style.display = 'none';
+            const bottom = document.getElementById('glance').getBoundingClientRect().bottom + scrollY;
+            advice.style.display = '';
+            return Math.round(innerHeight - bottom);
+            """);
+  }
+
+  /** What the browser's console has got since the last call: a refused script, an exception. */
+  List<String> logErrors() {
+    return browser.manage().logs().get("browser").getAll().stream()
+        .filter(entry -> entry.getLevel().intValue() >= Level.SEVERE.intValue())
+        .map(LogEntry::getMessage)
+        .filter(text -> !text.matches(".*/api/keyspace/.* 503 .*")) // a read during an election
+        .toList();
+  }
+
+  void picture(String name) throws IOException {
+    Files.write(Browser.PICTURES.resolve(name + ".png"), browser.getScreenshotAs(OutputType.BYTES));
+  }
+}
