@@ -1,6 +1,6 @@
 package dev.flotilla.bench.moves;
 
-import dev.flotilla.bench.server.Await;
+import dev.flotilla.bench.server.GroupsApi;
 import dev.flotilla.bench.server.LocalHttp;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.StoredValue;
@@ -13,8 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Flotilla, through its Java client and {@code /api/groups}. */
 final class FlotillaCluster implements GrowingCluster, AutoCloseable {
@@ -22,6 +20,7 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   private static final Pattern PAUSE = Pattern.compile("event=move-done .* pause_ms=(\\d+)");
 
   private final String balancer;
+  private final GroupsApi groups;
   private final Path directory;
   private final FlotillaClient client;
   private final List<Integer> before;
@@ -33,6 +32,7 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
    */
   FlotillaCluster(String balancer, Path directory) throws IOException, InterruptedException {
     this.balancer = balancer;
+    this.groups = new GroupsApi(balancer);
     this.directory = directory;
     before = owners();
     client = FlotillaClient.connect("http://" + balancer);
@@ -75,8 +75,8 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
 
   @Override
   public void grow() throws IOException, InterruptedException {
-    LocalHttp.call("POST", balancer, "/api/groups", "{\"name\":\"" + GROUP + "\"}");
-    Await.until("the group has its slots", () -> progress().path("done").asBoolean());
+    groups.add(GROUP);
+    groups.await("the group has its slots", GroupsApi.Progress::done);
     after = owners();
     pausesMillis = loggedPauses();
   }
@@ -84,20 +84,8 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   /** Does not wait for the empty group's removal, which moves nothing. */
   @Override
   public void shrink() throws IOException, InterruptedException {
-    LocalHttp.call("DELETE", balancer, "/api/groups/" + GROUP, "");
-    Await.until(
-        "the group has no slots",
-        () -> {
-          JsonNode progress = progress();
-          return progress.path("slotsLeft").asInt(1) == 0 && progress.path("moves").isEmpty();
-        });
-  }
-
-  private JsonNode progress() throws IOException, InterruptedException {
-    Thread.sleep(200); // each call asks every node for its status
-    return JsonMapper.shared()
-        .readTree(LocalHttp.call("GET", balancer, "/api/groups", ""))
-        .path("progress");
+    groups.remove(GROUP);
+    groups.await("the group has no slots", GroupsApi.Progress::hasMoved);
   }
 
   private List<Integer> owners() throws IOException, InterruptedException {

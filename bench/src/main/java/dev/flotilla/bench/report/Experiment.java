@@ -47,7 +47,14 @@ public enum Experiment {
   REDIS_DISK("elements that pass through a queue"),
   REDIS_SIZES("writes to one collection"),
   REDIS_BLOCKED("an idle cluster"),
-  REDIS_FAILOVER("writes during a failover");
+  REDIS_FAILOVER("writes during a failover"),
+  SPEED_UP("form writes to a new cluster"),
+  SMALL_WRITES("small writes at a low rate"),
+  IDLE("seconds without a request"),
+  MOVE_WRITES("form writes around the addition of a group"),
+  IDLE_MOVES("keys that are moved or backed up without load"),
+  BACKUP_WRITES("form writes beside a backup"),
+  EXPORTS("keys that are exported or backed up without load");
 
   private final String title;
 

@@ -1,6 +1,7 @@
 package dev.flotilla.bench.runner;
 
 import dev.flotilla.bench.compare.CompareBenchmark;
+import dev.flotilla.bench.growth.GrowthBenchmark;
 import dev.flotilla.bench.large.LargeBenchmark;
 import dev.flotilla.bench.moves.MovesBenchmark;
 import dev.flotilla.bench.redis.RedisBenchmark;
@@ -41,6 +42,7 @@ public final class RunnerMain {
         .addSubcommand(new LargeBenchmark(workspace))
         .addSubcommand(new CompareBenchmark(workspace))
         .addSubcommand(new MovesBenchmark(workspace))
+        .addSubcommand(new GrowthBenchmark(workspace))
         .addSubcommand(new ScaleBenchmark(workspace))
         .addSubcommand(new TransferBenchmark(workspace))
         .addSubcommand(new WatchingBenchmark(workspace))

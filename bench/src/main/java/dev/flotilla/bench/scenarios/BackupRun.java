@@ -8,9 +8,9 @@ import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Subject;
-import dev.flotilla.bench.server.Await;
 import dev.flotilla.bench.server.ProcessUsage;
 import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.ArchiveService;
 import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -166,17 +165,11 @@ record BackupRun(
     return reading.with(SENT, sent.asLong() / MIB);
   }
 
-  private List<String> flotilla(Deployment cluster, String... arguments) {
-    List<String> command = testbed.environment.flotilla(arguments);
-    command.add("--cluster=" + cluster.data());
-    return command;
-  }
-
   /** Runs a command that handles all keys to its end. */
   private Reading command(Deployment cluster, Path output, String... arguments)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    Process process = commands.startInto(output, arguments[0], flotilla(cluster, arguments));
+    Process process = commands.startInto(output, arguments[0], testbed.command(cluster, arguments));
     try (Gauge peak = new Gauge(FAST_PERIOD, () -> ProcessUsage.of(process.pid()).peakBytes())) {
       if (!process.waitFor(COMMAND_LIMIT) || process.exitValue() != 0) {
         throw new IOException("flotilla " + String.join(" ", arguments) + " has failed");
@@ -214,20 +207,8 @@ record BackupRun(
   /** The turn begins when the service has completed its first backup. */
   private void takeWhileArchiving(Deployment cluster, int round, Reading.Generator load)
       throws IOException, InterruptedException {
-    Processes processes = testbed.processes("archive");
-    Path target = processes.directory().resolve("target");
-    Path log = processes.log("service");
-    String spool = "--spool=" + processes.directory().resolve("spool");
-    List<String> command = flotilla(cluster, "backup", "run", target.toString(), spool);
-    Process service = processes.start("service", command, Map.of());
-    Await.until(
-        "backup run has a backup",
-        () -> {
-          if (!service.isAlive()) {
-            throw new IOException("backup run has ended");
-          }
-          return Files.readString(log).contains("is complete");
-        });
+    ArchiveService service = ArchiveService.start(testbed, cluster);
+    Path target = service.target();
     Reading.Generator watched =
         seconds -> {
           // An archive without any segment has lagged since the load began.
@@ -238,17 +219,11 @@ record BackupRun(
                   () -> System.currentTimeMillis() - newestCut(target).orElse(startMillis))) {
             return load.run(seconds)
                 .with(LAG, lag.highest() / 1e3)
-                .with(PEAK, ProcessUsage.of(service.pid()).peakBytes() / MIB);
+                .with(PEAK, ProcessUsage.of(service.process().pid()).peakBytes() / MIB);
           }
         };
     take(round, new Entrant(WITH, cluster, watched));
-    processes.close();
-    Files.readAllLines(log).stream()
-        .filter(line -> line.contains("gap") || line.contains("failed"))
-        .forEach(line -> testbed.log.print("%s", line));
-    // After a single backup the nodes no longer keep their logs for the service.
-    command(cluster, file("output"), "backup", "create", target.toString());
-    testbed.discard(processes);
+    service.stop();
   }
 
   /** All that was written before this time, in milliseconds since 1970, is in the archive. */

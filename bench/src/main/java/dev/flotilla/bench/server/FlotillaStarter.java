@@ -75,6 +75,11 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
     return servers(data);
   }
 
+  @Override
+  public Recovery beforePause(Servers servers) {
+    return GroupLeaders.of(servers.addresses().subList(1, servers.addresses().size()))::restore;
+  }
+
   /** Of the cluster that runs in this data directory. */
   public static Servers servers(Path data) throws IOException {
     ClusterDirectory cluster = ClusterDirectory.read(data);

@@ -25,6 +25,10 @@ public final class Processes implements AutoCloseable {
   private static final long GRACE_SECONDS = 20;
   private static final int TAIL_LINES = 15;
 
+  /** Sends the signal $0 to the arguments. A process that has ended meanwhile is no failure. */
+  private static final String SIGNAL =
+      "for pid; do kill -$0 $pid || [ ! -e /proc/$pid ] || failed=1; done; exit ${failed:-0}";
+
   private final Path directory;
   private final Path pidFile;
   private final List<Process> started = new ArrayList<>();
@@ -97,9 +101,41 @@ public final class Processes implements AutoCloseable {
     }
     Process process = builder.directory(directory.toFile()).start();
     started.add(process);
-    Files.writeString(
-        pidFile, process.pid() + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    record(process.pid());
     return process;
+  }
+
+  private void record(long pid) throws IOException {
+    Files.writeString(pidFile, pid + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+  }
+
+  /** Stops all that was started here, and its descendants, where they are. */
+  public void pause() throws IOException, InterruptedException {
+    List<Long> pids = living();
+    for (long pid : pids) {
+      record(pid); // a stopped process does not notice that its supervisor has been ended
+    }
+    signal("STOP", pids);
+  }
+
+  /** Lets them go on. */
+  public void proceed() throws IOException, InterruptedException {
+    signal("CONT", living());
+  }
+
+  /** Sends a signal, such as STOP, to some of these processes. */
+  public void signal(String name, List<Long> pids) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(List.of("sh", "-c", SIGNAL, name));
+    pids.forEach(pid -> command.add(pid.toString()));
+    run("kill", command, Map.of(), Duration.ofSeconds(GRACE_SECONDS));
+  }
+
+  private synchronized List<Long> living() {
+    return started.stream()
+        .filter(Process::isAlive)
+        .flatMap(process -> Stream.concat(Stream.of(process.toHandle()), process.descendants()))
+        .map(ProcessHandle::pid)
+        .toList();
   }
 
   /** The file that gets the output of the process with this name. */

@@ -25,6 +25,17 @@ public interface Starter {
   Servers start(BenchEnvironment environment, Processes processes)
       throws IOException, InterruptedException;
 
+  /** Notes what a pause of these servers may change. */
+  default Recovery beforePause(Servers servers) {
+    return () -> true;
+  }
+
+  /** Brings servers that go on after a pause back to where they were. */
+  interface Recovery {
+    /** Returns whether that has succeeded. */
+    boolean run() throws InterruptedException;
+  }
+
   /**
    * The servers of a system while it runs.
    *

@@ -20,11 +20,11 @@ import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
 /** The parts in which processes end and start. */
-record StartParts(Testbed testbed, Turns turns, Scale scale) {
+public record StartParts(Testbed testbed, Turns turns, Scale scale) {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
   /** Kills the leader, waits for a write, and starts that node again. */
-  void failover() throws IOException, InterruptedException {
+  public void failover() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
     List<Sample> samples = new ArrayList<>();
     turns.repeat(

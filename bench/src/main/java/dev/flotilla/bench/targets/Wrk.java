@@ -20,24 +20,24 @@ import java.util.regex.Pattern;
  *
  * @param protocol {@link #FORM} or {@link #JSON}
  */
-record Wrk(Processes processes, String address, String protocol, int keys, int valueBytes) {
-  static final String FORM = "form";
+public record Wrk(Processes processes, String address, String protocol, int keys, int valueBytes) {
+  public static final String FORM = "form";
   static final String JSON = "json";
 
   private static final String SCRIPT = "requests.lua";
   private static final Pattern RESULT =
       Pattern.compile("result (\\d+) (\\S+) (\\S+) (\\S+) (\\d+) (\\d+)");
 
-  Reading writes(int seconds) throws IOException, InterruptedException {
+  public Reading writes(int seconds) throws IOException, InterruptedException {
     return run("writes", seconds);
   }
 
-  Reading reads(int seconds) throws IOException, InterruptedException {
+  public Reading reads(int seconds) throws IOException, InterruptedException {
     return run("reads", seconds);
   }
 
   /** Slower than {@link #reads}, and fails if a key is absent. */
-  Reading checkedReads(int seconds) throws IOException, InterruptedException {
+  public Reading checkedReads(int seconds) throws IOException, InterruptedException {
     return run("checked-reads", seconds);
   }
 

@@ -37,8 +37,10 @@ public abstract class Benchmark implements Callable<Integer> {
   /** Beyond all ports that one build uses. */
   private static final int OTHER_BUILD_PORTS = 500;
 
-  /** Of this build, and of the one that it is measured against. */
-  private static final List<String> FILES = List.of("results.jsonl", "against.jsonl");
+  // Of this build, and of those that it is measured against.
+  private static final List<String> FILES =
+      List.of("results.jsonl", "against.jsonl", "against-2.jsonl");
+  private static final List<String> PREFIXES = List.of("this   ", "other  ", "third  ");
 
   protected final BenchWorkspace workspace;
 
@@ -46,8 +48,8 @@ public abstract class Benchmark implements Callable<Integer> {
       names = "--against",
       paramLabel = "CHECKOUT",
       description =
-          "Another built checkout, which gets the same load in turns with this one. Prints the ratios, and leaves the manual alone.")
-  protected @Nullable Path against;
+          "Another built checkout, which gets the same load in turns with this one. May be given twice. Prints the ratios, and leaves the manual alone.")
+  protected @Nullable List<Path> against;
 
   @Option(
       names = "--memory",
@@ -83,9 +85,12 @@ public abstract class Benchmark implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     require(memoryMib() >= MIN_MEMORY_MIB, "--memory: at least " + MIN_MEMORY_MIB + "MiB");
-    require(
-        against == null || Files.isExecutable(against.resolve("flotilla")),
-        "--against: there is no checkout of Flotilla in " + against);
+    require(others().size() < FILES.size(), "--against: at most twice");
+    for (Path other : others()) {
+      require(
+          Files.isExecutable(other.resolve("flotilla")),
+          "--against: there is no checkout of Flotilla in " + other);
+    }
     Scale scale = plan();
     require(scale.rounds() >= 1, "--rounds: at least 1");
     int exitCode = ExitCode.OK;
@@ -101,15 +106,19 @@ public abstract class Benchmark implements Callable<Integer> {
     return exitCode;
   }
 
+  private List<Path> others() {
+    return against == null ? List.of() : against;
+  }
+
   private List<Builds.Build> builds() throws IOException, InterruptedException {
-    List<Path> checkouts =
-        against == null
-            ? List.of(workspace.root())
-            : List.of(workspace.root(), against.toRealPath());
+    List<Path> checkouts = new ArrayList<>(List.of(workspace.root()));
+    for (Path other : others()) {
+      checkouts.add(other.toRealPath());
+    }
     long startNanos = System.nanoTime();
     List<Builds.Build> builds = new ArrayList<>();
     for (int i = 0; i < checkouts.size(); i++) {
-      String prefix = against == null ? "" : i == 0 ? "this   " : "other  ";
+      String prefix = against == null ? "" : PREFIXES.get(i);
       RunLog log = new RunLog(spec.commandLine().getErr(), startNanos, prefix);
       BenchEnvironment environment =
           new BenchEnvironment(
@@ -177,8 +186,10 @@ public abstract class Benchmark implements Callable<Integer> {
       }
       return;
     }
-    if (runs.size() > 1) {
-      sections.add(TurnsPage.comparison(runs.getFirst(), runs.getLast()));
+    for (int first = 0; first < runs.size(); first++) {
+      for (StoredRun second : runs.subList(first + 1, runs.size())) {
+        sections.add(TurnsPage.comparison(runs.get(first), second));
+      }
     }
     String page =
         sections.stream().filter(section -> !section.isEmpty()).collect(Collectors.joining("\n"));

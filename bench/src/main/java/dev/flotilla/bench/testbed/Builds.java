@@ -13,7 +13,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
-/** This build, and the one that it is measured against, if any. Each has a testbed of its own. */
+/** This build, and those that it is measured against. Each has a testbed of its own. */
 public final class Builds implements AutoCloseable {
 
   /** What a benchmark does with one build. It need not know whether there is another. */
@@ -96,7 +96,7 @@ public final class Builds implements AutoCloseable {
     try {
       baton.await(index);
       testbed.log.print("== %s", name);
-      work.run(testbed, new Turns(build, scale, this::pids, () -> baton.pass(index)));
+      work.run(testbed, new Turns(build, scale, this::systems, () -> baton.pass(index)));
       return true;
     } catch (IOException | RuntimeException e) {
       if (!testbed.isClosed()) {
@@ -108,8 +108,8 @@ public final class Builds implements AutoCloseable {
     }
   }
 
-  private List<Long> pids() {
-    return all.stream().flatMap(build -> build.testbed.pids().stream()).toList();
+  private List<Deployment> systems() {
+    return all.stream().flatMap(build -> build.testbed.systems().stream()).toList();
   }
 
   @Override

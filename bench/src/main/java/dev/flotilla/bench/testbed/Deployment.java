@@ -14,9 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -34,9 +32,17 @@ public final class Deployment {
   /** Set by whoever first needs it. */
   public @Nullable TurnClient client;
 
-  Deployment(Processes processes, Starter.Servers servers) {
+  private final Starter starter;
+  private final RunLog log;
+  private Starter.Recovery recovery = () -> true;
+  private boolean paused;
+  private boolean unsettled;
+
+  Deployment(Processes processes, Starter starter, Starter.Servers servers, RunLog log) {
     this.processes = processes;
+    this.starter = starter;
     this.servers = servers;
+    this.log = log;
   }
 
   public List<Long> pids() {
@@ -47,33 +53,57 @@ public final class Deployment {
     return pids().stream().allMatch(pid -> ProcessHandle.of(pid).isPresent());
   }
 
-  /** Stops all processes where they are. */
+  /** The processor time that the servers' optimising compilers have used so far. */
+  public long compilerNanos() {
+    return WarmUp.of(Path.of("/proc"), pids()).compilerNanos().getAsLong();
+  }
+
+  /** Stops the processes where they are, but none that the run has not started. */
   public void pause() throws IOException, InterruptedException {
-    signal("STOP");
+    if (!paused) {
+      recovery = starter.beforePause(servers);
+      paused = true;
+      unsettled = true;
+      processes.pause();
+    }
+  }
+
+  boolean isPaused() {
+    return paused;
+  }
+
+  /** Whether it has been paused since this was last asked. */
+  boolean takeUnsettled() {
+    boolean was = unsettled;
+    unsettled = false;
+    return was;
   }
 
   /** Lets them go on. */
   public void proceed() throws IOException, InterruptedException {
-    signal("CONT");
+    processes.proceed();
+    paused = false;
+  }
+
+  /** Undoes what the last pause has changed. */
+  void recover() throws InterruptedException {
+    if (!recovery.run()) {
+      log.print("warning: the leaders from before the pause have not all come back");
+    }
   }
 
   /** Lets Flotilla's processes go on, and waits until every group has a leader again. */
   public void resume() throws IOException, InterruptedException {
     proceed();
+    recover();
     for (String address : nodeAddresses()) {
       Await.until(address + " is ready", ELECTION_LIMIT, () -> LocalHttp.isReady(address));
     }
   }
 
-  private void signal(String name) throws IOException, InterruptedException {
-    signal(name, pids());
-  }
-
   /** Sends a signal, such as STOP, to some of this system's processes. */
   public void signal(String name, List<Long> some) throws IOException, InterruptedException {
-    String pids = some.stream().map(String::valueOf).collect(Collectors.joining(" "));
-    processes.run(
-        "kill", List.of("sh", "-c", "kill -" + name + " " + pids), Map.of(), ELECTION_LIMIT);
+    processes.signal(name, some);
   }
 
   /** For a client of these servers whose first turn writes all keys. */

@@ -110,6 +110,13 @@ public final class Testbed implements AutoCloseable {
         : environment;
   }
 
+  /** A command of Flotilla for this cluster. */
+  public List<String> command(Deployment cluster, String... arguments) {
+    List<String> command = environment.flotilla(arguments);
+    command.add("--cluster=" + cluster.data());
+    return command;
+  }
+
   /** For Flotilla's servers. */
   public Map<String, String> variables() {
     return Map.of("FLOTILLA_MEMORY", memoryMib + "MiB");
@@ -119,7 +126,8 @@ public final class Testbed implements AutoCloseable {
     log.print("starting %s", RunLog.label(kind));
     Processes processes = processes(RunLog.label(kind));
     try {
-      Deployment deployment = new Deployment(processes, starter.start(sources(kind), processes));
+      Deployment deployment =
+          new Deployment(processes, starter, starter.start(sources(kind), processes), log);
       running.put(kind, deployment);
       return deployment;
     } catch (IOException | RuntimeException e) {
@@ -173,6 +181,15 @@ public final class Testbed implements AutoCloseable {
     }
   }
 
+  /** Ends all systems and all other processes, and deletes their data. */
+  public void discardAll() throws IOException {
+    running.clear();
+    for (Processes processes : started) {
+      discard(processes);
+    }
+    limits.close();
+  }
+
   /** The data is not needed any more, so a clean stop would only cost time. */
   public void discard(Processes processes) throws IOException {
     processes.kill();
@@ -180,9 +197,8 @@ public final class Testbed implements AutoCloseable {
     Processes.deleteTree(processes.directory());
   }
 
-  /** Of all servers. */
-  List<Long> pids() {
-    return running.values().stream().flatMap(deployment -> deployment.pids().stream()).toList();
+  List<Deployment> systems() {
+    return List.copyOf(running.values());
   }
 
   /** The last lines of all logs. */

@@ -15,12 +15,16 @@ import java.util.function.Supplier;
 
 /**
  * Measures the entrants of one build one after the other, round by round, and stores the samples.
+ * The systems that wait are paused during a turn, and only then.
  */
 public final class Turns {
   /** Background work of one turn should not fall into the next. Longer turns leave more of it. */
   private static final int QUIET_MILLIS_PER_SECOND = 250;
 
   private static final Duration DISTURBANCE_LIMIT = Duration.ofSeconds(45);
+
+  /** Connections and clients need a moment of load after a pause, which a short turn would show. */
+  private static final int SHORT_TURN_SECONDS = 10;
 
   /**
    * @param variant tells several entrants of one subject apart; may be empty
@@ -48,6 +52,11 @@ public final class Turns {
     void take(int round, T subject) throws IOException, InterruptedException;
   }
 
+  /** What is done while the other systems are paused. */
+  public interface Step<T> {
+    T run() throws IOException, InterruptedException;
+  }
+
   /** Returns when the other build has had its turn. */
   interface Handover {
     void pass() throws InterruptedException;
@@ -55,14 +64,14 @@ public final class Turns {
 
   private final Builds.Build build;
   private final Scale scale;
-  private final Supplier<List<Long>> allServers;
+  private final Supplier<List<Deployment>> allSystems;
   private final Handover handover;
   private final RunLog log;
 
-  Turns(Builds.Build build, Scale scale, Supplier<List<Long>> allServers, Handover handover) {
+  Turns(Builds.Build build, Scale scale, Supplier<List<Deployment>> allSystems, Handover handover) {
     this.build = build;
     this.scale = scale;
-    this.allServers = allServers;
+    this.allSystems = allSystems;
     this.handover = handover;
     this.log = build.testbed.log;
   }
@@ -137,11 +146,65 @@ public final class Turns {
   }
 
   private List<Long> waiting(Entrant entrant) {
-    return allServers.get().stream().filter(pid -> !entrant.pids().contains(pid)).toList();
+    return allSystems.get().stream()
+        .flatMap(system -> system.pids().stream())
+        .filter(pid -> !entrant.pids().contains(pid))
+        .toList();
+  }
+
+  /**
+   * Pauses the systems of all builds during the step, except for those that work in it.
+   *
+   * @param pids of the servers that work; if there are none, all systems of this build do
+   */
+  public <T> T alone(List<Long> pids, Step<T> step) throws IOException, InterruptedException {
+    List<Deployment> waiting = new ArrayList<>(allSystems.get());
+    waiting.removeAll(working(pids));
+    waiting.removeIf(Deployment::isPaused);
+    T result = whilePaused(waiting, step);
+    for (Deployment system : waiting) {
+      system.recover();
+    }
+    return result;
+  }
+
+  private static <T> T whilePaused(List<Deployment> systems, Step<T> step)
+      throws IOException, InterruptedException {
+    if (systems.isEmpty()) {
+      return step.run();
+    }
+    try {
+      systems.getFirst().pause();
+      return whilePaused(systems.subList(1, systems.size()), step);
+    } finally {
+      systems.getFirst().proceed();
+    }
+  }
+
+  private List<Deployment> working(List<Long> pids) {
+    return build.testbed.systems().stream()
+        .filter(system -> pids.isEmpty() || !Collections.disjoint(system.pids(), pids))
+        .toList();
+  }
+
+  private Sample takeOnce(Experiment experiment, int round, int seconds, Entrant entrant)
+      throws IOException, InterruptedException {
+    return alone(
+        entrant.pids(),
+        () -> {
+          boolean unsettled = false;
+          for (Deployment system : working(entrant.pids())) {
+            unsettled |= system.takeUnsettled();
+          }
+          if (unsettled && seconds > 0 && seconds <= SHORT_TURN_SECONDS) {
+            entrant.generator().run(1);
+          }
+          return measureOnce(experiment, round, seconds, entrant);
+        });
   }
 
   /** The background work that follows the turn counts towards its usage. */
-  private Sample takeOnce(Experiment experiment, int round, int seconds, Entrant entrant)
+  private Sample measureOnce(Experiment experiment, int round, int seconds, Entrant entrant)
       throws IOException, InterruptedException {
     List<Long> waiting = waiting(entrant);
     ProcessUsage waitingBefore = ProcessUsage.of(waiting);

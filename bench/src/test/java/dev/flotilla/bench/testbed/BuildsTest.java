@@ -1,16 +1,25 @@
 package dev.flotilla.bench.testbed;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.StoredRun;
+import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.BenchEnvironment;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.server.Starter;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -89,6 +98,82 @@ final class BuildsTest {
     assertThat(builds("a", "b").run("work", Duration.ZERO, (_, _) -> new CountDownLatch(1).await()))
         .isFalse();
     assertThat(told.toString()).contains("work has not ended");
+  }
+
+  @Test
+  void theSystemsOfAllBuildsThatWaitArePausedDuringATurnEvenIfItFails() throws Exception {
+    Map<String, Long> pids = new ConcurrentHashMap<>();
+    try (Builds builds = builds("a", "b")) {
+      builds.run(
+          "work",
+          (testbed, turns) -> {
+            String name = testbed.log.prefix();
+            Deployment working = testbed.start(Testbed.Kind.FLOTILLA, new Sleeper());
+            pids.put(name + " works", working.pids().getFirst());
+            pids.put(
+                name + " waits", testbed.start(Testbed.Kind.ETCD, new Sleeper()).pids().getFirst());
+            Reading.Generator load =
+                _ -> {
+                  // A signal takes effect a moment after it is sent.
+                  await().until(() -> running(pids).equals(List.of(name + " works")));
+                  steps.add(name + " ran alone");
+                  throw new IOException("no luck");
+                };
+            Turns.Entrant entrant = new Turns.Entrant(Subject.FLOTILLA, working, load);
+            turns.repeat(1, round -> turns.take(Experiment.SET_COST, round, 0, entrant));
+          });
+
+      assertThat(steps).containsExactly("b ran alone", "a ran alone");
+      assertThat(running(pids)).hasSize(4);
+    }
+  }
+
+  @Test
+  void aSystemGetsLoadAfterItsPauseAndBeforeItIsMeasured() throws Exception {
+    try (Builds builds = builds("a")) {
+      builds.run(
+          "work",
+          (testbed, turns) -> {
+            List<Turns.Entrant> entrants = new ArrayList<>();
+            for (Testbed.Kind kind : List.of(Testbed.Kind.FLOTILLA, Testbed.Kind.ETCD)) {
+              Reading.Generator load =
+                  seconds -> {
+                    steps.add(RunLog.label(kind) + " " + seconds);
+                    return new Reading(1, seconds, 0, 0, 0, 0);
+                  };
+              entrants.add(new Turns.Entrant("", testbed.start(kind, new Sleeper()), load));
+            }
+            for (int entrant : new int[] {0, 1, 1}) {
+              turns.take(Experiment.SET_COST, 1, 4, entrants.get(entrant));
+            }
+          });
+    }
+
+    assertThat(steps).containsExactly("flotilla 4", "etcd 1", "etcd 4", "etcd 4");
+  }
+
+  private static List<String> running(Map<String, Long> pids) throws IOException {
+    List<String> names = new ArrayList<>();
+    for (Map.Entry<String, Long> each : pids.entrySet()) {
+      if (!Files.readString(Path.of("/proc/" + each.getValue(), "status")).contains("(stopped)")) {
+        names.add(each.getKey());
+      }
+    }
+    return names;
+  }
+
+  /** A system of one process that does nothing. */
+  private record Sleeper() implements Starter {
+    @Override
+    public String version(BenchEnvironment environment) {
+      return "";
+    }
+
+    @Override
+    public Servers start(BenchEnvironment environment, Processes processes) throws IOException {
+      long pid = processes.start("sleep", List.of("sleep", "600"), Map.of()).pid();
+      return new Servers("", List.of(), List.of(pid));
+    }
   }
 
   private Builds builds(String... names) {

@@ -1,0 +1,188 @@
+package dev.flotilla.bench.growth;
+
+import dev.flotilla.bench.bulk.BulkKeys;
+import dev.flotilla.bench.bulk.BulkLoader;
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.client.SystemDrivers;
+import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.protocol.FormProtocol;
+import dev.flotilla.bench.report.GrowthTurn;
+import dev.flotilla.bench.server.GroupsApi;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.ArchiveService;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Scale;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/** Moves, backups and exports of the filled cluster: their speed, and what they cost writes. */
+final class BackgroundParts {
+  private static final BulkKeys KEYS = new BulkKeys(256);
+  private static final double LEAD_IN_SECONDS = 2;
+  private static final Duration COMMAND_LIMIT = Duration.ofHours(1);
+  private static final String USER_BYTES = "keys and values, MiB a second";
+
+  private final GrowthRun run;
+  private final Deployment cluster;
+  private final GroupsApi groups;
+  private final WriteLoad writes;
+
+  BackgroundParts(GrowthRun run) throws IOException, InterruptedException {
+    this.run = run;
+    this.cluster = run.warmCluster();
+    String balancer = cluster.address();
+    this.groups = new GroupsApi(balancer);
+    this.writes =
+        new WriteLoad(
+            new FormProtocol(balancer)
+                .drivers(SystemDrivers.address(balancer), SystemDrivers.TIMEOUT),
+            new Dataset("bench-", run.keys(), KEYS.valueBytes()),
+            Scale.CLIENTS,
+            LEAD_IN_SECONDS);
+  }
+
+  private void fill() throws IOException, InterruptedException {
+    if (cluster.done.add("filling")) {
+      BulkLoader.overHttp(cluster.address(), KEYS).load(0, run.keys());
+      double rate = writes.run(run.shortWarmUp()).perSecond();
+      run.testbed().log.print("filled with %,d keys, %,.0f writes a second", run.keys(), rate);
+    }
+  }
+
+  /** Each round adds a group under load, and removes it again without. */
+  void move() throws IOException, InterruptedException {
+    // While the cluster has few keys, this compiles the code of a move in little time.
+    groups.add("first");
+    groups.await("the first group is added", GroupsApi.Progress::done);
+    groups.remove("first");
+    groups.await("the first group is removed", GroupsApi.Progress::done);
+    fill();
+    run.turns()
+        .repeat(
+            run.timing().rounds,
+            round -> {
+              String group = "added" + round;
+              plainWrites(GrowthTurn.BEFORE_MOVE, round);
+              run.takeWork(GrowthTurn.DURING_MOVE, round, cluster, _ -> addUnderLoad(group));
+              plainWrites(GrowthTurn.AFTER_MOVE, round);
+              run.awaitQuiet(cluster);
+              run.takeWork(GrowthTurn.IDLE_MOVE, round, cluster, _ -> remove(group));
+              groups.await("the empty group is removed", GroupsApi.Progress::done);
+              copy(GrowthTurn.BACKUP_BESIDE_MOVE, round);
+            });
+  }
+
+  private Reading addUnderLoad(String group) throws IOException, InterruptedException {
+    MoveForecast forecast = new MoveForecast();
+    Reading reading =
+        writes.during(() -> {
+          long startNanos = System.nanoTime();
+          groups.add(group);
+          groups.await(
+              "the group has its slots",
+              progress -> {
+                forecast.seen((System.nanoTime() - startNanos) / 1e9, progress.secondsLeft());
+                return progress.done();
+              });
+        });
+    return forecast.addTo(reading);
+  }
+
+  private Reading remove(String group) throws IOException, InterruptedException {
+    long keys = groups.keysOf(group);
+    long startNanos = System.nanoTime();
+    groups.remove(group);
+    groups.await("the group has no slots", GroupsApi.Progress::hasMoved);
+    return copied(keys, startNanos);
+  }
+
+  void backup() throws IOException, InterruptedException {
+    fill();
+    run.turns()
+        .rotate(
+            List.of(GrowthTurn.WITHOUT_BACKUP, GrowthTurn.DURING_BACKUP),
+            (round, kind) -> {
+              if (kind == GrowthTurn.WITHOUT_BACKUP) {
+                plainWrites(kind, round);
+                return;
+              }
+              Processes commands = run.testbed().processes("backup");
+              run.awaitQuiet(cluster);
+              run.takeWork(kind, round, cluster, _ -> writes.during(() -> backUp(commands)));
+              run.testbed().discard(commands);
+            });
+  }
+
+  void archive() throws IOException, InterruptedException {
+    fill();
+    run.turns()
+        .rotate(
+            List.of(GrowthTurn.WITHOUT_ARCHIVE, GrowthTurn.DURING_ARCHIVE),
+            (round, kind) -> {
+              if (kind == GrowthTurn.WITHOUT_ARCHIVE) {
+                plainWrites(kind, round);
+                return;
+              }
+              ArchiveService service = ArchiveService.start(run.testbed(), cluster);
+              plainWrites(kind, round);
+              service.requireAlive();
+              service.stop();
+            });
+  }
+
+  void export() throws IOException, InterruptedException {
+    fill();
+    run.turns()
+        .rotate(
+            List.of(GrowthTurn.BACKUP_BESIDE_EXPORT, GrowthTurn.EXPORT),
+            (round, kind) -> copy(kind, round));
+  }
+
+  private void plainWrites(GrowthTurn kind, int round) throws IOException, InterruptedException {
+    run.awaitQuiet(cluster);
+    run.take(kind, round, cluster, writes::run);
+  }
+
+  /** Times an export or a backup, with the start of its JVM. */
+  private void copy(GrowthTurn kind, int round) throws IOException, InterruptedException {
+    Processes commands = run.testbed().processes("copy");
+    run.awaitQuiet(cluster);
+    run.takeWork(
+        kind,
+        round,
+        cluster,
+        _ -> {
+          long startNanos = System.nanoTime();
+          if (kind == GrowthTurn.EXPORT) {
+            command(commands, "export");
+          } else {
+            backUp(commands);
+          }
+          return copied(run.keys(), startNanos);
+        });
+    run.testbed().discard(commands);
+  }
+
+  private void backUp(Processes commands) throws IOException, InterruptedException {
+    command(commands, "backup", "create", commands.directory().resolve("target").toString());
+  }
+
+  private void command(Processes commands, String... arguments)
+      throws IOException, InterruptedException {
+    Process process =
+        commands.startInto(
+            commands.directory().resolve("output"),
+            arguments[0],
+            run.testbed().command(cluster, arguments));
+    if (!process.waitFor(COMMAND_LIMIT) || process.exitValue() != 0) {
+      throw new IOException("flotilla " + String.join(" ", arguments) + " has failed");
+    }
+  }
+
+  /** All keys have the same size, so rates of keys compare as those of bytes do. */
+  private static Reading copied(long keys, long startNanos) {
+    Reading reading = Reading.of(keys, startNanos, 0);
+    return reading.with(USER_BYTES, reading.perSecond() * KEYS.bytes(1) / (1 << 20));
+  }
+}

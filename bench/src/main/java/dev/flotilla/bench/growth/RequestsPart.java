@@ -1,0 +1,44 @@
+package dev.flotilla.bench.growth;
+
+import dev.flotilla.bench.bulk.BulkKeys;
+import dev.flotilla.bench.bulk.BulkLoader;
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Sample;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.targets.Wrk;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Scale;
+import java.io.IOException;
+
+/** Plain writes and reads on the shared cluster, for a comparison of builds. */
+record RequestsPart(GrowthRun run) {
+
+  void measure() throws IOException, InterruptedException {
+    Deployment cluster = run.warmCluster();
+    BulkLoader.overHttp(cluster.address(), new BulkKeys(Scale.VALUE_BYTES))
+        .load(0, run.cachedKeys());
+    Wrk forms = run.forms(cluster);
+    int seconds = Math.max(1, (int) run.shortWarmUp());
+    // Reads make the JVMs compile shared code again.
+    forms.checkedReads(seconds);
+    forms.writes(seconds);
+    run.turns()
+        .repeat(
+            run.timing().rounds,
+            round ->
+                run.turns()
+                    .alone(
+                        cluster.pids(),
+                        () -> {
+                          take(Experiment.SET_COST, round, cluster, forms::writes);
+                          return take(Experiment.GET_COST, round, cluster, forms::reads);
+                        }));
+  }
+
+  private Sample take(Experiment experiment, int round, Deployment cluster, Reading.Generator load)
+      throws IOException, InterruptedException {
+    int seconds = run.timing().wholeSeconds();
+    return run.take(experiment, round, seconds, Subject.FLOTILLA, "", cluster, load);
+  }
+}

@@ -1,0 +1,97 @@
+package dev.flotilla.bench.growth;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.client.Trial;
+import dev.flotilla.bench.driver.Driver;
+import dev.flotilla.bench.load.Dataset;
+import dev.flotilla.bench.load.LoadPlan;
+import dev.flotilla.bench.load.LoadRun;
+import dev.flotilla.bench.load.OperationSource;
+import dev.flotilla.bench.load.Pace;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+
+/**
+ * Clients that write as fast as they can.
+ *
+ * @param nextKey draws the number of a key
+ * @param leadInSeconds of load before the measured time; more than 0
+ */
+record WriteLoad(
+    Driver.Factory drivers,
+    Dataset data,
+    ToIntFunction<SplittableRandom> nextKey,
+    int clients,
+    double leadInSeconds) {
+  private static final Duration WORK_LIMIT = Duration.ofDays(1);
+
+  /** What happens beside the load. */
+  interface Work {
+    void run() throws IOException, InterruptedException;
+  }
+
+  /** Writes to all keys. */
+  WriteLoad(Driver.Factory drivers, Dataset data, int clients, double leadInSeconds) {
+    this(drivers, data, random -> random.nextInt(data.initialCount()), clients, leadInSeconds);
+  }
+
+  Reading run(double seconds) throws IOException, InterruptedException {
+    return run(Math.max(1, (long) (seconds * 1e9)), _ -> {}, () -> false);
+  }
+
+  /** Measures exactly as long as the work lasts, which begins after the lead-in. */
+  Reading during(Work work) throws IOException, InterruptedException {
+    CountDownLatch measuring = new CountDownLatch(1);
+    AtomicBoolean ended = new AtomicBoolean();
+    Consumer<LoadRun.Tick> listener =
+        tick -> {
+          if (tick.elapsedNanos() >= leadInNanos()) {
+            measuring.countDown();
+          }
+        };
+    try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+      Future<Reading> load =
+          thread.submit(() -> {
+            try {
+              return run(WORK_LIMIT.toNanos(), listener, ended::get);
+            } finally {
+              measuring.countDown();
+            }
+          });
+      try {
+        measuring.await();
+        work.run();
+      } finally {
+        ended.set(true);
+      }
+      return load.get();
+    } catch (ExecutionException e) {
+      throw new IOException("the load has failed: " + e.getCause(), e);
+    }
+  }
+
+  private Reading run(long nanos, Consumer<LoadRun.Tick> listener, BooleanSupplier ended)
+      throws IOException, InterruptedException {
+    // With the same seed, a turn would find the keys of the one before in the caches.
+    SplittableRandom random = new SplittableRandom();
+    OperationSource source =
+        _ -> ended.getAsBoolean() ? null : data.set(nextKey.applyAsInt(random), random);
+    LoadPlan plan =
+        new LoadPlan(drivers, clients, 1, (_, _) -> source, Pace.CLOSED, 0, leadInNanos(), nanos);
+    return Trial.reading(new LoadRun(listener, System::nanoTime).run(plan), leadInSeconds);
+  }
+
+  private long leadInNanos() {
+    return (long) (leadInSeconds * 1e9);
+  }
+}

@@ -1,0 +1,46 @@
+package dev.flotilla.bench.report;
+
+/** A kind of turn of {@code bench/run growth}. Stored results hold its title as their variant. */
+public enum GrowthTurn {
+  WARM(Experiment.SPEED_UP, "warm"),
+  NEW(Experiment.SPEED_UP, "new"),
+  LIGHT(Experiment.SMALL_WRITES, ""),
+  LIGHT_ETCD(Experiment.SMALL_WRITES, Subject.ETCD, ""),
+  IDLE(Experiment.IDLE, ""),
+  IDLE_ETCD(Experiment.IDLE, Subject.ETCD, ""),
+  ONE_GROUP(Experiment.GROUP_WRITES, Subject.ONE_GROUP, ""),
+  MANY_GROUPS(Experiment.GROUP_WRITES, Subject.MANY_GROUPS, ""),
+  BEFORE_MOVE(Experiment.MOVE_WRITES, "before"),
+  DURING_MOVE(Experiment.MOVE_WRITES, "during"),
+  AFTER_MOVE(Experiment.MOVE_WRITES, "afterwards"),
+  BACKUP_BESIDE_MOVE(Experiment.IDLE_MOVES, "backup create"),
+  IDLE_MOVE(Experiment.IDLE_MOVES, "groups remove"),
+  WITHOUT_BACKUP(Experiment.BACKUP_WRITES, "without backup create"),
+  DURING_BACKUP(Experiment.BACKUP_WRITES, "with backup create"),
+  WITHOUT_ARCHIVE(Experiment.ARCHIVING, "without backup run"),
+  DURING_ARCHIVE(Experiment.ARCHIVING, "with backup run"),
+  BACKUP_BESIDE_EXPORT(Experiment.EXPORTS, "backup create"),
+  EXPORT(Experiment.EXPORTS, "export");
+
+  // The heads of further columns that targets are computed from.
+  public static final String TO_FULL_SPEED = "s until 0.9 of the warm rate";
+  public static final String GAVE_UP = "gave up before that";
+  public static final String DEVICE_BYTES = "written by the device, bytes";
+  public static final String CORE = "% of a core";
+  public static final String ANNOUNCED = "announced after 10 s, s";
+  public static final String LEFT = "left after 10 s, s";
+
+  public final Experiment experiment;
+  public final Subject subject;
+  public final String title;
+
+  GrowthTurn(Experiment experiment, String title) {
+    this(experiment, Subject.FLOTILLA, title);
+  }
+
+  GrowthTurn(Experiment experiment, Subject subject, String title) {
+    this.experiment = experiment;
+    this.subject = subject;
+    this.title = title;
+  }
+}
