@@ -5,12 +5,21 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 final class ProtoArchitectureTest {
+  /**
+   * Generated messages and builders are most of the module. Their small interfaces name the same
+   * types, and stand for them here.
+   */
+  private static final Pattern BULK =
+      Pattern.compile(".*/proto/\\w+/v\\d+/[\\w$]+(?<!OrBuilder|Grpc)\\.class");
+
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
+          .withImportOption(file -> !file.matches(BULK))
           .importPackages(
               "dev.flotilla.net",
               "dev.flotilla.proto",
