@@ -46,13 +46,23 @@ readonly home=$work/$name
 install -D -m 644 -t "$home/lib" "$lib"/*.jar
 install -D -m 644 -t "$home/lib/backup" "$plugins"/*.jar
 install -m 755 -t "$home" "$root/flotilla" "$root"/deploy/docker/{start,probe}
-install -m 644 -t "$home" "$root"/{LICENSE,CHANGELOG.md}
+install -m 644 -t "$home" "$root"/{LICENSE,README.md,CHANGELOG.md}
+tar -C "$root" -c --mode=u=rwX,go=rX --exclude='.*' --exclude=__pycache__ --exclude=node_modules docs examples |
+  tar -C "$home" -x --no-same-owner
 install -D -m 644 -t "$home/share" "$here/cluster.yaml"
 install -D -m 644 -t "$home/share/systemd" "$root"/deploy/systemd/*
 install -D -m 644 -t "$home/share/haproxy" "$root"/deploy/haproxy/*
 install -D -m 644 -t "$home/share/prometheus" "$root"/deploy/prometheus/rules/*
 install -D -m 644 -t "$home/share/grafana" "$root"/deploy/grafana/dashboards/*
 env -u FLOTILLA_PREPARED "$home/flotilla" completion bash >"$home/share/completion.bash"
+
+# The pages are written for a checkout. Here its jars and HAProxy's file lie elsewhere, and a link to a source is only text.
+while IFS= read -r -d '' page; do
+  sed -i -e 's,launcher/target/flotilla/lib/,lib/,g' -e 's,\(]([./]*\)deploy/haproxy/,\1share/haproxy/,g' "$page"
+  while IFS= read -r link; do
+    [[ -e "${page%/*}/$link" ]] || sed -i -z -E "s,\[([^][]*)\]\(${link//./\\.}(#[^)]*)?\),\1,g" "$page"
+  done < <(grep -oE '\]\([[:alnum:]_./-]+[)#]' "$page" | sed -E 's/^..(.*).$/\1/' | sort -u)
+done < <(find "$home" -name '*.md' -print0)
 
 # A jar whose native libraries are all for other platforms is left out. Any other loses those libraries.
 for jar in "$home"/lib/*.jar "$home"/lib/backup/*.jar; do

@@ -27,6 +27,7 @@ ln -s ../../opt/flotilla/flotilla "$tree/usr/bin/flotilla"
 install -D -m 644 -t "$tree/usr/lib/systemd/system" "$home"/share/systemd/*.service
 install -D -m 644 "$home/share/completion.bash" "$tree/usr/share/bash-completion/completions/flotilla"
 install -D -m 644 "$home/LICENSE" "$tree/usr/share/doc/flotilla/copyright"
+ln -s -t "$tree/usr/share/doc/flotilla" ../../../../opt/flotilla/{README.md,CHANGELOG.md,docs,examples}
 
 size=$(du -sk --apparent-size "$tree" | cut -f 1)
 install -D -m 755 -t "$tree/DEBIAN" "$here"/debian/{preinst,postinst,prerm,postrm}

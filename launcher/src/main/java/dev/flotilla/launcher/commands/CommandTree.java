@@ -211,7 +211,7 @@ public final class CommandTree {
 
   /**
    * A program that exists only in a source checkout, where the start script runs it. This lists it
-   * in the help and reports that it is missing in an installation.
+   * in the help of a checkout. An installation hides it, and reports that it is missing.
    */
   private static CommandLine checkoutProgram(String name, String description) {
     Runnable missing =
@@ -222,7 +222,7 @@ public final class CommandTree {
               "");
         };
     CommandSpec spec = CommandSpec.wrapWithoutInspection(missing).name(name);
-    spec.usageMessage().description(description);
+    spec.usageMessage().description(description).hidden(Boolean.getBoolean("flotilla.installed"));
     // Its arguments are parsed by the program itself.
     spec.parser().unmatchedArgumentsAllowed(true).unmatchedOptionsArePositionalParams(true);
     return new CommandLine(spec);

@@ -20,6 +20,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -34,6 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class PackagesIT {
   private static final String INSTALL = "docs/start/install.md";
   private static final String SYSTEMD = "docs/operate/systemd.md";
+
+  /** A link to a file, without its anchor. */
+  private static final Pattern LINK = Pattern.compile("]\\(([^):#\\s]+)[)#]");
 
   @TempDir private static Path temp;
   private static Path packages;
@@ -78,6 +82,43 @@ final class PackagesIT {
   }
 
   @Test
+  void theArchiveHasTheManualAndTheExamples() throws IOException {
+    for (String part : List.of("README.md", "docs", "examples")) {
+      try (Stream<Path> pages = Files.walk(CHECKOUT.resolve(part))) {
+        assertThat(pages.filter(file -> file.toString().matches(".*\\.(md|png|py|java)")))
+            .isNotEmpty()
+            .allSatisfy(file -> assertThat(unpacked.resolve(CHECKOUT.relativize(file))).exists());
+      }
+    }
+    List<Path> targets = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(unpacked)) {
+      for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+        String text = Files.readString(page);
+        assertThat(text).as("%s", page).doesNotContain("launcher/target/flotilla/lib/");
+        LINK.matcher(text)
+            .results()
+            .forEach(link -> targets.add(page.resolveSibling(link.group(1))));
+      }
+    }
+    assertThat(targets).hasSizeGreaterThan(100).allSatisfy(target -> assertThat(target).exists());
+    assertThat(unpacked.resolve("README.md")).content().contains("](docs/");
+  }
+
+  @Test
+  void theHelpListsOnlyWhatTheArchiveCanDo(@TempDir Path folder) throws Exception {
+    Workplace user = new Workplace(folder, userEnvironment);
+    Path flotilla = unpacked.resolve("flotilla");
+    assertThat(user.run(flotilla, "--help").out())
+        .containsPattern("(?m)^ +chaos ")
+        .doesNotContainPattern("(?m)^ +(bench|simulate) ");
+    assertThat(unpacked.resolve("share/completion.bash"))
+        .content()
+        .contains("chaos")
+        .doesNotContain("simulate");
+    assertThat(user.attempt(flotilla, "bench").err()).contains("needs a checkout");
+  }
+
+  @Test
   void theDebianPackageRunsAndKeepsDataAndSettings(@TempDir Path folder) throws Exception {
     assumeTrue("root".equals(System.getProperty("user.name")), "only root can make a user");
     Path root = emptySystem(folder);
@@ -109,6 +150,9 @@ final class PackagesIT {
     assertThat(root.resolve("usr/share/bash-completion/completions/flotilla"))
         .content()
         .contains("complete -F _complete_flotilla");
+    assertThat(List.of("README.md", "docs/operate/deploy.md", "examples/jobs/jobs.py"))
+        .allSatisfy(
+            file -> assertThat(root.resolve("usr/share/doc/flotilla/" + file)).isNotEmptyFile());
 
     upAndTheReadmesCalls(
         new Workplace(folder, userEnvironment),
