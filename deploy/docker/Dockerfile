@@ -36,7 +36,7 @@ ENV FLOTILLA_LOG_OUTPUT=true
 
 USER 10001:10001
 WORKDIR /var/lib/flotilla
-EXPOSE 7001 8080 8081
+EXPOSE 6379 7001 8080 8081
 STOPSIGNAL SIGTERM
 
 # Checks liveness, not readiness: some engines replace unhealthy containers, and a group without a majority needs its nodes.

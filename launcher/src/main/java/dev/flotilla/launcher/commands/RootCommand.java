@@ -18,6 +18,7 @@ import picocli.CommandLine.Command;
     footerHeading = "%nA first tour:%n",
     footer = {
       "  flotilla up                       nine nodes, three groups and the balancer, until Ctrl-C",
+      "  flotilla up --single              or one small node, for development and CI",
       "  flotilla set greeting hello       in another terminal",
       "  flotilla get greeting",
       "  flotilla status                   leaders and replication lag",

@@ -43,6 +43,7 @@ import picocli.CommandLine.Mixin;
     },
     footer = {
       "  flotilla start                      three groups of three nodes, all in one process",
+      "  flotilla start --single             one small node, for development and CI",
       "  flotilla start --processes          one process per node, to test failures",
       "  flotilla start --fresh              deletes the cluster's data first",
       "  flotilla start --data-dir /tmp/five --groups 1 --nodes-per-group 5 --base-port 18080",
@@ -183,6 +184,8 @@ public final class StartCommand implements Callable<Integer> {
       RootToken.await(
               ClusterYaml.read(directory.configFile(), up.overrides()), dependencies.poller())
           .ifPresent(terminal::problem);
+    } else if (up.isExposed()) {
+      terminal.problem(UpCommand.INSECURE); // the warning of up goes into a file
     }
     return file;
   }

@@ -57,6 +57,8 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "  flotilla up                         three groups of three nodes, all in one process",
+      "  flotilla up --single                one small node, for development and CI",
+      "  flotilla up --single --expose --insecure   the same for other containers, without protection",
       "  flotilla up --processes             one process per node, to test failures",
       "  flotilla up --base-port 18080       every port shifted by 10000",
       "  flotilla up --secure                certificates and a token, as in production",
@@ -67,6 +69,9 @@ import picocli.CommandLine.Option;
     })
 public final class UpCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(UpCommand.class);
+
+  static final String INSECURE =
+      "warning: insecure: everybody who reaches the ports reads and changes everything";
 
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration UPGRADE_TIMEOUT = Duration.ofSeconds(30);
@@ -132,8 +137,7 @@ public final class UpCommand implements Callable<Integer> {
       Banner.print(terminal, Version.text(), describeLayout(current));
     }
     if (config.isInsecure()) {
-      terminal.problem(
-          "warning: insecure: everybody who reaches the ports reads and changes everything");
+      terminal.problem(INSECURE);
     }
     if (backup == null) {
       warnOfLostData(current);

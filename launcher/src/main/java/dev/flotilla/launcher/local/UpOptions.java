@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
@@ -18,6 +19,9 @@ import picocli.CommandLine.Spec;
 public final class UpOptions {
   /** Options that {@code start} handles itself. */
   private static final Set<String> HANDLED_BY_START = Set.of("--data-dir", "--fresh", "--output");
+
+  /** Options that {@code --single} decides. */
+  private static final List<String> SHAPE = List.of("--groups", "--nodes-per-group", "--nodes");
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
@@ -39,6 +43,18 @@ public final class UpOptions {
 
   @Option(names = "--processes", description = "A process for each node and for the balancer.")
   boolean processes;
+
+  @Option(
+      names = "--single",
+      description =
+          "One node with one group and little memory, for development and CI. Its data has no second copy.")
+  private boolean single;
+
+  @Option(
+      names = "--expose",
+      description =
+          "Serves HTTP and Redis on every address of this machine, for other containers. Needs --secure, or --insecure to let in everybody.")
+  private boolean expose;
 
   @Option(names = "--groups", paramLabel = "N", description = "How many groups. Default: 3.")
   private int groups = 3;
@@ -78,15 +94,42 @@ public final class UpOptions {
   /**
    * Overrides from {@code --set} and the environment.
    *
-   * @throws dev.flotilla.launcher.exit.CommandFailure when an argument is not KEY=VALUE
+   * @throws CommandFailure when an argument is not KEY=VALUE
    */
   Overrides overrides() {
-    return set.overrides();
+    return set.overrides(exposure());
+  }
+
+  /**
+   * The settings that {@code --expose} stands for. They hold for one run, so the next start is
+   * closed again. An address that the user has set stays as it is.
+   */
+  private List<String> exposure() {
+    List<String> settings = new ArrayList<>();
+    if (expose) {
+      settings.addAll(onEveryAddress("balancer.http", basePort));
+      LocalLayout.redisBeside(basePort)
+          .ifPresent(
+              redis -> settings.addAll(onEveryAddress(LocalRedis.KEY, redis.listen().port())));
+    }
+    return settings;
+  }
+
+  private List<String> onEveryAddress(String key, int port) {
+    Overrides given = set.overrides();
+    if (given.sets(key) || given.sets(key + ".listen")) {
+      return List.of();
+    }
+    String listen = key + ".listen=0.0.0.0:" + port;
+    return given.sets(key + ".advertise")
+        ? List.of(listen)
+        : List.of(listen, key + ".advertise=127.0.0.1:" + port);
   }
 
   /** The options that every child process gets. */
   List<String> childArguments() {
     List<String> arguments = new ArrayList<>(set.arguments());
+    exposure().forEach(setting -> arguments.addAll(List.of("--set", setting)));
     if (chaos) {
       arguments.add("--enable-chaos");
     }
@@ -94,13 +137,27 @@ public final class UpOptions {
   }
 
   /**
-   * @throws dev.flotilla.launcher.exit.CommandFailure when a number is out of range
+   * @throws CommandFailure when a number is out of range, or contradicts {@code --single}
    */
   LocalLayout layout() {
+    if (single) {
+      for (OptionSpec option : given()) {
+        if (SHAPE.contains(option.longestName())) {
+          throw CommandFailure.usage(
+              "--single is one node with one group, so it takes no " + option.longestName() + ".",
+              "Leave out one of the two.");
+        }
+      }
+      return new LocalLayout(basePort, 1, 1);
+    }
     Integer all = nodes;
     return all == null
         ? new LocalLayout(basePort, groups, nodesPerGroup)
         : new LocalLayout(basePort, groups, nodesPerGroup, all);
+  }
+
+  boolean isExposed() {
+    return expose;
   }
 
   boolean isPlain() {

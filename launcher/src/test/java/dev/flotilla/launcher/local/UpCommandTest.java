@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -13,9 +14,13 @@ import dev.flotilla.server.config.Overrides;
 import dev.flotilla.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 class UpCommandTest {
   @Test
@@ -37,6 +42,48 @@ class UpCommandTest {
     assertThat(data).doesNotExist();
     assertThat(directory.prepare(layout, Overrides.none()).clusterId())
         .isNotEqualTo(config.clusterId());
+  }
+
+  @Test
+  void singleTakesNoOtherShape(@TempDir Path folder) {
+    for (String shape : List.of("--groups", "--nodes-per-group", "--nodes")) {
+      CommandRun run = new CommandRun();
+      assertThat(run.run("up", "--single", shape, "3", "--data-dir=" + folder))
+          .isEqualTo(ExitCode.USAGE);
+      assertThat(run.err()).contains("takes no " + shape + ".");
+    }
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void exposeOpensOnlyTheBalancerAndKeepsAnAddressThatIsSet(@TempDir Path folder) {
+    ClusterConfig open = preview(folder, "--single", "--expose", "--base-port=18080");
+    assertThat(Preflight.allAddresses(open).values())
+        .filteredOn(address -> !address.isLoopback())
+        .map(String::valueOf)
+        .containsExactlyInAnyOrder("0.0.0.0:18080", "0.0.0.0:16379");
+    assertThat(open.balancer().advertise()).hasToString("127.0.0.1:18080");
+
+    assertThat(preview(folder, "--expose", "--set=balancer.redis=").balancer().redis()).isNull();
+    assertThat(preview(folder, "--expose", "--set=balancer.http=127.0.0.1:90").balancer().listen())
+        .hasToString("127.0.0.1:90");
+    assertThat(
+            preview(folder, "--expose", "--set=balancer.http.advertise=db:90")
+                .balancer()
+                .advertise())
+        .hasToString("db:90");
+  }
+
+  @Command
+  private static final class Up {
+    @Mixin UpOptions options = new UpOptions();
+  }
+
+  private static ClusterConfig preview(Path folder, String... arguments) {
+    CommandLine up = new CommandLine(new Up());
+    up.parseArgs(arguments);
+    UpOptions options = up.<Up>getCommand().options;
+    return new DataDirectory(folder).preview(options.layout(), false, options.overrides());
   }
 
   @Test
