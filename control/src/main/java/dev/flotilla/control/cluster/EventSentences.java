@@ -31,7 +31,7 @@ final class EventSentences {
   String of(String node, NodeEvent event) {
     return switch (event.getKind()) {
       case EVENT_KIND_ADMIN ->
-          event.getCaller().equals("planner") ? ofPlanner(event) : ofRequest(node, event);
+          event.getCaller().equals("planner") ? ofPlanner(node, event) : ofRequest(node, event);
       case EVENT_KIND_STARTED -> {
         Matcher started = STARTED.matcher(event.getText());
         yield started.matches()
@@ -42,14 +42,13 @@ final class EventSentences {
     };
   }
 
-  private static String ofPlanner(NodeEvent event) {
-    String verb =
-        switch (event.getResult()) {
-          case "started" -> "begins to ";
-          case "done" -> "has finished its step to ";
-          default -> "has given up its step to ";
-        };
-    return "the planner " + verb + event.getText();
+  private String ofPlanner(String node, NodeEvent event) {
+    return switch (event.getResult()) {
+      case "started" -> "the planner begins to " + event.getText();
+      case "done" -> "the planner has finished its step to " + event.getText();
+      case "given-up" -> "the planner has given up its step to " + event.getText();
+      default -> "the " + ofRequest(node, event); // a request by which it carries out a step
+    };
   }
 
   private String ofRequest(String node, NodeEvent event) {

@@ -26,6 +26,7 @@ final class EventSentencesTest {
           /10.0.0.1:1 | take the lease for backups to /b | it is taken | CONFIGURATION | 10.0.0.1 asked n1 to take the lease for backups to /b (it is taken)
           /10.0.0.1:1 | transfer group 1 to node 2 | group 1: done, led by node 2 | CONFIGURATION | 10.0.0.1 asked n1 to transfer g1 to n2 (g1: done, led by n2)
           ann | copy its replica of group 7 | done | CONFIGURATION | ann asked n1 to copy its replica of group 7
+          planner | transfer group 1 to node 2 | group 1: done | CONFIGURATION | the planner asked n1 to transfer g1 to n2 (g1: done)
           planner | move the replica of g1 from n2 | given-up | CONFIGURATION | the planner has given up its step to move the replica of g1 from n2
           """)
   void aRequestIsToldWithNamesAndWithoutPorts(

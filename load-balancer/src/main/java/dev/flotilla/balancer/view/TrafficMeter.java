@@ -62,6 +62,9 @@ public final class TrafficMeter implements Supplier<Traffic> {
     }
     double failed = 0;
     for (Counter failures : registry.find("flotilla_balancer_failures").counters()) {
+      if (tag(failures, "code").equals("wrong_type")) {
+        continue; // an answer like any other, which the key browser gets for each collection
+      }
       double rate = growth(failures) / seconds;
       // Only the balancer itself calls meta, and at a start it does so before there is a leader.
       failed += tag(failures, "group").equals(GroupView.META) ? 0 : rate;
