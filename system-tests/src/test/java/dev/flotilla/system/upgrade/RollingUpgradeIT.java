@@ -4,10 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.Release;
+import dev.flotilla.testing.FreePorts;
+import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
@@ -25,7 +30,7 @@ final class RollingUpgradeIT {
   /**
    * Every operation runs while both releases serve one group together, and again after finalizing.
    * Access control is on, because a user is a part of the number of a request. Transactions are
-   * refused until the end.
+   * refused until the end. Then the cluster serves Redis's clients.
    */
   @Test
   void fromRelease03ForwardBackForwardAndFinalize() throws Exception {
@@ -82,8 +87,37 @@ final class RollingUpgradeIT {
       }
       retries.beginAndRepeatAll("finalized");
     }
+    assertServesRedisClients(token);
     cluster.stopLoad();
     assertEndsWholeAndRefuses(old);
+  }
+
+  /** The balancer gets its Redis port, and the user of the earlier release logs in there. */
+  private void assertServesRedisClients(String token) throws IOException {
+    int port = FreePorts.base();
+    cluster.balancer().stop();
+    cluster.balancer().start(Map.of("FLOTILLA_BALANCER_REDIS", "127.0.0.1:" + port));
+    Awaitility.await("the Redis port serves")
+        .atMost(UpgradedCluster.PATIENCE)
+        .ignoreExceptionsInstanceOf(ConnectException.class)
+        .untilAsserted(() -> {
+          try (RespSocket redis = new RespSocket(new Socket(), port)) {
+            assertThat(redis.call("AUTH ann " + token)).isEqualTo("+OK");
+            assertThat(redis.call("EXISTS order")).isEqualTo(":0");
+          }
+        });
+    try (RespSocket redis = new RespSocket(new Socket(), port)) {
+      assertThat(redis.call("GET order")).startsWith("-NOAUTH");
+      assertThat(redis.call("AUTH ann " + token)).isEqualTo("+OK");
+      assertThat(redis.call("MULTI")).isEqualTo("+OK");
+      for (String command : List.of("HSET order item lamp", "LPUSH jobs order", "INCR orders")) {
+        assertThat(redis.call(command)).isEqualTo("+QUEUED");
+      }
+      assertThat(redis.call("EXEC")).isEqualTo("*3 :1 :1 :1");
+      assertThat(redis.call("BRPOP jobs 60")).isEqualTo("*2 $4 jobs $5 order");
+      assertThat(redis.call("HGET order item")).isEqualTo("$4 lamp");
+    }
+    cluster.assertLoadGoesOn();
   }
 
   /** Turns access control on, and returns the token of a user who may use all keys. */
