@@ -11,6 +11,8 @@ import dev.flotilla.simulation.Scenarios.Profile;
 import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.faults.StepTarget;
+import dev.flotilla.simulation.faults.StepTarget.Side;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Topology;
@@ -52,6 +54,33 @@ class BackupSimulationTest {
       }
     }
     assertThat(marks.hits()).containsKeys(Mark.BACKUP_DAMAGED, Mark.AGENT_READ_A_WRONG_CLOCK);
+  }
+
+  @Tag("slow")
+  @Test
+  void everyCutRestoresWhileANewGroupGetsSlotsAndLosesItsLeader() {
+    int importing = new StepTarget(Step.IMPORT, true, Side.TARGET).amount();
+    List<Fault> faults =
+        new ArrayList<>(
+            List.of(
+                fault(Kind.ADD_GROUP, 2_000, 0, 0, 0),
+                fault(Kind.KILL_AT_STEP, 2_000, 300, 0, importing)));
+    for (Step step : List.of(Step.IMPORT, Step.DECIDE, Step.ACTIVATE, Step.RELEASE, Step.TRIM)) {
+      faults.add(fault(Kind.CUT_AT_STEP, 2_000, 0, 0, step.ordinal()));
+    }
+    Topology cluster = withKeyspace(cluster(3, 3, 0, "123", "123"), "123");
+    Marks marks = new Marks();
+    for (long seed = 1; seed <= 3; seed++) {
+      RunResult result = Simulation.run(BackupScenarios.of(seed, cluster, faults, 5_000));
+      assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.BACKUP)).isTrue();
+      marks.addAll(result.marks());
+    }
+    assertThat(marks.hits())
+        .containsKeys(
+            Mark.ADDED_GROUP_RESTORED_FROM_ITS_LOG,
+            Mark.TARGET_LEADER_HIT_AT_STEP,
+            Mark.CUT_WITH_FROZEN_SLOTS,
+            Mark.MOVE_COMMITTED);
   }
 
   /** Only the nodes of {@code meta} and the keyspace are ahead, so slots can move meanwhile. */

@@ -185,8 +185,9 @@ public final class Detour {
           && !log.isEmpty()
           && log.getLast().name().last() >= last) {
         return Optional.of(
-            new RestorePoint(
-                found.name(), backup, point.cut(), point.consistent(), log, point.notices()));
+                new RestorePoint(
+                    found.name(), backup, point.cut(), point.consistent(), log, point.notices()))
+            .filter(RestorePoint::hasAllGroups);
       }
     }
     return Optional.empty();

@@ -13,10 +13,15 @@ import dev.flotilla.proto.archive.v1.LogSegment;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Finds the backup and the segments of the point that an operator asks for. */
@@ -194,13 +199,32 @@ final class PointChoice {
     Stream.concat(Stream.of(backup.getCut()), last.getCutsList().stream())
         .filter(cut -> CutTime.of(cut) < cut.getMillis())
         .forEach(cut -> end.setClockMillis(label - cut.getMillis() + CutTime.of(cut)));
-    for (CutPosition atBackup : backup.getCut().getPositionsList()) {
-      // A log that is catching up may not have reached the backup's cut.
-      last.getEndsList().stream()
-          .filter(at -> at.getGroup() == atBackup.getGroup())
-          .forEach(at -> end.addPositions(at.getIndex() > atBackup.getIndex() ? at : atBackup));
-    }
+    end.addAllPositions(ends(backup, last, label > backup.getCut().getMillis()));
     return new RestorePoint(generation.name(), backup, end.build(), false, log);
+  }
+
+  /**
+   * A log that is catching up may not have reached the backup's cut. It may then lack a group that
+   * was added before that cut, and still have one that was removed before it.
+   */
+  private static Collection<CutPosition> ends(
+      BackupManifest backup, LogSegment last, boolean hasLaterCut) {
+    Map<Integer, CutPosition> atBackup = new HashMap<>();
+    backup.getCut().getPositionsList().forEach(at -> atBackup.put(at.getGroup(), at));
+    SortedMap<Integer, CutPosition> ends = new TreeMap<>(hasLaterCut ? Map.of() : atBackup);
+    for (CutPosition at : last.getEndsList()) {
+      CutPosition first = atBackup.get(at.getGroup());
+      if (first != null) {
+        CutPosition.Builder later = (at.getIndex() > first.getIndex() ? at : first).toBuilder();
+        // An earlier backup, which lacks the group, may have to stand in for this one.
+        ends.put(at.getGroup(), (at.hasAdded() ? later.setAdded(at.getAdded()) : later).build());
+      } else if (at.hasAdded()
+          && at.getAdded().getSequence() >= backup.getNextSequence()
+          && at.getIndex() > 0) {
+        ends.put(at.getGroup(), at);
+      }
+    }
+    return ends.values();
   }
 
   /** The newest of the backups that reach the newest cut. */

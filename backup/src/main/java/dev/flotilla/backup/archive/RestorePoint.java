@@ -6,7 +6,10 @@ import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.archive.v1.GroupBackup;
 import dev.flotilla.proto.archive.v1.ObjectReference;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -46,9 +49,32 @@ public record RestorePoint(
         Stream.concat(notices.stream(), more.stream()).toList());
   }
 
-  /** The groups that exist at this point, {@code meta} included, with their checkpoints. */
+  /**
+   * The groups that exist at this point, {@code meta} included, with their checkpoints. That of a
+   * group which was added after the backup is the empty state before its first entry.
+   */
   public List<GroupBackup> groups() {
-    return backup.getGroupsList().stream().filter(g -> position(g.getGroup()).isPresent()).toList();
+    Map<Integer, GroupBackup> backedUp = new HashMap<>();
+    backup.getGroupsList().forEach(group -> backedUp.put(group.getGroup(), group));
+    List<GroupBackup> groups = new ArrayList<>();
+    for (CutPosition at : cut.getPositionsList()) {
+      if (backedUp.containsKey(at.getGroup())) {
+        groups.add(backedUp.get(at.getGroup()));
+      } else if (at.hasAdded()) {
+        groups.add(
+            GroupBackup.newBuilder()
+                .setGroup(at.getGroup())
+                .setName(at.getAdded().getName())
+                .setKind(at.getAdded().getKind())
+                .build());
+      }
+    }
+    return groups;
+  }
+
+  /** Whether every group of the cut has a state to begin with. */
+  boolean hasAllGroups() {
+    return groups().size() == cut.getPositionsCount();
   }
 
   /** The last entry of a group at this point; empty when the group does not exist then. */

@@ -125,7 +125,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
     return Detour.of(archive, generation).read(end, reader);
   }
 
-  /** An earlier backup of a chain has all groups of a later one. */
+  /** Every way to a point has all its groups. */
   private static GroupBackup groupIn(RestorePoint way, GroupBackup group) {
     return way.groups().stream()
         .filter(it -> it.getGroup() == group.getGroup())
@@ -133,7 +133,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
         .orElseThrow();
   }
 
-  /** Empty if the group is younger than the newest backup. */
+  /** Empty if the group is younger than the end of the archive. */
   Optional<LogSource> of(int group) {
     return end.groups().stream()
         .filter(backup -> backup.getGroup() == group)

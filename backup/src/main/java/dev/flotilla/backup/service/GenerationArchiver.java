@@ -13,6 +13,7 @@ import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.BackupManifest;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.raft.env.Clock;
@@ -157,7 +158,7 @@ final class GenerationArchiver {
         Cut taken = cut();
         collector.noteGroups(taken);
         cut = session.archived(taken);
-        refreshLevel();
+        refreshLevel(taken);
       } catch (SourceException e) {
         noCut = e;
       }
@@ -172,9 +173,13 @@ final class GenerationArchiver {
     return left.isPositive() ? left : Duration.ZERO;
   }
 
-  /** It asks every node and waits for those that are down, so not in every round. */
-  private void refreshLevel() throws SourceException {
-    if (clock.nanoTime() - levelNanos >= LEVEL_EVERY.toNanos()) {
+  /**
+   * It asks every node and waits for those that are down, so not in every round. But an outdated
+   * level must not make a gap of a new group.
+   */
+  private void refreshLevel(Cut cut) throws SourceException {
+    if (clock.nanoTime() - levelNanos >= LEVEL_EVERY.toNanos()
+        || (session.level() < Levels.V0_4 && collector.lacksGroupOf(cut))) {
       levelNanos = clock.nanoTime();
       var _ = session.refreshLevel();
     }
@@ -313,14 +318,16 @@ final class GenerationArchiver {
     }
 
     /**
-     * With a group that the chain lacks, the backup stands alone and the next chain gets another.
+     * Below level 5, a group that the chain lacks will end it. The backup then stands alone, and
+     * the next chain gets another.
      */
     @Override
     public void attach(BackupManifest.Builder manifest) {
       ChainEnd end = from;
       if (end != null
-          && manifest.getGroupsList().stream()
-              .allMatch(it -> end.positions().containsKey(it.getGroup()))) {
+          && (manifest.getLevel() >= Levels.V0_4
+              || manifest.getGroupsList().stream()
+                  .allMatch(it -> end.positions().containsKey(it.getGroup())))) {
         manifest.setChain(end.chain()).setNextSequence(end.nextSequence());
         if (!state.hasBackup(end.chain())) {
           manifest.setGapReason(end.reason());

@@ -6,6 +6,7 @@ import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.write.BackupJob;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.control.source.SourceException;
+import dev.flotilla.proto.archive.v1.AddedGroup;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.archive.v1.GroupEntries;
@@ -26,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -54,7 +54,9 @@ final class LogCollector {
   private SortedMap<Integer, CutPosition> positions = new TreeMap<>();
   private long segmentBytes;
   private int level;
-  private Set<Integer> kvGroups = Set.of();
+
+  /** As the newest cut has them. */
+  private Map<Integer, CutGroup> groups = Map.of();
 
   /** Why a group was not read in this round. */
   private @Nullable SourceException unread;
@@ -87,13 +89,17 @@ final class LogCollector {
     return newestChain;
   }
 
-  /** Learns the kinds of the groups. */
+  /** Learns the names and kinds of the groups. */
   void noteGroups(Cut cut) {
-    kvGroups =
-        cut.getGroupsList().stream()
-            .filter(group -> group.getKind() == GroupKind.GROUP_KIND_KV)
-            .map(CutGroup::getGroup)
-            .collect(Collectors.toSet());
+    groups = cut.getGroupsList().stream().collect(Collectors.toMap(CutGroup::getGroup, it -> it));
+  }
+
+  /** Whether the cut has a group that the chain lacks. */
+  boolean lacksGroupOf(Cut cut) {
+    ChainEnd known = end;
+    return known != null
+        && !cut.getGroupsList().stream()
+            .allMatch(it -> known.positions().containsKey(it.getGroup()));
   }
 
   void endChain(String reason) {
@@ -120,6 +126,10 @@ final class LogCollector {
       begin(from.positions());
       if (cut != null) {
         requireSameHistory(cut);
+        // Release 0.3 restores only the groups of a backup, so it needs a new chain with a new one.
+        if (level >= Levels.V0_4) {
+          followAddedGroups(cut, from.nextSequence());
+        }
       }
     }
     if (end != null) {
@@ -131,7 +141,7 @@ final class LogCollector {
         // A group that a cut lacks was removed, and the others have its slots by now.
         positions.keySet().retainAll(wanted.keySet());
         if (cut.getMillis() > Objects.requireNonNull(end).lastCutMillis()) {
-          segment.addCuts(cut);
+          segment.addCuts(withAddedGroups(cut));
         }
       }
       flush();
@@ -156,6 +166,37 @@ final class LogCollector {
     positions = new TreeMap<>(from);
     segment = LogSegment.newBuilder();
     segmentBytes = 0;
+  }
+
+  /** A new group is empty, and the nodes keep all entries of a group that no report names. */
+  private void followAddedGroups(ArchivedCut cut, long sequence) {
+    for (CutPosition at : cut.getPositionsList()) {
+      CutGroup group = Objects.requireNonNull(groups.get(at.getGroup()));
+      positions.computeIfAbsent(
+          group.getGroup(),
+          id ->
+              CutPosition.newBuilder()
+                  .setGroup(id)
+                  .setAdded(
+                      AddedGroup.newBuilder()
+                          .setName(group.getName())
+                          .setKind(group.getKind())
+                          .setSequence(sequence))
+                  .build());
+    }
+  }
+
+  private ArchivedCut withAddedGroups(ArchivedCut cut) {
+    ArchivedCut.Builder marked = cut.toBuilder();
+    marked.getPositionsBuilderList().forEach(this::markIfAdded);
+    return marked.build();
+  }
+
+  private void markIfAdded(CutPosition.Builder at) {
+    CutPosition known = position(at.getGroup());
+    if (known.hasAdded()) {
+      at.setAdded(known.getAdded());
+    }
   }
 
   private void beginChain(ArchivedCut cut) throws IOException {
@@ -295,9 +336,11 @@ final class LogCollector {
       entries.setStateHash(page.getStateHash());
       position.setStateHash(page.getStateHash());
     }
+    markIfAdded(position);
     positions.put(group, position.build());
     segmentBytes += page.getSerializedSize();
-    if (level < Levels.NEWEST && kvGroups.contains(group)) {
+    GroupKind kind = groups.getOrDefault(group, CutGroup.getDefaultInstance()).getKind();
+    if (level < Levels.NEWEST && kind == GroupKind.GROUP_KIND_KV) {
       page.getEntriesList().forEach(this::raiseLevel);
     }
   }

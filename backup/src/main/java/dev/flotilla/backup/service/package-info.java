@@ -12,6 +12,9 @@
  * full it pauses, and the nodes keep the log as far as their limit allows. If they compact it, the
  * chain ends with a gap. The next cut begins a new chain, which needs a new backup.
  *
+ * <p>From level 5 on, a group that is added joins the chain with its first entry, and needs no new
+ * backup.
+ *
  * <p>If the cluster's log is not the archived one, its nodes' folders were put back from a copy.
  * The service then begins a new generation, so that the two histories share no folder.
  */

@@ -176,7 +176,7 @@ public final class ArchiveVerifier {
     try {
       archive.readLog(point, point.groups(), progress, _ -> {});
       // A group that was removed since is still needed for the backup's own cut.
-      if (point.groups().size() < point.backup().getGroupsCount()) {
+      if (!point.groups().containsAll(point.backup().getGroupsList())) {
         RestorePoint own = archive.endOf(generation, point.backup(), List.of());
         archive.readLog(own, own.groups(), ProgressMeter.silent(), _ -> {});
       }

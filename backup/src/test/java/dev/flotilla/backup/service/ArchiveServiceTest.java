@@ -120,7 +120,7 @@ final class ArchiveServiceTest {
   }
 
   @Test
-  void aNewGroupBringsANewBackupAndARemovedOneDoesNot() throws IOException {
+  void belowLevel5ANewGroupBringsANewBackupAndARemovedOneDoesNot() throws IOException {
     rig.start();
     rig.rounds(2);
     rig.cluster.addGroup(4);

@@ -53,6 +53,7 @@ final class ArchiveSimulation {
   private int clusterJumps;
   private int commandJumps;
   private int restoresAndCopies;
+  private int lastGroup = 3;
 
   ArchiveSimulation(long seed, Set<Situation> reached) {
     this.reached = reached;
@@ -124,6 +125,11 @@ final class ArchiveSimulation {
       }
       case SECOND_WRITER -> secondWriter();
       case CLONE_WRITES -> cloneWrites();
+      case ADD_GROUP -> {
+        rig.cluster.addGroup(++lastGroup);
+        serve();
+      }
+      case REMOVE_GROUP -> rig.cluster.removeGroup(random.nextInt(2, lastGroup + 1));
       case COMPARE -> restores.compare(rig);
     }
   }

@@ -20,6 +20,8 @@ enum Event {
   KILL(2),
   SECOND_WRITER(2),
   CLONE_WRITES(1),
+  ADD_GROUP(2),
+  REMOVE_GROUP(1),
   COMPARE(3);
 
   final int weight;

@@ -106,6 +106,10 @@ final class RestoreRules {
       assertThat(states.get(range.toMillis()))
           .as("verify promises %s", goal)
           .contains(rig.restoreAroundDamage(goal, generation.name()));
+      if (rig.archive.choose(goal, List.of(intact)).groups().stream()
+          .anyMatch(group -> group.getIndex() == 0)) {
+        reached.add(Situation.ADDED_GROUP_RESTORED_FROM_LOG);
+      }
     }
   }
 

@@ -20,6 +20,7 @@ import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
+import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Put;
@@ -99,7 +100,7 @@ final class RestoreCheck {
   void check(List<TakenCut> cuts) throws IOException {
     List<Generation> generations = archive.generations();
     List<ArchivedCut> archived = new ArrayList<>(archive.cuts(generations.getFirst()));
-    archived.replaceAll(cut -> cut.toBuilder().clearClockMillis().build());
+    archived.replaceAll(RestoreCheck::asTaken);
     for (TakenCut taken : cuts) {
       Workspace workspace = Workspace.inMemory(new SimulatedDisk());
       long label = taken.cut().getLabelMillis();
@@ -125,8 +126,20 @@ final class RestoreCheck {
     world.marks().hit(Mark.END_RESTORED);
   }
 
+  /** Without what the agent adds to a cut. */
+  private static ArchivedCut asTaken(ArchivedCut archived) {
+    ArchivedCut.Builder cut = archived.toBuilder().clearClockMillis();
+    cut.getPositionsBuilderList().forEach(CutPosition.Builder::clearAdded);
+    return cut.build();
+  }
+
   private BitSet restore(RestorePoint point, @Nullable TakenCut cut, Workspace workspace)
       throws IOException {
+    world
+        .marks()
+        .hitIf(
+            point.groups().stream().anyMatch(group -> group.getIndex() == 0),
+            Mark.ADDED_GROUP_RESTORED_FROM_ITS_LOG);
     try (ReplayedGroups groups =
         ReplayedGroups.of(archive, point, workspace, ProgressMeter.silent())) {
       return rebuild(groups.all(), point.cut().getMillis(), cut, workspace);

@@ -86,6 +86,8 @@ final class TransactionRestoreIT {
 
     Generation generation = archive.generations().getFirst();
     assertThat(generation.allProblems()).isEmpty();
+    assertThat(generation.ranges()).as("the added group leaves no gap").hasSize(1);
+    assertThat(generation.backups()).as("and needs no backup").hasSize(1);
     List<ArchivedCut> cuts = archive.cuts(generation);
     assertThat(cuts).hasSizeGreaterThanOrEqualTo(CUTS);
     List<Restored> all = new ArrayList<>();
