@@ -1,10 +1,12 @@
 package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.List;
@@ -18,11 +20,15 @@ import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lists one page of keys from the ordered key index. The page limits bound the work, so a listing
  * cannot delay applies for long.
+ *
+ * <p>Records lie by slot, so each costs a read of its own. A list of names needs only the indexes.
  */
 final class KeyListing {
   private static final int MAX_KEYS = 1_000;
@@ -36,6 +42,7 @@ final class KeyListing {
 
   private final KvEngine engine;
   private final KvState state;
+  private final ExpiryIndex expiry;
   private final long nowMillis;
   private final Query query;
   private final List list;
@@ -45,15 +52,19 @@ final class KeyListing {
   /** User keys in the range. If {@code truncated}, the last one starts the next page. */
   private final java.util.List<ByteString> names = new ArrayList<>();
 
+  /** The keys of all records whose expiry is due; null if the page reads each of its records. */
+  private @Nullable Set<ByteString> due;
+
   private long nameBytes;
   private boolean truncated;
   private long pageBytes;
   private long readBytes;
   private ValueType typeMet = ValueType.VALUE_TYPE_STRING;
 
-  KeyListing(KvEngine engine, KvState state, Query query, long nowMillis) {
+  KeyListing(KvEngine engine, KvState state, ExpiryIndex expiry, Query query, long nowMillis) {
     this.engine = engine;
     this.state = state;
+    this.expiry = expiry;
     this.nowMillis = nowMillis;
     this.query = query;
     this.list = query.getList();
@@ -77,11 +88,12 @@ final class KeyListing {
         (key, _) -> collect(key));
     int count = truncated ? names.size() - 1 : names.size();
     KeyLock lock = firstLock(truncated ? names.getLast() : end);
+    due = list.getNamesOnly() && query.getKnowsTypes() ? dueRecords(count) : null;
     for (int i = 0; i < count; i++) {
       if (lock != null && RangeOrder.BYTES.compare(names.get(i), lock.key()) >= 0) {
         break;
       }
-      if (i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
+      if (due == null && i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
         engine.willRead(() -> likelyReads(count));
       }
       if (!add(names.get(i))) {
@@ -130,6 +142,24 @@ final class KeyListing {
     return null;
   }
 
+  /** Null if there are so many that reading the page's records costs less. */
+  private @Nullable Set<ByteString> dueRecords(int pageKeys) {
+    java.util.List<ExpiryIndex.Due> entries = expiry.due(nowMillis, pageKeys);
+    return entries.size() == pageKeys
+        ? null
+        : entries.stream()
+            .map(entry -> UnsafeByteOperations.unsafeWrap(entry.recordKey()))
+            .collect(Collectors.toSet());
+  }
+
+  /** A lock or a move takes an expired key out of the expiry index, and leaves its record. */
+  private boolean isKnownToBeLive(int slot, ByteString name, byte[] recordKey) {
+    return due != null
+        && !due.contains(UnsafeByteOperations.unsafeWrap(recordKey))
+        && !state.deferred().has(slot)
+        && state.locks().on(slot, name) == null;
+  }
+
   private java.util.List<byte[]> likelyReads(int count) {
     long fitting = (long) SAMPLE_KEYS * list.getMaxBytes() / Math.max(1, pageBytes);
     return names.subList(SAMPLE_KEYS, Math.clamp(fitting, SAMPLE_KEYS, count)).stream()
@@ -156,7 +186,12 @@ final class KeyListing {
     if (!state.serves(slot)) {
       return true;
     }
-    byte[] stored = engine.get(KeyCodec.data(slot, name));
+    byte[] recordKey = KeyCodec.data(slot, name);
+    if (isKnownToBeLive(slot, name, recordKey)) {
+      result.addKeys(KeyInfo.newBuilder().setKey(name)); // collect has limited the names' bytes
+      return true;
+    }
+    byte[] stored = engine.get(recordKey);
     if (stored == null) {
       throw new IllegalStateException("the index names a key that is not there");
     }

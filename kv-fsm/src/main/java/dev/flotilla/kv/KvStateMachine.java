@@ -72,7 +72,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             new MoveExecutor(state(), records.sessions(), records),
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
-    queries = new QueryExecutor(engine, state(), new TxnQueries(keyValues, records));
+    queries = new QueryExecutor(engine, state(), expiry(), new TxnQueries(keyValues, records));
     stats = state().stats();
   }
 

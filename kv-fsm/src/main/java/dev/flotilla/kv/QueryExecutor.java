@@ -7,6 +7,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
@@ -28,12 +29,14 @@ final class QueryExecutor {
 
   private final KvEngine engine;
   private final KvState state;
+  private final ExpiryIndex expiry;
   private final TxnQueries transactions;
 
-  QueryExecutor(KvEngine engine, KvState state, TxnQueries transactions) {
+  QueryExecutor(KvEngine engine, KvState state, ExpiryIndex expiry, TxnQueries transactions) {
     this.transactions = transactions;
     this.engine = engine;
     this.state = state;
+    this.expiry = expiry;
   }
 
   /**
@@ -76,7 +79,7 @@ final class QueryExecutor {
     state.countRequest();
     return state.transfers().any() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, UPDATE_CLIENT)
-        : new KeyListing(engine, state, query, nowMillis).run();
+        : new KeyListing(engine, state, expiry, query, nowMillis).run();
   }
 
   private MessageLite history(

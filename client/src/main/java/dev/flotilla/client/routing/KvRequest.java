@@ -304,8 +304,10 @@ public sealed interface KvRequest {
    *
    * @param maxBytes of keys and values together; the first key is always listed
    * @param maxValueBytes larger values are left out; 0 = no values
+   * @param namesOnly all but the name of a listed key may be missing, which spares its read
    */
-  record Scan(int group, KeyInterval range, int limit, int maxBytes, int maxValueBytes)
+  record Scan(
+      int group, KeyInterval range, int limit, int maxBytes, int maxValueBytes, boolean namesOnly)
       implements KvRequest {
     /** For {@link MergingScan}. */
     public static final int ALL_GROUPS = 0;
@@ -315,7 +317,18 @@ public sealed interface KvRequest {
 
     /** A page of the keys of all groups. */
     public Scan(KeyInterval range, int limit, boolean withValues) {
-      this(ALL_GROUPS, range, limit, MergingScan.MAX_PAGE_BYTES, withValues ? MAX_VALUE_BYTES : 0);
+      this(
+          ALL_GROUPS,
+          range,
+          limit,
+          MergingScan.MAX_PAGE_BYTES,
+          withValues ? MAX_VALUE_BYTES : 0,
+          false);
+    }
+
+    /** A page of the names of the keys of all groups. */
+    public static Scan names(KeyInterval range, int limit) {
+      return new Scan(ALL_GROUPS, range, limit, MergingScan.MAX_PAGE_BYTES, 0, true);
     }
 
     @Override

@@ -31,9 +31,6 @@ public final class MergingScan implements PagedScan {
   /** Approximate size limit of the keys and values in a page. */
   public static final int MAX_PAGE_BYTES = 1 << 20;
 
-  /**
-   * Extra keys requested per group. Keys are spread unevenly, so this avoids most second rounds.
-   */
   private static final int SPARE_KEYS = 8;
 
   private final KvService service;
@@ -59,8 +56,16 @@ public final class MergingScan implements PagedScan {
       return CompletableFuture.completedFuture(new KvAnswer.Keys(0, 0, List.of(), null));
     }
     int groups = groupsOf(scan.range(), service.slots()).size();
-    int keysEach = Math.min(scan.limit(), 2 * scan.limit() / groups + SPARE_KEYS);
+    int keysEach = withSpare(scan.limit() / groups, scan.limit());
     return new Page(scan, options, groups).round(scan.range(), keysEach, MAX_ROUNDS);
+  }
+
+  /**
+   * Keys are spread unevenly, so three standard deviations more avoid most second rounds. What the
+   * page has no room for is read again for the next one.
+   */
+  private static int withSpare(int expected, int limit) {
+    return Math.min(limit, expected + 3 * (int) Math.sqrt(expected) + SPARE_KEYS);
   }
 
   /** The groups that may hold keys of the range: only one if all keys share a hash tag. */
@@ -109,6 +114,7 @@ public final class MergingScan implements PagedScan {
             if (result.failure() != null) {
               return CompletableFuture.completedFuture(cutShort(result.failure(), range));
             }
+            int before = keys.size();
             ByteString next =
                 merge(result.answers().values().stream().map(KvAnswer.Keys.class::cast).toList());
             boolean full = keys.size() == scan.limit() || bytes >= scan.maxBytes() / 2;
@@ -116,8 +122,17 @@ public final class MergingScan implements PagedScan {
                 ? CompletableFuture.completedFuture(
                     new KvAnswer.Keys(0, 0, keys, next == null ? null : shortened(next)))
                 : round(
-                    range.startingAt(next), Math.min(scan.limit(), 4 * keysEach), roundsLeft - 1);
+                    range.startingAt(next),
+                    keysEachAfter(keysEach, keys.size() - before),
+                    roundsLeft - 1);
           });
+    }
+
+    /** Goes by what the last round has brought, because one group may have most of the keys. */
+    private int keysEachAfter(int asked, int found) {
+      int missing = scan.limit() - keys.size();
+      int expected = found == 0 ? 4 * asked : Math.min(4 * asked, asked * missing / found);
+      return withSpare(expected, scan.limit());
     }
 
     /** The keys before a lock that has not ended in time make a page. The next begins there. */
@@ -155,7 +170,9 @@ public final class MergingScan implements PagedScan {
                   group, 0, FailureCode.SLOT_MOVING, "slots of the range are moving"));
         }
         return service.execute(
-            new KvRequest.Scan(group, range, keysEach, bytesEach, scan.maxValueBytes()), left);
+            new KvRequest.Scan(
+                group, range, keysEach, bytesEach, scan.maxValueBytes(), scan.namesOnly()),
+            left);
       }
 
       @Override

@@ -69,7 +69,7 @@ public record RangeDelete(KvService service, PagedScan lists) {
     }
     CallOptions options = new CallOptions(timeoutNanos, null);
     return lists
-        .page(new KvRequest.Scan(range, limit, false), options)
+        .page(KvRequest.Scan.names(range, limit), options)
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Failed failed) {
             return CompletableFuture.completedFuture(before.failed(failed));

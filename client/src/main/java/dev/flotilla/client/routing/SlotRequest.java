@@ -76,6 +76,7 @@ record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                       .setLimit(scan.limit())
                       .setMaxBytes(scan.maxBytes())
                       .setMaxValueBytes(scan.maxValueBytes())
+                      .setNamesOnly(scan.namesOnly())
                       .setFollowsMoves(true))
               .setKnowsTypes(true)
               .build()

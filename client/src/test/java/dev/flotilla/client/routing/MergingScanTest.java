@@ -70,6 +70,7 @@ final class MergingScanTest {
     private final SlotTable slots = Tables.of(1, 1, 2, 3);
     final TreeSet<ByteString> keys = new TreeSet<>(RangeOrder.BYTES);
     int scans;
+    int keysRead;
 
     @Override
     public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
@@ -82,6 +83,7 @@ final class MergingScanTest {
             return CompletableFuture.completedFuture(
                 new KvAnswer.Keys(scan.group(), 1, found, key));
           }
+          keysRead++;
           found.add(new KvAnswer.Key(key, 1, 1, 0, null));
         }
       }
@@ -162,6 +164,23 @@ final class MergingScanTest {
                 .join();
     assertThat(page.keys()).hasSize(1_000);
     assertThat(groups.scans).isEqualTo(3);
+    assertThat(groups.keysRead).isLessThan(1_250);
+  }
+
+  @Test
+  void aPageOfOneGroupsKeysCostsTwoRounds() {
+    Groups groups = new Groups();
+    for (int i = 0; i < 3_000; i++) {
+      groups.keys.add(ByteString.copyFromUtf8("{tag}" + i));
+    }
+    KvAnswer.Keys page =
+        (KvAnswer.Keys)
+            new MergingScan(groups, () -> 0, new ManualTime())
+                .page(scan(1_000), CallOptions.DEFAULT)
+                .join();
+    assertThat(page.keys()).hasSize(1_000);
+    assertThat(groups.scans).isEqualTo(6);
+    assertThat(groups.keysRead).isLessThan(1_250);
   }
 
   @Test

@@ -52,6 +52,11 @@ public final class DeferredExpiry {
     slots.set(KeyCodec.slotOf(due.recordKey()));
   }
 
+  /** Whether the slot may have an expired record that the expiry index does not name. */
+  public boolean has(int slot) {
+    return slots.get(slot);
+  }
+
   /** Whether {@link #resume} has work. */
   public boolean canResume() {
     return nextFreeSlot() >= 0;

@@ -2,6 +2,8 @@ package dev.flotilla.launcher.data;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.KeyPage;
+import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.StoredKey;
 import dev.flotilla.client.routing.KvAnswer;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -65,7 +68,7 @@ public final class ExportCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException, ExecutionException {
     try (FlotillaClient client = options.connect();
         ExchangeConnection exchange = options.exchange()) {
       terminal.whenInterrupted("The export is incomplete.");
@@ -73,12 +76,20 @@ public final class ExportCommand implements Callable<Integer> {
           new ExportMarks.Writer(new BufferedOutputStream(terminal.out(), 64 << 10));
       CollectionExport collections = new CollectionExport(exchange::send, out, terminal::problem);
       Queue<Listed> ahead = new ArrayDeque<>();
-      Iterable<StoredKey> keys = client.scan(Request.scan(prefix).withValues())::iterator;
-      for (StoredKey key : keys) {
-        boolean isString = key.type().equals("string");
-        ahead.add(new Listed(key, isString ? null : collections.begin(nameOf(key))));
-        if (ahead.size() == READ_AHEAD) {
-          write(ahead.remove(), client, collections);
+      Request.Scan scan = Request.scan(prefix).withValues();
+      for (CompletableFuture<Outcome<KeyPage>> next = client.submit(scan); next != null; ) {
+        if (Thread.interrupted()) { // the shell's Ctrl-C, which a page that has come would hide
+          throw new InterruptedException();
+        }
+        KeyPage page = next.get().orElseThrow();
+        // The nodes read the next page while this one is written.
+        next = page.cursor().map(cursor -> client.submit(scan.after(cursor))).orElse(null);
+        for (StoredKey key : page.keys()) {
+          boolean isString = key.type().equals("string");
+          ahead.add(new Listed(key, isString ? null : collections.begin(nameOf(key))));
+          if (ahead.size() == READ_AHEAD) {
+            write(ahead.remove(), client, collections);
+          }
         }
       }
       for (Listed rest : ahead) {

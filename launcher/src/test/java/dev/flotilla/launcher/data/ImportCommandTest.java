@@ -1,23 +1,31 @@
 package dev.flotilla.launcher.data;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Keyspace;
 import dev.flotilla.client.KeyspaceEntry;
+import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.StoredKey;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.commands.CommandTree;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.system.cluster.SmallCluster;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -111,6 +119,32 @@ class ImportCommandTest {
     targetClient.put("sheet/text", "newer");
     assertThat(imported(file, "--if-absent")).startsWith("0 keys written, 3 kept as they were");
     assertThat(targetClient.get("sheet/text").orElseThrow().text()).isEqualTo("newer");
+  }
+
+  @Test
+  void anExportHasAllPagesInOrderAndEndsWhenTheShellInterruptsIt() {
+    List<String> keys = IntStream.range(1_000, 4_500).mapToObj(i -> "pages/" + i).toList();
+    sourceClient
+        .executeAll(keys.stream().map(key -> Request.put(key, "v".repeat(100))).toList())
+        .forEach(Outcome::orElseThrow);
+    assertThat(exported("pages/").lines().map(line -> line.split("\"", -1)[3]))
+        .containsExactlyElementsOf(keys);
+
+    ByteArrayOutputStream out =
+        new ByteArrayOutputStream() {
+          @Override
+          public synchronized void write(byte[] bytes, int offset, int length) {
+            super.write(bytes, offset, length);
+            Thread.currentThread().interrupt();
+          }
+        };
+    PrintStream err = new PrintStream(OutputStream.nullOutputStream());
+    Terminal terminal = new Terminal(new PrintStream(out), err, false, false);
+    int exitCode =
+        CommandTree.of(terminal).execute("export", "pages/", "--cluster", source.balancer);
+    var _ = Thread.interrupted();
+    assertThat(exitCode).isEqualTo(ExitCode.INTERRUPTED);
+    assertThat(out.toString(UTF_8)).contains(keys.getFirst()).doesNotContain(ExportMarks.TOTAL);
   }
 
   private static String exported(String prefix) {

@@ -152,8 +152,12 @@ final class DatabaseListing {
 
     void readPage(KeyInterval rest) {
       int keys = (int) Math.min(PAGE_KEYS, question.limit - result.examined);
+      KvRequest.Scan request =
+          question.type == null
+              ? KvRequest.Scan.names(rest, keys)
+              : new KvRequest.Scan(rest, keys, false);
       then(
-          scan.page(new KvRequest.Scan(rest, keys, false), RedisEngine.CALL),
+          scan.page(request, RedisEngine.CALL),
           done,
           answer -> {
             if (answer instanceof KvAnswer.Keys page) {
