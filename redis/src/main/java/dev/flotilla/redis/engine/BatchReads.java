@@ -40,6 +40,7 @@ final class BatchReads {
   private List<BatchKey> asked = List.of();
   private int requests;
   private boolean firstIsSnapshot;
+  private boolean guessed;
   private long clockMillis;
   private long bytes;
 
@@ -104,6 +105,30 @@ final class BatchReads {
         old.parts.keySet().forEach(part -> want(key, part));
       }
     }
+  }
+
+  /** Takes guesses in place of the first request, if there is one for each wanted key. */
+  void guess(RecentKeys recent, long nowNanos) {
+    if (wanted.isEmpty()
+        || wanted.stream().anyMatch(key -> recent.guess(key.name, nowNanos) == null)) {
+      return;
+    }
+    guessed = true;
+    requests++;
+    for (BatchKey key : wanted) {
+      RecentKeys.State state = Objects.requireNonNull(recent.guess(key.name, nowNanos));
+      key.request = requests;
+      key.stored = state.item();
+      key.changeRevision = state.changeRevision();
+      key.wantedParts = null;
+      bytes += key.stored == null ? 0 : key.stored.value().size();
+    }
+    wanted.clear();
+  }
+
+  /** Whether some keys were not really read, so that only a commit makes a run count. */
+  boolean isGuessed() {
+    return guessed;
   }
 
   /** Null if it is not read yet; it is then wanted. */

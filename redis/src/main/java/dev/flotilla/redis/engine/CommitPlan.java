@@ -1,6 +1,8 @@
 package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.KvRequest;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Claim;
@@ -17,6 +19,7 @@ import dev.flotilla.redis.tree.PageDiff;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.waiting.Waiters;
+import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -124,6 +127,26 @@ final class CommitPlan {
             cache.put(key.name, number, edit.after());
           }
         });
+      }
+    }
+  }
+
+  /** Other groups than the anchor's give their keys a revision only after the answer. */
+  void remember(RecentKeys recent, KvAnswer.Committed answer, SlotTable slots, long nowNanos) {
+    for (int i = 0; i < ops.size(); i++) {
+      Command op = ops.get(i);
+      ByteString name = CommandOperation.of(op).key(op);
+      BatchKey key = reads.key(name);
+      if (!key.checked || op.hasTouch() || op.getPut().getTtlMillis() != 0) {
+        recent.forget(name);
+      } else if (!op.hasPut()) {
+        long revision = op.hasCheck() ? key.changeRevision : 0;
+        recent.remember(name, new RecentKeys.State(key.current(), revision), nowNanos);
+      } else if (answer.results().isEmpty() || slots.groupOf(Slots.of(name)) != answer.group()) {
+        recent.forget(name);
+      } else {
+        long revision = answer.results().get(i).getRevision();
+        recent.remember(name, new RecentKeys.State(key.current(), revision), nowNanos);
       }
     }
   }

@@ -64,6 +64,13 @@ final class Job {
     return watched == null && !commands.getFirst().writes() && !runsScript();
   }
 
+  /** Whether it is a write, or a MULTI of writes, and depends on no earlier look at its keys. */
+  boolean onlyWrites() {
+    return (watched == null || watched.isEmpty())
+        && commands.stream().allMatch(Invocation::writes)
+        && !runsScript();
+  }
+
   boolean isAbandoned() {
     return blocking != null && blocking.isAbandoned();
   }

@@ -146,6 +146,11 @@ final class LaneBatch {
     orderedReads = hasOrderedReads();
     wantsSnapshot = orderedReads || onlyReads;
     claims();
+    if (runs == 0
+        && !lane.current().claims(attemptNanos)
+        && jobs.stream().allMatch(Job::onlyWrites)) {
+      fresh.guess(engine.recent, attemptNanos);
+    }
     read(fresh);
   }
 
@@ -285,6 +290,8 @@ final class LaneBatch {
   private void afterRun(LaneRun run) {
     if (run.stale) {
       onConflict(false);
+    } else if (run.isTooLarge() && run.reads.isGuessed()) {
+      attempt(false);
     } else if (run.isTooLarge() && jobs.size() > 1) {
       keepOnly(Math.max(1, run.ran - 1));
       reads = null;
@@ -336,7 +343,9 @@ final class LaneBatch {
   }
 
   private void shrinkOrRefuse(String limit) {
-    if (jobs.size() == 1) {
+    if (runs > 0 && reads != null && reads.isGuessed()) {
+      attempt(false);
+    } else if (jobs.size() == 1) {
       answerAll(Reply.error(limit));
     } else {
       keepOnly(jobs.size() / 2);
@@ -355,6 +364,10 @@ final class LaneBatch {
       shrinkOrRefuse(excess);
       return;
     }
+    if (run.reads.isGuessed() && !plan.writes()) {
+      attempt(false);
+      return;
+    }
     KvRequest.Txn request = plan.request(claims().age());
     if (request == null) {
       succeed(run);
@@ -365,10 +378,11 @@ final class LaneBatch {
   }
 
   private void onCommit(LaneRun run, CommitPlan plan, KvAnswer answer) {
-    if (answer instanceof KvAnswer.Committed) {
+    if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         claims().committed(plan.ops());
         plan.fill(engine.cache);
+        plan.remember(engine.recent, committed, engine.router.slots(), engine.nanoTime());
         plan.wake(engine.waiters);
       }
       succeed(run);
@@ -397,6 +411,9 @@ final class LaneBatch {
   }
 
   private void onConflict(boolean onlyReads) {
+    if (reads != null) {
+      reads.keys().forEach(key -> engine.recent.distrust(key.name, engine.nanoTime()));
+    }
     engine.events.conflict();
     lane.current().noteConflict(engine.nanoTime());
     contend(0, onlyReads, "other commands kept changing its keys");

@@ -42,6 +42,7 @@ final class LoneCommands {
               .setKey(job.keys.getFirst())
               .setValue(set.value())
               .setTtlMillis(set.ttlMillis());
+      engine.recent.forget(job.keys.getFirst());
       setters.add(batch);
       puts.add(new KvRequest.Write(Command.newBuilder().setPut(put)));
       return true;

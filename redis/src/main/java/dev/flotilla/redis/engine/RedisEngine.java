@@ -41,6 +41,7 @@ public final class RedisEngine {
   final RouterEnvironment.Timer timer;
   final RandomGenerator random;
   final PageCache cache = new PageCache(CACHE_BYTES);
+  final RecentKeys recent = new RecentKeys();
   final DatabaseListing listing;
   final Lanes lanes;
   final Waiters waiters;

@@ -15,6 +15,7 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -216,6 +217,7 @@ class BatchingTest {
   @Test
   void aChangeToALargeCollectionSendsSplicesAndReadsNoCachedPage() {
     redis.run("RPUSH list " + String.join(" ", Collections.nCopies(400, "x".repeat(50))));
+    redis.advance(Duration.ofSeconds(1)); // so that the root is read, and not guessed
     groups.recording = true;
     assertThat(redis.run("LSET list 200 y")).isEqualTo(OK);
     assertThat(groups.queries).hasSize(1);
