@@ -3,16 +3,29 @@ package dev.flotilla.bench.growth;
 import dev.flotilla.bench.client.SystemDrivers;
 import dev.flotilla.bench.load.Dataset;
 import dev.flotilla.bench.protocol.NativeDrivers;
+import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.GrowthTurn;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.server.ControlGroups;
+import dev.flotilla.bench.server.GroupsApi;
 import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
 
-/** Writes over the native stream to one group and to many, on three nodes. */
+/** Writes over the native stream to more groups, on the same nodes and on nodes of their own. */
 record GroupParts(GrowthRun run) {
   private static final double LEAD_IN_SECONDS = 0.5;
+
+  /** Nodes with a small share of a core need longer for new connections. */
+  private static final double LIMITED_LEAD_IN_SECONDS = 2;
 
   void manyGroups() throws IOException, InterruptedException {
     Deployment one = run.warmCluster();
@@ -32,6 +45,61 @@ record GroupParts(GrowthRun run) {
                 run.take(kind, round, isOne ? one : many, load::run);
               });
     }
+  }
+
+  /**
+   * One cluster has the highest number of groups, and a turn writes to the keys of some. So its
+   * many nodes are warmed up only once. Those without load rest within their own shares.
+   */
+  void scale(List<Integer> counts, int share) throws IOException, InterruptedException {
+    try (ControlGroups probe = new ControlGroups()) {
+      probe.limitProcessor(share); // without the permission, it fails before the long warm-up
+    }
+    int most = Collections.max(counts);
+    Deployment cluster = run.testbed().up("--groups=" + most);
+    // Only the nodes under load are held back, which the planner would take for a sickness.
+    new GroupsApi(cluster.address()).pausePlacement();
+    try (NativeDrivers drivers = drivers(cluster)) {
+      Dataset data = data();
+      List<List<Integer>> keysByGroup =
+          List.copyOf(
+              IntStream.range(0, data.initialCount())
+                  .boxed()
+                  .collect(
+                      Collectors.groupingBy(
+                          key -> drivers.groupOf(data.key(key)), TreeMap::new, Collectors.toList()))
+                  .values());
+      warmUp(cluster, load(drivers, data, keysByGroup), run.timing().warmup);
+      for (JsonNode node : cluster.clusterFile().path("nodes")) {
+        run.testbed().limits.limitProcessor(share, node.required("pid").asLong());
+      }
+      run.turns()
+          .rotate(
+              counts,
+              (round, count) -> {
+                // Some nodes also host meta, so each round begins with another group.
+                List<List<Integer>> order = new ArrayList<>(keysByGroup);
+                Collections.rotate(order, 1 - round);
+                run.take(
+                    Experiment.SCALING,
+                    round,
+                    run.timing().wholeSeconds(),
+                    Subject.FLOTILLA,
+                    GrowthTurn.loadedGroups(count),
+                    cluster,
+                    load(drivers, data, order.subList(0, count))::run);
+              });
+    }
+  }
+
+  private static WriteLoad load(NativeDrivers drivers, Dataset data, List<List<Integer>> groups) {
+    int[] keys = groups.stream().flatMap(List::stream).mapToInt(Integer::intValue).toArray();
+    return new WriteLoad(
+        drivers,
+        data,
+        random -> keys[random.nextInt(keys.length)],
+        Scale.CLIENTS * groups.size(),
+        LIMITED_LEAD_IN_SECONDS);
   }
 
   private void warmUp(Deployment cluster, WriteLoad load, double seconds)

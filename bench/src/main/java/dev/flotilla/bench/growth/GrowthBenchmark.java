@@ -33,11 +33,15 @@ import picocli.CommandLine.Option;
 @Command(
     name = "growth",
     description = {
-      "Measures what moves and backups cost clients, what many groups cost, and what an idle or a new cluster needs. Prints each result beside its target.",
-      "The parts share one warm cluster. Each turn is stored at once, in a folder for the chosen parts. A part that fails does not end the others; the exit code is then 1."
+      "Measures what moves and backups cost clients, how writes grow with groups, and what an idle or a new cluster needs. Prints each result beside its target.",
+      "All parts but scale share one warm cluster. Each turn is stored at once, in a folder for the chosen parts. A part that fails does not end the others; the exit code is then 1."
     })
 public final class GrowthBenchmark extends Benchmark {
   private static final int MIN_KEYS = 1_000;
+  private static final int MAX_GROUPS = 16;
+
+  /** The kernel allows no quota below a millisecond. */
+  private static final int MIN_SHARE = 5;
 
   /** In the order in which they run: the first needs a new cluster, and a move fills it. */
   enum Part {
@@ -50,12 +54,13 @@ public final class GrowthBenchmark extends Benchmark {
     BACKUP,
     ARCHIVE,
     EXPORT,
-    FAILOVER;
+    FAILOVER,
+    SCALE;
 
     /** The systems that it takes over from the parts before it. */
     Set<Kind> inherits() {
       return switch (this) {
-        case START -> Set.of();
+        case START, SCALE -> Set.of();
         case IDLE -> Set.of(Kind.FLOTILLA, Kind.ETCD);
         default -> Set.of(Kind.FLOTILLA);
       };
@@ -69,7 +74,7 @@ public final class GrowthBenchmark extends Benchmark {
       split = ",",
       paramLabel = "PART",
       description =
-          "Of start, light, idle, groups, move, backup, archive and export. The parts requests and failover are for --against, and run only if they are named.",
+          "Of start, light, idle, groups, move, backup, archive, export and scale. The parts requests and failover are for --against, and run only if they are named.",
       showDefaultValue = Visibility.NEVER)
   private List<Part> only = List.of();
 
@@ -82,6 +87,21 @@ public final class GrowthBenchmark extends Benchmark {
   @Option(names = "--rate", description = "Writes a second in the part light.")
   private double rate = 1_800;
 
+  @Option(
+      names = "--groups",
+      split = "[ ,]+",
+      splitSynopsisLabel = ",",
+      defaultValue = "1,3,6",
+      paramLabel = "N",
+      description = "How many groups get load in the turns of the part scale.")
+  private List<Integer> groups = List.of();
+
+  @Option(
+      names = "--share",
+      paramLabel = "PERCENT",
+      description = "Of one core, for each node in the part scale.")
+  private int share = 8;
+
   public GrowthBenchmark(BenchWorkspace workspace) {
     super(workspace, 20_080);
   }
@@ -90,6 +110,10 @@ public final class GrowthBenchmark extends Benchmark {
   protected Scale plan() {
     require(keys >= MIN_KEYS && keys <= Dataset.MAX_LOADED, "--keys: from 1,000 to 10,000,000");
     require(rate > 0, "--rate: more than 0");
+    require(
+        groups.stream().allMatch(count -> count >= 1 && count <= MAX_GROUPS),
+        "--groups: from 1 to " + MAX_GROUPS);
+    require(share >= MIN_SHARE, "--share: at least " + MIN_SHARE);
     return timing.scale();
   }
 
@@ -135,6 +159,7 @@ public final class GrowthBenchmark extends Benchmark {
           run.warmCluster();
           new StartParts(testbed, turns, timing.scale()).failover();
         }
+        case SCALE -> new GroupParts(run).scale(groups, share);
       }
     } catch (IOException | RuntimeException e) {
       // A move or a service that is left over would disturb the next parts.

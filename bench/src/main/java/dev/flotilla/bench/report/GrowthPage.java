@@ -85,12 +85,23 @@ public final class GrowthPage {
   }
 
   private void groups() {
+    scaling(3, 2.7);
+    scaling(6, 5);
     ratio(
         "writes with 128 groups on three nodes, against one group",
         MANY_GROUPS,
         ONE_GROUP,
         RATE,
         atLeast(0.6));
+  }
+
+  private void scaling(int groups, double limit) {
+    List<Sample> many = scalingTurns(groups);
+    row(
+        "writes to " + groups + " groups on nodes of their own, against one",
+        many,
+        Spread.ofRatios(many, scalingTurns(1), RATE),
+        atLeast(limit));
   }
 
   private void lightLoad() {
@@ -162,6 +173,10 @@ public final class GrowthPage {
 
   private List<Sample> turns(GrowthTurn kind) {
     return turns(kind.experiment, kind.subject, kind.title);
+  }
+
+  private List<Sample> scalingTurns(int groups) {
+    return turns(Experiment.SCALING, Subject.FLOTILLA, GrowthTurn.loadedGroups(groups));
   }
 
   private List<Sample> turns(Experiment experiment, Subject subject, String variant) {

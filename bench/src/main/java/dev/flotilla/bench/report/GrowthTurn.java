@@ -43,4 +43,9 @@ public enum GrowthTurn {
     this.subject = subject;
     this.title = title;
   }
+
+  /** The variant of a turn of {@link Experiment#SCALING}. */
+  public static String loadedGroups(int count) {
+    return count == 1 ? "one group under load" : count + " groups under load";
+  }
 }

@@ -33,6 +33,11 @@ public record GroupsApi(String balancer) {
     LocalHttp.call("DELETE", balancer, PATH + "/" + name, "");
   }
 
+  /** Keeps the planner from moving replicas and leaders. */
+  public void pausePlacement() throws IOException, InterruptedException {
+    LocalHttp.call("POST", balancer, "/api/placement/pause", "");
+  }
+
   public long keysOf(String name) throws IOException, InterruptedException {
     return overview()
         .path("groups")

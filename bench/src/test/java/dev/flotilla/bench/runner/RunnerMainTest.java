@@ -29,7 +29,7 @@ final class RunnerMainTest {
         "compare --only etcd --quick --render --rounds 1 --seconds 0.5 --warmup 0 --base-port 1",
         "moves --groups 1 --keys 9 --value-bytes 16 --clients 1 --warmup 1 --seconds 1 --valkey=",
         "scale --groups 1 --share 8 --clients 1 --warmup 1 --seconds 1 --rounds 1 --against x",
-        "growth --only start,move --keys 1000 --rate 1 --against x",
+        "growth --only start,scale --keys 1000 --rate 1 --groups 1,3 --share 8 --against x",
         "transfer --rate 5 --every 0.5 --seconds 1 --warmup 1 --rounds 1 --base-port 1",
         "watching --clients 1 --seconds 1 --warmup 1 --rounds 1 --scrape 1 --browser x",
         "transactions --only writes,transfers --rivals etcd --nodes 9 --keys 100 --timeout 5s",
@@ -73,6 +73,7 @@ final class RunnerMainTest {
           redis --rivals garnet      | --rivals knows valkey, kvrocks and none
           redis --only failover --cluster x | failover kills nodes
           growth --keys 10           | --keys: from 1,000
+          growth --groups 1,0        | --groups: from 1
           growth --against a --against b --against c | at most twice
           backup --rounds 0          | --rounds: at least 1
           """)
