@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import tools.jackson.core.JacksonException;
@@ -26,6 +27,7 @@ public record ResultFiles(Path root) {
   private static final String README = "README.md";
   private static final String PAGE = "docs/internals/benchmarks.md";
   private static final String LARGE_PAGE = "docs/internals/benchmarks/large.md";
+  private static final String RELEASE_PAGE = "docs/internals/benchmarks/release.md";
   private static final String FOLDER = "docs/internals/benchmarks";
   private static final String TARGETS = "targets.jsonl";
   private static final JsonMapper JSON =
@@ -34,7 +36,7 @@ public record ResultFiles(Path root) {
   /** Copies the pages to another root, so that a trial leaves the manual alone. */
   public ResultFiles copyTo(Path other) throws IOException {
     Files.createDirectories(other.resolve(FOLDER));
-    for (String page : List.of(README, PAGE, LARGE_PAGE)) {
+    for (String page : List.of(README, PAGE, LARGE_PAGE, RELEASE_PAGE)) {
       Files.copy(root.resolve(page), other.resolve(page), StandardCopyOption.REPLACE_EXISTING);
     }
     return new ResultFiles(other);
@@ -71,6 +73,10 @@ public record ResultFiles(Path root) {
     replace(file, lines.toString());
   }
 
+  public void store(ReleasePart part, StoredRun run) throws IOException {
+    store(run, fileOf(part));
+  }
+
   /** Replaces an earlier run with the same memory and cap. */
   public void store(LargeResult result) throws IOException {
     String name =
@@ -94,9 +100,11 @@ public record ResultFiles(Path root) {
   Map<Path, String> rendered() throws IOException {
     List<LargeResult> large = readLarge();
     TargetsPage targets = new TargetsPage(read(), large);
+    ReleasePage release = new ReleasePage(readRelease());
     return Map.ofEntries(
         filled(PAGE, targets.page()),
-        filled(README, targets.readme()),
+        filled(README, release.readme()),
+        filled(RELEASE_PAGE, release.page()),
         filled(LARGE_PAGE, LargePage.sections(large)));
   }
 
@@ -110,6 +118,20 @@ public record ResultFiles(Path root) {
     }
     return Map.entry(
         page, text.substring(0, begin) + BEGIN + "\n" + generated + "\n" + text.substring(end));
+  }
+
+  private Map<ReleasePart, StoredRun> readRelease() throws IOException {
+    Map<ReleasePart, StoredRun> runs = new EnumMap<>(ReleasePart.class);
+    for (ReleasePart part : ReleasePart.values()) {
+      if (Files.exists(fileOf(part))) {
+        runs.put(part, read(fileOf(part)));
+      }
+    }
+    return runs;
+  }
+
+  private Path fileOf(ReleasePart part) {
+    return root.resolve(FOLDER).resolve("release-" + part + ".jsonl");
   }
 
   private List<LargeResult> readLarge() throws IOException {

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Writes the measured part of {@code docs/internals/benchmarks.md}, and the README's table. */
+/** Writes the measured part of {@code docs/internals/benchmarks.md}. */
 record TargetsPage(StoredRun run, List<LargeResult> large) {
   private static final String NO_RESULTS =
       "No results are stored. `bench/run` measures them and writes them here.";
@@ -75,7 +75,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
       table(text, question.experiments());
     }
     text.paragraph("## Failover");
-    text.paragraph("%s", failover().orElse("Not measured."));
+    text.paragraph("%s", failover(run).orElse("Not measured."));
     largeRuns(text);
     return text.toString();
   }
@@ -119,7 +119,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
     }
   }
 
-  private Optional<String> failover() {
+  static Optional<String> failover(StoredRun run) {
     return run.spread(Experiment.FAILOVER, Subject.FLOTILLA, Sample::seconds)
         .map(seconds ->
             format(
@@ -139,52 +139,5 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
       text.table(2, "run", "the limits");
       large.forEach(result -> text.row(LargePage.title(result.setup()), LargePage.verdict(result)));
     }
-  }
-
-  String readme() {
-    MarkdownText text = new MarkdownText();
-    if (run.samples().isEmpty()) {
-      text.paragraph(NO_RESULTS);
-      return text.toString();
-    }
-    text.paragraph(
-        "Operations a second with 64 in flight; 128-byte values, every write fsynced on a majority, every read linearizable. Three warm servers and their client share one machine with %s. Figures are medians of the rounds.",
-        run.conditions().machine().replaceAll(" \\(.*", ""));
-    text.table(1, "", "Flotilla", withVersion(Subject.ETCD), withVersion(Subject.RHEAKV));
-    for (Experiment experiment :
-        List.of(
-            Experiment.SHARED_WRITES,
-            Experiment.SHARED_READS,
-            Experiment.SEPARATE_WRITES,
-            Experiment.SEPARATE_READS,
-            Experiment.HTTP_WRITES,
-            Experiment.HTTP_READS,
-            Experiment.FIRST_SECONDS)) {
-      text.row(
-          experiment.title(),
-          rate(experiment, Subject.FLOTILLA),
-          rate(experiment, Subject.ETCD),
-          rate(experiment, Subject.RHEAKV));
-    }
-    String latencies =
-        run.spread(Experiment.SINGLE_WRITE, Subject.FLOTILLA, Sample::p50Millis)
-                .map(millis -> "A single write takes " + figure(millis.median()) + " ms (median). ")
-                .orElse("")
-            + failover().orElse("");
-    if (!latencies.isEmpty()) {
-      text.paragraph("%s", latencies);
-    }
-    return text.toString();
-  }
-
-  private String withVersion(Subject subject) {
-    return (subject.title() + " " + run.conditions().versions().getOrDefault(subject.title(), ""))
-        .strip();
-  }
-
-  private String rate(Experiment experiment, Subject subject) {
-    return run.spread(experiment, subject, Sample::perSecond)
-        .map(rate -> figure(rate.median() / 1e3) + "k")
-        .orElse("–");
   }
 }

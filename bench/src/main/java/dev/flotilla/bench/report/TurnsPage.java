@@ -28,12 +28,16 @@ public final class TurnsPage {
 
   /** A table for each experiment, with a row for each of its entrants. */
   public static String section(StoredRun run) {
+    return section(run, "Flotilla `" + run.conditions().commit() + "`", "");
+  }
+
+  static String section(StoredRun run, String heading, String method) {
     StoredRun.Conditions conditions = run.conditions();
     MarkdownText text = new MarkdownText();
-    text.paragraph("## Flotilla `%s`", conditions.commit());
+    text.paragraph("## %s", heading);
     text.paragraph(
-        "Measured on %s. Servers and load generators share one machine: %s, with %s. Flotilla's `memory` is %s. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.",
-        conditions.date(), conditions.machine(), conditions.java(), conditions.memory());
+        "%s Measured on %s. Servers and load generators share one machine: %s, with %s. Flotilla's `memory` is %s. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.",
+        method, conditions.date(), conditions.machine(), conditions.java(), conditions.memory());
     long disturbed = run.samples().stream().filter(Sample::wasDisturbed).count();
     if (disturbed > 0) {
       text.paragraph(

@@ -39,6 +39,8 @@ public final class RunnerMain {
 
   static CommandLine commandLine(BenchWorkspace workspace) {
     return new CommandLine(new TargetsBenchmark(workspace))
+        .addSubcommand(
+            new ReleaseCommand(workspace.root(), ReleaseCommand.script(workspace.root())))
         .addSubcommand(new LargeBenchmark(workspace))
         .addSubcommand(new CompareBenchmark(workspace))
         .addSubcommand(new MovesBenchmark(workspace))

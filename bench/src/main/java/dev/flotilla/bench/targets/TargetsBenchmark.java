@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench/run",
     description = {
-      "Measures the targets for speed and the README's table, stores the results in docs/internals/benchmarks, and writes docs/internals/benchmarks.md and that table. The commands below measure other things.",
+      "Measures the targets for speed, stores the results in docs/internals/benchmarks, and writes docs/internals/benchmarks.md. The commands below measure other things.",
       "It takes 35 to 60 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is a result."
     })
 public final class TargetsBenchmark extends Benchmark {
@@ -76,6 +76,9 @@ public final class TargetsBenchmark extends Benchmark {
       description =
           "Tries the parts with one short round and few keys, and writes to bench/target/trial. Its figures mean nothing.")
   private boolean quick;
+
+  @Option(names = "--aside", description = "Prints the results, and leaves the manual alone.")
+  private boolean aside;
 
   @Option(
       names = "--rounds",
@@ -186,7 +189,7 @@ public final class TargetsBenchmark extends Benchmark {
 
   /** The manual's pages have no place for a second build, nor for the part cost. */
   private boolean writesPages() {
-    return against == null && !only.contains(Part.COST);
+    return !aside && against == null && !only.contains(Part.COST);
   }
 
   /** Those of the manual, or a copy of them. */

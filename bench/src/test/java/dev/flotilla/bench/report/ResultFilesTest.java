@@ -32,7 +32,7 @@ final class ResultFilesTest {
   @Test
   void theManualShowsTheStoredResults() throws IOException {
     assertThat(MANUAL.rendered())
-        .hasSize(3)
+        .hasSize(4)
         .allSatisfy((page, text) ->
             assertThat(page)
                 .content(StandardCharsets.UTF_8)
@@ -55,9 +55,36 @@ final class ResultFilesTest {
         .contains("| form writes, against etcd's JSON | 5.00 (4.00–6.00) | ≥ 5 | met |")
         .contains("| writes, HTTP | Flotilla | 3 × 4 s | 800 (500–1,800) |")
         .contains("| form reads, against etcd's JSON | – | ≥ 8 | not measured |");
+  }
+
+  @Test
+  void theReadmeHasEachFigureBesideItsRivalsAndNamesEveryCommit() throws IOException {
+    ResultFiles files = MANUAL.copyTo(folder);
+    StoredRun.Conditions later =
+        new StoredRun.Conditions(
+            "def67890", "2026-01-03", "2 cores (a model)", "a JVM", "1GiB", Map.of());
+    files.store(
+        ReleasePart.CLIENTS,
+        against(
+            Experiment.HTTP_WRITES,
+            0,
+            new double[] {500, 800, 1_800},
+            new double[] {100, 200, 300}));
+    files.store(
+        ReleasePart.TRANSACTIONS,
+        new StoredRun(
+            later,
+            against(Experiment.TXN_TRANSFERS, 1, new double[] {300}, new double[] {200})
+                .samples()));
+    files.render();
+
     assertThat(folder.resolve("README.md"))
         .content()
-        .contains("| Flotilla | etcd 3.4.23 |", "| writes, HTTP | 0.80k | 0.20k | – |");
+        .contains(
+            "commit `abc12345` and commit `def67890`",
+            "| HTTP, writes | etcd | 800 | 200 | 5.00 (4.00–6.00) |",
+            "| HTTP, reads | etcd | – | – | – |",
+            "| transactions, transfers | etcd | 300, with failures | 200 |");
   }
 
   @Test

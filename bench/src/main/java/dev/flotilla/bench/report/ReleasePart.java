@@ -1,0 +1,38 @@
+package dev.flotilla.bench.report;
+
+import java.util.List;
+import java.util.Locale;
+
+/** One of the benchmarks that {@code bench/run release} runs in a row. */
+public enum ReleasePart {
+  CLIENTS("HTTP, etcd's clients and failover", "--only http,grpc,failover --aside", "targets"),
+  REDIS("The Redis port", "redis --warmup 150 --seconds 3", "redis"),
+  TRANSACTIONS("Transactions", "transactions", "transactions"),
+  SCALE("Groups on nodes of their own", "growth --only scale --warmup 120", "growth/scale"),
+  GROWTH(
+      "Moves, backups, many groups and light load",
+      "growth --only start,light,idle,groups,move,backup,archive,export --keys 600000 --warmup 75 --seconds 4",
+      "growth/start-light-idle-groups-move-backup-archive-export");
+
+  final String heading;
+  private final String arguments;
+
+  /** Where that command leaves its results, below {@code bench/target/results}. */
+  public final String folder;
+
+  ReleasePart(String heading, String arguments, String folder) {
+    this.heading = heading;
+    this.arguments = arguments;
+    this.folder = folder;
+  }
+
+  /** Of {@code bench/run}. */
+  public List<String> arguments() {
+    return List.of(arguments.split(" ", -1));
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

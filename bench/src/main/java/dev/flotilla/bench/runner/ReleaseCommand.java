@@ -1,0 +1,95 @@
+package dev.flotilla.bench.runner;
+
+import dev.flotilla.bench.report.ReleasePart;
+import dev.flotilla.bench.report.ResultFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Runs the benchmarks that the README quotes, and keeps their results in the manual. */
+@Command(
+    name = "release",
+    sortOptions = false,
+    description = {
+      "Runs the benchmarks of the README one after the other, and writes its table and docs/internals/benchmarks/release.md.",
+      "A part that fails keeps its former results, and the exit code is then 1."
+    })
+final class ReleaseCommand implements Callable<Integer> {
+  /** Runs {@code bench/run}. */
+  interface Runner {
+    int exitCodeOf(List<String> arguments) throws IOException, InterruptedException;
+  }
+
+  private final Path root;
+  private final Runner runner;
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "PART",
+      description = "Repeats these parts, and keeps the others: ${COMPLETION-CANDIDATES}.")
+  private List<ReleasePart> only = List.of();
+
+  @SuppressWarnings("unused") // picocli reads it
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Shows this help.")
+  private boolean help;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  ReleaseCommand(Path root, Runner runner) {
+    this.root = root;
+    this.runner = runner;
+  }
+
+  /** Each part gets a script of its own, which builds what it needs and ends what it starts. */
+  static Runner script(Path root) {
+    return arguments -> {
+      ProcessBuilder command = new ProcessBuilder(root.resolve("bench/run").toString()).inheritIO();
+      command.command().addAll(arguments);
+      command
+          .environment()
+          .keySet()
+          .removeAll(List.of("FLOTILLA_PREPARED", "FLOTILLA_START_CACHE"));
+      Process script = command.start();
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(script::destroy));
+      return script.waitFor();
+    };
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    ResultFiles manual = new ResultFiles(root);
+    List<String> failed = new ArrayList<>();
+    for (ReleasePart part : only.isEmpty() ? List.of(ReleasePart.values()) : only) {
+      Path results =
+          root.resolve("bench/target/results").resolve(part.folder).resolve("results.jsonl");
+      Files.deleteIfExists(results);
+      if (runner.exitCodeOf(part.arguments()) == ExitCode.OK) {
+        manual.store(part, ResultFiles.read(results));
+        manual.render();
+      } else {
+        failed.add(part.toString());
+      }
+    }
+    if (failed.isEmpty()) {
+      return ExitCode.OK;
+    }
+    spec.commandLine()
+        .getErr()
+        .println(
+            "error: parts have failed; repeat them with release --only "
+                + String.join(",", failed));
+    return ExitCode.SOFTWARE;
+  }
+}
