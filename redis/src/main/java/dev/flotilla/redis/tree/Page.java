@@ -97,6 +97,10 @@ final class Page {
     return page;
   }
 
+  static boolean isInner(ByteString part) {
+    return part.size() > HEADER_BYTES && part.byteAt(HEADER_BYTES - 1) > 0;
+  }
+
   ByteString toPart() {
     byte[] part = new byte[HEADER_BYTES + length()];
     part[0] = PageBytes.FORMAT;

@@ -1,14 +1,13 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The pages that a balancer has last read or committed. A stamp names one content for ever, so
  * nothing is invalidated. It keeps one version of each part, and drops the least recently used.
+ * Inner pages keep up to half of the room, or the leaves of a large tree would push them out.
  */
 public final class PageCache {
   /** What the objects of one entry take. */
@@ -19,9 +18,27 @@ public final class PageCache {
 
   private record Name(ByteString key, long number) {}
 
+  /** Parts in the order of their last use. */
+  private static final class Shelf {
+    final LinkedHashMap<Name, ByteString> parts = new LinkedHashMap<>(16, 0.75f, true);
+    long bytes;
+
+    void add(Name name, ByteString part) {
+      parts.put(name, part);
+      bytes += weight(name.key, part);
+    }
+
+    void remove(Name name) {
+      ByteString part = parts.remove(name);
+      if (part != null) {
+        bytes -= weight(name.key, part);
+      }
+    }
+  }
+
   private final long maxBytes;
-  private final Map<Name, ByteString> pages = new LinkedHashMap<>(16, 0.75f, true);
-  private long bytes;
+  private final Shelf innerPages = new Shelf();
+  private final Shelf others = new Shelf();
 
   public PageCache(long maxBytes) {
     this.maxBytes = maxBytes;
@@ -40,7 +57,11 @@ public final class PageCache {
   }
 
   public synchronized @Nullable ByteString get(ByteString key, long number, long stamp) {
-    ByteString part = pages.get(new Name(key, number));
+    Name name = new Name(key, number);
+    ByteString part = innerPages.parts.get(name);
+    if (part == null) {
+      part = others.parts.get(name);
+    }
     return part != null && hasStamp(part, stamp) ? part : null;
   }
 
@@ -52,26 +73,22 @@ public final class PageCache {
     if (weight(key, part) > maxBytes / MAX_SHARE) {
       return;
     }
-    pages.put(new Name(key, number), part);
-    bytes += weight(key, part);
-    for (Iterator<Map.Entry<Name, ByteString>> oldest = pages.entrySet().iterator();
-        bytes > maxBytes; ) {
-      Map.Entry<Name, ByteString> entry = oldest.next();
-      bytes -= weight(entry.getKey().key(), entry.getValue());
-      oldest.remove();
+    (Page.isInner(part) ? innerPages : others).add(new Name(key, number), part);
+    while (bytes() > maxBytes) {
+      Shelf shelf = innerPages.bytes > maxBytes / 2 ? innerPages : others;
+      shelf.remove(shelf.parts.firstEntry().getKey());
     }
   }
 
   /** Frees the room of a part that is deleted. */
   public synchronized void remove(ByteString key, long number) {
-    ByteString part = pages.remove(new Name(key, number));
-    if (part != null) {
-      bytes -= weight(key, part);
-    }
+    Name name = new Name(key, number);
+    innerPages.remove(name);
+    others.remove(name);
   }
 
   public synchronized long bytes() {
-    return bytes;
+    return innerPages.bytes + others.bytes;
   }
 
   private static long weight(ByteString key, ByteString part) {

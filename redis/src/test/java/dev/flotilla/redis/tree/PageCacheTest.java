@@ -45,6 +45,25 @@ class PageCacheTest {
     assertThat(cache.get(KEY, 2, 2)).isNull();
   }
 
+  private static ByteString innerPage(long stamp) {
+    return ByteString.copyFrom(
+        ByteBuffer.allocate(2000).putLong(1, stamp).put(Page.HEADER_BYTES - 1, (byte) 1));
+  }
+
+  @Test
+  void innerPagesOutlastLeavesButTakeOnlyHalfOfTheRoomFromThem() {
+    for (int number = 1; number <= 40; number++) {
+      cache.put(KEY, number, innerPage(number));
+    }
+    for (int number = 101; number <= 300; number++) {
+      cache.put(KEY, number, page(number, 2000));
+    }
+    assertThat(cache.get(KEY, 20, 20)).isNotNull();
+    assertThat(cache.get(KEY, 10, 10)).isNull();
+    assertThat(cache.get(KEY, 280, 280)).isNotNull();
+    assertThat(cache.bytes()).isBetween(95_000L, 100_000L);
+  }
+
   @Test
   void largeElementPushesNothingOut() {
     cache.put(KEY, 1, page(1, 2000));
