@@ -21,6 +21,10 @@ final class Lane {
   private final Deque<Job> queue = new ArrayDeque<>(1);
   private @Nullable Lane mergedInto;
   private int batches;
+
+  /** The length of the queue that the next batch waits for. */
+  private int awaited;
+
   private boolean conflicted;
   private long conflictNanos;
 
@@ -64,11 +68,22 @@ final class Lane {
   }
 
   boolean isReady() {
-    return batches == 0 && !queue.isEmpty();
+    return batches == 0 && !queue.isEmpty() && queue.size() >= awaited;
+  }
+
+  /** Holds the next batch back for more jobs. False if it is empty or full, and does not wait. */
+  boolean linger(int moreJobs) {
+    awaited = queue.isEmpty() ? 0 : Math.min(MAX_JOBS, queue.size() + moreJobs);
+    return queue.size() < awaited;
+  }
+
+  void stopLingering() {
+    awaited = 0;
   }
 
   /** The jobs of the next batch; at least one. */
   List<Job> take() {
+    awaited = 0;
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), MAX_JOBS));
     long bytes = 0;
     int keys = 0;

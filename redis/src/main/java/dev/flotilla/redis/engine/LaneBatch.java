@@ -521,6 +521,6 @@ final class LaneBatch {
     if (!jobs.isEmpty()) {
       engine.events.batchEnded(jobs.size(), runs);
     }
-    engine.lanes.ended(lane, jobs);
+    engine.lanes.ended(lane, jobs, engine.nanoTime() - startNanos);
   }
 }

@@ -6,6 +6,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,9 @@ final class Lanes {
     }
   }
 
+  private static final int MIN_RETURNING = 4;
+  private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   private final RedisEngine engine;
   private final LoneCommands lone;
   private final Map<ByteString, Seat> keys = new HashMap<>();
@@ -69,21 +73,44 @@ final class Lanes {
   }
 
   /** A batch is over, and these jobs leave the lane with their results. */
-  void ended(Lane lane, List<Job> jobs) {
+  void ended(Lane lane, List<Job> jobs, long tookNanos) {
+    int answeredConnections = 0;
     for (Job job : jobs) {
-      job.session.seat.leave();
+      if (job.session.seat.leave() && job.blocking == null) {
+        answeredConnections++;
+      }
       for (ByteString key : job.keys) {
         keys.computeIfPresent(key, (unused, seat) -> seat.leave() ? null : seat);
       }
       job.done = job.blocking == null;
     }
     lane.current().batchEnded();
+    linger(lane.current(), answeredConnections, tookNanos);
     offer(lane.current());
     for (Job job : jobs) {
       if (job.blocking != null) {
         job.blocking.runEnded();
       }
       job.session.advance();
+    }
+  }
+
+  /**
+   * Clients of a busy key usually send again at once. Without a wait for most of them, they would
+   * form two halves that take turns, and pay for two commits.
+   */
+  private void linger(Lane lane, int answeredConnections, long batchNanos) {
+    long nanos = Math.min(MAX_LINGER_NANOS, batchNanos / 3);
+    if (answeredConnections >= MIN_RETURNING
+        && nanos > 0
+        && lane.linger(answeredConnections * 3 / 4)) {
+      engine.timer.after(
+          nanos,
+          () ->
+              engine.loop.execute(() -> {
+                lane.current().stopLingering();
+                offer(lane.current());
+              }));
     }
   }
 
