@@ -9,7 +9,7 @@ import dev.flotilla.bench.protocol.FormProtocol;
 import dev.flotilla.bench.report.GrowthTurn;
 import dev.flotilla.bench.server.GroupsApi;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.testbed.ArchiveService;
+import dev.flotilla.bench.testbed.ArchiveProcess;
 import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
@@ -124,7 +124,7 @@ final class BackgroundParts {
                 plainWrites(kind, round);
                 return;
               }
-              ArchiveService service = ArchiveService.start(run.testbed(), cluster);
+              ArchiveProcess service = ArchiveProcess.start(run.testbed(), cluster);
               plainWrites(kind, round);
               service.requireAlive();
               service.stop();

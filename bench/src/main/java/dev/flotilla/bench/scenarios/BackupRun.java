@@ -10,7 +10,7 @@ import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.ProcessUsage;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.testbed.ArchiveService;
+import dev.flotilla.bench.testbed.ArchiveProcess;
 import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
@@ -207,7 +207,7 @@ record BackupRun(
   /** The turn begins when the service has completed its first backup. */
   private void takeWhileArchiving(Deployment cluster, int round, Reading.Generator load)
       throws IOException, InterruptedException {
-    ArchiveService service = ArchiveService.start(testbed, cluster);
+    ArchiveProcess service = ArchiveProcess.start(testbed, cluster);
     Path target = service.target();
     Reading.Generator watched =
         seconds -> {

@@ -10,20 +10,20 @@ import java.util.List;
 import java.util.Map;
 
 /** A process of {@code flotilla backup run}, with a target of its own on the nodes' disk. */
-public record ArchiveService(
+public record ArchiveProcess(
     Testbed testbed, Deployment cluster, Processes processes, Process process, Path target) {
   private static final String NAME = "service";
   private static final Duration BACKUP_LIMIT = Duration.ofHours(2);
 
   /** Returns when it has completed its first backup, and only archives the log. */
-  public static ArchiveService start(Testbed testbed, Deployment cluster)
+  public static ArchiveProcess start(Testbed testbed, Deployment cluster)
       throws IOException, InterruptedException {
     Processes processes = testbed.processes("archive");
     Path target = processes.directory().resolve("target");
     String spool = "--spool=" + processes.directory().resolve("spool");
     List<String> command = testbed.command(cluster, "backup", "run", target.toString(), spool);
-    ArchiveService service =
-        new ArchiveService(
+    ArchiveProcess service =
+        new ArchiveProcess(
             testbed, cluster, processes, processes.start(NAME, command, Map.of()), target);
     Await.until(
         "backup run has a backup",
