@@ -16,6 +16,9 @@ public final class GroupMetrics {
   public final AtomicLong proposalsNotApplied = new AtomicLong();
   public final AtomicLong proposalsUnknown = new AtomicLong();
 
+  /** Commands applied, also as a follower. */
+  public final AtomicLong commandsApplied = new AtomicLong();
+
   /** Queries answered from the state machine. */
   public final AtomicLong reads = new AtomicLong();
 

@@ -50,6 +50,13 @@ public final class NodeMetrics {
     return Collections.unmodifiableSortedMap(groups);
   }
 
+  /** The commands and queries that the open replicas have executed. */
+  public long served() {
+    return groups.values().stream()
+        .mapToLong(group -> group.commandsApplied.get() + group.reads.get())
+        .sum();
+  }
+
   /** Start of the node, on its monotonic clock. */
   public long startedNanos() {
     return startedNanos;

@@ -1,6 +1,7 @@
 package dev.flotilla.raft;
 
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.fsm.SimpleStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,6 +53,11 @@ public interface NodeProvider {
     NodeEvents events();
 
     NodeMetrics metrics();
+
+    /** By default background work never waits. */
+    default NodeBudget budget() {
+      return new NodeBudget(() -> 0, () -> 0);
+    }
 
     /** Completes when the node may be stopped, at the latest after the timeout. */
     CompletableFuture<Void> drain(long timeoutMillis);

@@ -6,6 +6,7 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.proto.task.NodeBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -211,6 +212,11 @@ public final class RaftNode implements AutoCloseable {
 
   public NodeMetrics metrics() {
     return runtime.metrics();
+  }
+
+  /** What background work may take of this node. Its snapshots are charged to it. */
+  public NodeBudget budget() {
+    return runtime.budget();
   }
 
   /**

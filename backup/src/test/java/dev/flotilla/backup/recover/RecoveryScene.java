@@ -79,7 +79,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
   /** So that the slots of g2 take two moves under load. */
   private static final MoveSettings MOVES =
       new MoveSettings(
-          1_600, 1 << 20, 4, 1 << 20, 1 << 10, 1_000, 1 << 30, 1 << 20, Duration.ofSeconds(10));
+          1_600, 1 << 20, 4, 1 << 20, 1 << 10, 1_000, 1 << 30, 99, Duration.ofSeconds(10));
 
   /** The newest history of each group. */
   final SortedMap<Integer, ModelGroup> groups = new TreeMap<>();

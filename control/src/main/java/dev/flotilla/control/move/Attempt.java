@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,9 @@ final class Attempt {
   private AttemptLimits limits;
   private boolean activated;
   private long pauseNanos;
+
+  /** Empty for a move that another driver began. */
+  private OptionalLong beganNanos = OptionalLong.empty();
 
   Attempt(MoveContext context, MoveListener listener, Move move, AttemptLimits limits) {
     this.context = context;
@@ -52,6 +56,7 @@ final class Attempt {
 
   /** Runs a new move. Its slots are the most that it may take. */
   CompletableFuture<?> begin() {
+    beganNanos = OptionalLong.of(context.timers().nanoTime());
     return Preparation.of(context, move)
         .thenCompose(records::begin)
         .exceptionallyCompose(failure ->
@@ -111,7 +116,15 @@ final class Attempt {
           activated = committed;
           served.complete(null);
         })
-        .thenCompose(_ -> records.end(decided, pauseNanos))
+        .thenCompose(_ -> {
+          if (committed && beganNanos.isPresent()) {
+            context
+                .pace()
+                .ended(decided, beganNanos.getAsLong(), context.throttle().isLoaded(decided));
+          }
+          return records.end(
+              decided, pauseNanos, committed ? context.pace().measured() : Optional.empty());
+        })
         .thenApply(ended -> {
           if (ended && committed) {
             LOG.info(

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * The limits of a source's next attempt, which follow from how its last ones went.
  *
- * @param throttled whether the rate limit applies under load
+ * @param throttled whether the budget applies under load
  */
 record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {
   static final long MAX_FREEZE_NANOS = TimeUnit.SECONDS.toNanos(2);

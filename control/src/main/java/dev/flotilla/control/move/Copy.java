@@ -125,10 +125,7 @@ final class Copy {
       return completedFuture(true);
     }
     if (!scanned && !hasGrown(8)) {
-      Page page = result.getPage();
-      return isThrottled()
-          ? context.throttle().pay(move, page.getRecords().size(), page.getCount())
-          : completedFuture(true);
+      return isThrottled() ? context.throttle().rest(move) : completedFuture(true);
     }
     if (!hasTurn) {
       hasTurn = true;

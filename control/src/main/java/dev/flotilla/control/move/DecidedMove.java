@@ -33,9 +33,6 @@ final class DecidedMove {
   /** Another leader of the source may hold the sealed records, so the survey is repeated. */
   private static final long RESURVEY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** Deleting a record costs about this fraction of copying it. */
-  private static final int TRIMS_PER_COPY = 4;
-
   private final MoveContext context;
   private final GroupSteps steps;
   private final Move move;
@@ -110,7 +107,7 @@ final class DecidedMove {
           digest += steps.require(source, result).getDigest();
           cursor = result.getNext();
           if (!cursor.isEmpty()) {
-            return context.throttle().pay(move, 0, Preparation.SURVEY_COST).thenApply(_ -> false);
+            return context.throttle().rest(move).thenApply(_ -> false);
           }
           if (digest == move.getDigest()) {
             return completedFuture(true);
@@ -130,10 +127,7 @@ final class DecidedMove {
             .thenCompose(result ->
                 steps.require(group, result).getTrimmed()
                     ? completedFuture(true)
-                    : context
-                        .throttle()
-                        .pay(move, 0, records / TRIMS_PER_COPY)
-                        .thenApply(_ -> false)));
+                    : context.throttle().rest(move).thenApply(_ -> false)));
   }
 
   /** Repeats the step until it answers true. */

@@ -13,30 +13,46 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/** Sends the steps of a move to a group. Futures fail with a {@link MoveFailure}. */
+/**
+ * Sends the steps of a move to a group, and charges them. Futures fail with a {@link MoveFailure}.
+ */
 final class GroupSteps {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final GroupCalls calls;
+  private final Timers timers;
   private final Throttle throttle;
   private final IntFunction<String> names;
 
-  GroupSteps(GroupCalls calls, Throttle throttle, IntFunction<String> names) {
+  GroupSteps(GroupCalls calls, Timers timers, Throttle throttle, IntFunction<String> names) {
     this.calls = calls;
+    this.timers = timers;
     this.throttle = throttle;
     this.names = names;
   }
 
   CompletableFuture<MoveResult> command(int group, long moveId, MoveCommand.Builder step) {
     ByteString bytes = step.setMoveId(moveId).build().toByteString();
-    return parsed(group, calls.command(group, bytes, TIMEOUT_NANOS));
+    long sentNanos = timers.nanoTime();
+    return parsed(group, calls.command(group, bytes, TIMEOUT_NANOS))
+        .thenApply(result -> {
+          throttle.charge(group, timers.nanoTime() - sentNanos);
+          return result;
+        });
   }
 
   CompletableFuture<MoveResult> query(int group, long moveId, MoveQuery.Builder query) {
     ByteString bytes = query.setMoveId(moveId).build().toByteString();
+    boolean empty = query.hasSurvey() && query.getSurvey().getSlotsCount() == 0;
+    long sentNanos = timers.nanoTime();
     return parsed(group, calls.query(group, bytes, TIMEOUT_NANOS))
         .thenApply(result -> {
           throttle.observe(group, result.getRequests());
+          if (empty) {
+            throttle.noteRoundTrip(group, timers.nanoTime() - sentNanos);
+          } else {
+            throttle.charge(group, timers.nanoTime() - sentNanos);
+          }
           return result;
         });
   }

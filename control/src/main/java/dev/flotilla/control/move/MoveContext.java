@@ -5,6 +5,7 @@ record MoveContext(
     MoveSettings settings,
     Timers timers,
     Throttle throttle,
+    MovePace pace,
     FreezeTurns turns,
     GroupSteps steps,
     MoveRecords records) {}

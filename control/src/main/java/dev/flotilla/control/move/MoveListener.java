@@ -12,6 +12,9 @@ public interface MoveListener {
   /** An attempt has been aborted, or could not begin. */
   default void failed(Move move) {}
 
+  /** A move waits this long, to leave the time to clients. */
+  default void rested(long nanos) {}
+
   /** Frozen slots are served again, by either side, this long after Freeze was sent. */
   default void paused(long nanos) {}
 }

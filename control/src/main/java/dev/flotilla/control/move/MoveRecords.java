@@ -11,6 +11,8 @@ import dev.flotilla.proto.client.v1.GroupEpoch;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.proto.control.v1.Pace;
+import dev.flotilla.proto.control.v1.Resharding;
 import dev.flotilla.proto.kv.v1.Seal;
 import java.util.Objects;
 import java.util.Optional;
@@ -175,8 +177,11 @@ final class MoveRecords {
         move, move.getPhase(), change -> change.put(move.toBuilder().setProblem(problem).build()));
   }
 
-  /** Ends a decided move, and notes its pause. Returns false if another driver has ended it. */
-  CompletableFuture<Boolean> end(Move move, long pauseNanos) {
+  /**
+   * Ends a decided move, and notes its pause and the pace. Returns false if another driver has
+   * ended it.
+   */
+  CompletableFuture<Boolean> end(Move move, long pauseNanos, Optional<Pace> pace) {
     long pauseMicros = TimeUnit.NANOSECONDS.toMicros(pauseNanos);
     return writeIf(
             move,
@@ -189,11 +194,17 @@ final class MoveRecords {
               }
               state()
                   .resharding()
-                  .filter(progress -> pauseMicros > progress.getLongestPauseMicros())
-                  .map(progress -> progress.toBuilder().setLongestPauseMicros(pauseMicros).build())
+                  .filter(last -> pace.isPresent() || pauseMicros > last.getLongestPauseMicros())
+                  .map(last -> noted(last, pauseMicros, pace))
                   .ifPresent(change::put);
             })
         .thenApply(Optional::isPresent);
+  }
+
+  private static Resharding noted(Resharding last, long pauseMicros, Optional<Pace> pace) {
+    Resharding.Builder next = last.toBuilder();
+    pace.ifPresent(next::setPace);
+    return next.setLongestPauseMicros(Math.max(pauseMicros, last.getLongestPauseMicros())).build();
   }
 
   /** Deletes the record of a waiting move that is not wanted any more. */

@@ -11,8 +11,8 @@ import java.time.Duration;
  * @param pageBytes of a page; a quarter of it under load
  * @param backlogBytes the slots are frozen once no more than this is left to copy
  * @param trimRecords deleted by one log entry; at most 1,000
- * @param bytesPerSecond of all moves under load together
- * @param recordsPerSecond of all moves under load together
+ * @param firstBytes of the first move under load; later ones grow with the measured pace
+ * @param minPercent the share of the time that moves get under load, even if operators allow less
  * @param freezeLimit a first attempt is aborted if its slots are frozen this long without a seal
  */
 public record MoveSettings(
@@ -22,13 +22,13 @@ public record MoveSettings(
     int pageBytes,
     int backlogBytes,
     int trimRecords,
-    long bytesPerSecond,
-    long recordsPerSecond,
+    long firstBytes,
+    int minPercent,
     Duration freezeLimit) {
 
   public static final MoveSettings DEFAULT =
       new MoveSettings(
-          1_024, 32 << 20, 4, 256 << 10, 64 << 10, 1_000, 16 << 20, 20_000, Duration.ofMillis(300));
+          1_024, 32 << 20, 4, 256 << 10, 64 << 10, 1_000, 512 << 10, 1, Duration.ofMillis(300));
 
   public MoveSettings {
     if (maxSlots < 1
@@ -37,8 +37,8 @@ public record MoveSettings(
         || pageBytes < 1
         || backlogBytes < 0
         || trimRecords < 1
-        || bytesPerSecond < 1
-        || recordsPerSecond < 1
+        || firstBytes < 1
+        || minPercent < 1
         || !freezeLimit.isPositive()) {
       throw new IllegalArgumentException("the limits of a move must be positive");
     }

@@ -3,6 +3,7 @@ package dev.flotilla.control.move;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
@@ -59,15 +60,16 @@ public final class Mover {
     this.options = options;
     this.planning = environment.task("moves");
     Timers timers = new Timers(environment);
-    Throttle throttle = new Throttle(options.settings(), timers);
+    Throttle throttle = new Throttle(options.settings(), timers, options.listener());
     records = new MoveRecords(store, timers);
     context =
         new MoveContext(
             options.settings(),
             timers,
             throttle,
+            new MovePace(options.settings(), timers::nanoTime, options.wallMillis()),
             new FreezeTurns(timers),
-            new GroupSteps(groups, throttle, this::nameOf),
+            new GroupSteps(groups, timers, throttle, this::nameOf),
             records);
   }
 
@@ -106,7 +108,12 @@ public final class Mover {
     if (state.level() < Levels.V0_2 || !state.movesAllowed()) {
       return;
     }
+    context.throttle().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     Misplaced misplaced = new Misplaced(state, ring(state));
+    if (running.isEmpty() && misplaced.sources().isEmpty()) {
+      context.throttle().forget();
+      context.pace().forget();
+    }
     for (int source : state.moves().keySet()) {
       if (!running.containsKey(source)) {
         records.of(source).ifPresent(move -> takeOver(move, misplaced));

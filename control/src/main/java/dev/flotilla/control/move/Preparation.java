@@ -12,9 +12,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Before a move begins: checks both groups' clocks, and cuts its slots to the size limit. */
 final class Preparation {
-  /** What one step of a survey costs, in copied records. */
-  static final int SURVEY_COST = 256;
-
   /** Keys would expire that much early at the target, or its seal would wait that long. */
   private static final long MAX_SKEW_MILLIS = 200;
 
@@ -103,6 +100,7 @@ final class Preparation {
   }
 
   private CompletableFuture<Boolean> surveyed(MoveResult result) {
+    long maxBytes = context.pace().maxBytes(context.throttle().isLoaded(wanted));
     for (SlotSize size : steps.require(wanted.getSource(), result).getSizesList()) {
       if (size.getSlot() != open.getSlot()) {
         keys += open.getKeys();
@@ -110,7 +108,7 @@ final class Preparation {
         open.clear().setSlot(size.getSlot());
       }
       open.setKeys(open.getKeys() + size.getKeys()).setBytes(open.getBytes() + size.getBytes());
-      if (bytes > 0 && bytes + open.getBytes() > context.settings().maxBytes()) {
+      if (bytes > 0 && bytes + open.getBytes() > maxBytes) {
         slots = slots.subList(0, slots.indexOf(size.getSlot()));
         open.clear();
         return completedFuture(true);
@@ -120,6 +118,6 @@ final class Preparation {
     if (cursor.isEmpty() || ++surveySteps == MAX_SURVEY_STEPS) {
       return completedFuture(true);
     }
-    return context.throttle().pay(wanted, 0, SURVEY_COST).thenApply(_ -> false);
+    return context.throttle().rest(wanted).thenApply(_ -> false);
   }
 }

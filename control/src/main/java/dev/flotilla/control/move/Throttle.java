@@ -1,48 +1,73 @@
 package dev.flotilla.control.move;
 
 import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.task.BackgroundBudget;
+import dev.flotilla.proto.task.RequestRate;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Tells which groups serve clients, and keeps their moves within one rate limit. */
+/**
+ * Tells which groups serve clients, and keeps all their moves within one {@link BackgroundBudget}.
+ * A step's cost falls on the replicas, so it is taken from the time until their answer.
+ */
 final class Throttle {
-  private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  /** However slow an empty call was, a step costs this part of its time at least. */
+  private static final int MIN_COST_DIVISOR = 4;
 
-  /** Fewer requests a second leave so much room that a move need not hold back. */
-  private static final long LOADED_PER_SECOND = 200;
-
-  private record Sample(long nanos, long requests) {}
+  /** The last two times of a call that does no work. */
+  private record RoundTrips(long last, long previous) {}
 
   private final MoveSettings settings;
   private final Timers timers;
-  private final Map<Integer, Sample> samples = new TreeMap<>();
-  private final Map<Integer, Boolean> loaded = new TreeMap<>();
+  private final MoveListener listener;
+  private final BackgroundBudget budget;
+  private final Map<Integer, RequestRate> rates = new TreeMap<>();
+  private final Map<Integer, RoundTrips> roundTrips = new TreeMap<>();
 
-  /** When the work so far is paid for. */
-  private long freeNanos;
-
-  Throttle(MoveSettings settings, Timers timers) {
+  Throttle(MoveSettings settings, Timers timers, MoveListener listener) {
     this.settings = settings;
     this.timers = timers;
-    this.freeNanos = timers.nanoTime();
+    this.listener = listener;
+    this.budget = new BackgroundBudget(timers::nanoTime);
+  }
+
+  void setFloorPercent(int percent) {
+    budget.setFloorPercent(Math.max(percent, settings.minPercent()));
   }
 
   /** Notes a group's count of requests. It starts anew with another leader. */
   void observe(int group, long requests) {
-    long now = timers.nanoTime();
-    Sample last = samples.get(group);
-    if (last == null || requests < last.requests()) {
-      samples.put(group, new Sample(now, requests));
-    } else if (now - last.nanos() >= SAMPLE_NANOS) {
-      double perSecond =
-          (requests - last.requests()) * (double) SECOND_NANOS / (now - last.nanos());
-      samples.put(group, new Sample(now, requests));
-      loaded.put(group, perSecond >= LOADED_PER_SECOND);
-    }
+    rates.computeIfAbsent(group, _ -> new RequestRate(timers::nanoTime)).observe(requests);
+  }
+
+  /** Nothing is left to move, and what was measured says nothing about the next change. */
+  void forget() {
+    rates.clear();
+    roundTrips.clear();
+  }
+
+  void noteRoundTrip(int group, long nanos) {
+    RoundTrips known = roundTrips.get(group);
+    roundTrips.put(group, new RoundTrips(nanos, known == null ? nanos : known.last()));
+  }
+
+  /**
+   * Charges a step that the group has answered after this time. A round trip is deducted: waiting
+   * behind the clients takes nothing from them, and would stall the moves of an overloaded cluster.
+   */
+  void charge(int group, long nanos) {
+    RoundTrips trips = roundTrips.get(group);
+    long waitedNanos = trips == null ? 0 : Math.min(trips.last(), trips.previous());
+    // The replicas of an idle target often share their machines with those of a busy source.
+    double busiest = rates.keySet().stream().mapToDouble(id -> rateOf(id, 0)).max().orElse(0);
+    budget.spend(Math.max(nanos - waitedNanos, nanos / MIN_COST_DIVISOR), busiest);
+  }
+
+  private double rateOf(int group, double unknown) {
+    RequestRate rate = rates.get(group);
+    return rate == null ? unknown : rate.perSecond().orElse(unknown);
   }
 
   /**
@@ -50,23 +75,21 @@ final class Throttle {
    * only once in a move, so it counts as idle until then.
    */
   boolean isLoaded(Move move) {
-    return loaded.getOrDefault(move.getSource(), true)
-        || loaded.getOrDefault(move.getTarget(), false);
+    double source = rateOf(move.getSource(), BackgroundBudget.BUSY_PER_SECOND);
+    return budget.share(Math.max(source, rateOf(move.getTarget(), 0))) < 1;
   }
 
-  /** Completes when the move may go on after this much work; at once without load. */
-  CompletableFuture<@Nullable Void> pay(Move move, long bytes, long records) {
-    if (!isLoaded(move)) {
-      return timers.sleep(0);
-    }
-    long now = timers.nanoTime();
-    long costNanos =
-        Math.max(
-            bytes * SECOND_NANOS / settings.bytesPerSecond(),
-            records * SECOND_NANOS / settings.recordsPerSecond());
-    // The time that the work itself took counts, but idle time earns no credit.
-    long waitNanos = Math.max(0, freeNanos + costNanos - now);
-    freeNanos = now + waitNanos;
-    return timers.sleep(waitNanos);
+  /** Completes when the move may take its next step; at once without load. */
+  CompletableFuture<@Nullable Void> rest(Move move) {
+    long latestNanos = timers.nanoTime() + BackgroundBudget.MAX_REST_NANOS;
+    // Steps that were still under way, also those of other moves, lengthen the rest.
+    return Timers.until(() -> {
+      long nanos =
+          isLoaded(move) ? Math.min(budget.restNanos(), latestNanos - timers.nanoTime()) : 0;
+      if (nanos > 0) {
+        listener.rested(nanos);
+      }
+      return timers.sleep(nanos).thenApply(_ -> nanos <= 0);
+    });
   }
 }

@@ -47,13 +47,13 @@
  * stay frozen, so the driver reads {@code meta} just before Freeze.
  *
  * <p>If the slots change faster than they are copied, the next attempt takes half of them, has no
- * rate limit and may freeze for longer. A single slot is frozen whatever is left.
+ * rests and may freeze for longer. A single slot is frozen whatever is left.
  *
  * <h2>Clients first</h2>
  *
  * While a group serves clients, its moves wait before they begin, take fewer slots, send smaller
- * pages and share a rate limit. Moves copy in parallel but freeze in turns, because a list needs a
- * moment in which no group is frozen.
+ * pages and rest after each step, for longer the more it has cost ({@code Throttle}). Moves copy in
+ * parallel but freeze in turns, because a list needs a moment in which no group is frozen.
  *
  * <p>Nothing here has a thread or a clock. All calls and callbacks must come one at a time.
  */

@@ -68,7 +68,7 @@ public record Overview(
    * @param done whether the cluster is as it is wanted
    * @param slotsTotal that had to move after the last change
    * @param bytesLeft an estimate
-   * @param secondsLeft at the rate so far; 0 = no rate has been measured
+   * @param secondsLeft at the recent rate; 0 = no rate has been measured
    * @param steps what runs or waits apart from moves of slots, each in a few words
    * @param longestPauseMicros how long moving slots refused requests at most, since the last change
    */
@@ -158,8 +158,6 @@ public record Overview(
     PendingSlots left = PendingSlots.between(state.slots(), state.finalSlots(), reports);
     Resharding last = state.resharding().orElse(Resharding.getDefaultInstance());
     int total = Math.max(last.getSlots(), left.slots());
-    int moved = total - left.slots();
-    long elapsedMillis = nowMillis - last.getStartedAtMillis();
     long bytes = left.bytes();
     for (GroupLayout group : state.groups().values()) {
       for (Member member : state.members(group.getId())) {
@@ -169,10 +167,7 @@ public record Overview(
         }
       }
     }
-    long seconds =
-        moved > 0 && left.slots() > 0 && elapsedMillis > 0
-            ? Math.ceilDiv(elapsedMillis * left.slots(), moved * 1_000L)
-            : 0;
+    long seconds = TimeLeft.seconds(last, left.slots(), nowMillis);
     List<RunningMove> moves =
         state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
     List<String> steps = steps(state, reports);

@@ -2,6 +2,7 @@ package dev.flotilla.control.planner;
 
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.proto.control.v1.Placement;
+import dev.flotilla.proto.task.BackgroundBudget;
 import dev.flotilla.text.Booleans;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
@@ -90,7 +91,8 @@ public final class PlacementSettings {
     MAX_DISK_PERCENT("80", Form.number(1, 100)),
     MAX_REPLICAS("0", Form.number(0, 65_535)),
     BALANCE_BYTES("auto", Form.AUTO_OR_BOOLEAN),
-    MIN_UNEVEN_BYTES("256MiB", Form.SIZE);
+    MIN_UNEVEN_BYTES("256MiB", Form.SIZE),
+    BACKGROUND_PERCENT(Integer.toString(BackgroundBudget.DEFAULT_PERCENT), Form.number(1, 100));
 
     final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
     final String byDefault;
@@ -208,6 +210,11 @@ public final class PlacementSettings {
   /** {@code auto}, {@code true} or {@code false}. */
   String balanceBytes() {
     return value(Key.BALANCE_BYTES);
+  }
+
+  /** The share of the time that moves, snapshots and backups get however busy the clients are. */
+  public int backgroundPercent() {
+    return Integer.parseInt(value(Key.BACKGROUND_PERCENT));
   }
 
   long minUnevenBytes() {

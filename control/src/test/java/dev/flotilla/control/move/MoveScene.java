@@ -9,8 +9,10 @@ import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.driver.PlacementOptions;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
@@ -109,6 +111,19 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
 
   void setWeight(int group, int weight) {
     cluster.apply(new StateChange(cluster.state).put(spec(group).setWeight(weight).build()));
+  }
+
+  void setBackgroundPercent(int percent) {
+    PlacementSettings given = PlacementSettings.DEFAULT.with("background-percent", "" + percent);
+    cluster.apply(
+        new StateChange(cluster.state)
+            .put(StateKeys.PLACEMENT, given.into(cluster.state.placement())));
+  }
+
+  /** Gives each group so many reads that moves get only their floor. */
+  void saturate() {
+    every(
+        10, () -> groups.keySet().forEach(id -> IntStream.range(0, 12).forEach(_ -> get(id, "k"))));
   }
 
   void drain(int group) {

@@ -3,6 +3,8 @@ package dev.flotilla.control.move;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -39,17 +42,9 @@ class MoverTest {
     scene.cluster.pass(Duration.ofSeconds(seconds));
   }
 
-  private static MoveSettings settings(long maxBytes, int pageBytes, long recordsPerSecond) {
+  private static MoveSettings settings(long maxBytes, int pageBytes) {
     return new MoveSettings(
-        4_096,
-        maxBytes,
-        4,
-        pageBytes,
-        100,
-        1_000,
-        1 << 30,
-        recordsPerSecond,
-        Duration.ofMillis(300));
+        4_096, maxBytes, 4, pageBytes, 100, 1_000, 1 << 30, 1, Duration.ofMillis(300));
   }
 
   @Test
@@ -118,7 +113,7 @@ class MoverTest {
     MoveScene narrow = new MoveScene(1);
     narrow.settings =
         new MoveSettings(
-            4_096, 1 << 20, 1, 1 << 20, 100, 1_000, 1 << 20, 20_000, Duration.ofMillis(300));
+            4_096, 1 << 20, 1, 1 << 20, 100, 1_000, 1 << 20, 1, Duration.ofMillis(300));
     narrow.setWeight(3, 1);
     narrow.drain(2);
     narrow.drive();
@@ -130,7 +125,7 @@ class MoverTest {
 
   @Test
   void aMoveStaysWithinItsSizeUnlessItIsOneLargerSlot() {
-    scene.settings = settings(20_000, 4_096, 20_000);
+    scene.settings = settings(20_000, 4_096);
     scene.setWeight(3, 1);
     String large = scene.movingTag();
     fill(large, 100, 1_000);
@@ -146,19 +141,22 @@ class MoverTest {
   }
 
   @Test
-  void theRateLimitAppliesOnlyWhileClientsAreServed() {
-    assertThat(millisToMove(new MoveScene(1), false)).isLessThan(2_000);
-    assertThat(millisToMove(new MoveScene(1), true)).isGreaterThan(6_000);
+  void movesRestOnlyWhileClientsAreServedAndAsTheOperatorSays() {
+    long idle = millisToMove(false, 10);
+    assertThat(idle).isLessThan(2_000);
+    assertThat(millisToMove(true, 10)).isGreaterThan(3 * idle);
+    assertThat(millisToMove(true, 100)).isLessThan(idle * 3 / 2);
   }
 
-  /** At 200 records a second. */
-  private static long millisToMove(MoveScene scene, boolean loaded) {
-    scene.settings = settings(1 << 30, 16 << 10, 200);
+  private static long millisToMove(boolean loaded, int percent) {
+    MoveScene scene = new MoveScene(1);
+    scene.settings = settings(1 << 30, 2_048);
+    scene.setBackgroundPercent(percent);
     scene.setWeight(3, 1);
     String tag = scene.movingTag();
     IntStream.range(0, 3_000).forEach(i -> scene.put(tag + i, "v"));
     if (loaded) {
-      scene.every(2, () -> scene.groups.keySet().forEach(group -> scene.get(group, "k")));
+      scene.saturate();
     }
     scene.drive();
     scene.settle();
@@ -166,8 +164,38 @@ class MoverTest {
   }
 
   @Test
+  void underLoadATimeIsAnnouncedWithinTenSecondsAndIsRightWithinAFactorOfTwo() {
+    scene.settings =
+        new MoveSettings(1_024, 32 << 20, 4, 512, 100, 1_000, 4 << 10, 1, Duration.ofMillis(300));
+    fill("k", 5_000, 100);
+    scene.saturate();
+    int slots = scene.cluster.state.slots().slotCount(2);
+    scene.drain(2);
+    Resharding change = Resharding.newBuilder().setSlots(slots).build();
+    scene.cluster.apply(new StateChange(scene.cluster.state).put(change));
+    pass(2); // as if a group were founded first
+    scene.drive();
+
+    scene.runUntil(() -> scene.cluster.millis() % 500 == 0 && secondsLeft() > 0);
+    long announcedAt = scene.cluster.millis();
+    long announced = secondsLeft() * 1_000;
+    scene.runUntil(() -> scene.cluster.state.slots().slotCount(2) == 0);
+    long taken = scene.cluster.millis() - announcedAt;
+    assertThat(announcedAt).isLessThanOrEqualTo(10_000);
+    assertThat(taken).as("most of it was still ahead").isGreaterThan(15_000);
+    assertThat(announced).isBetween(taken / 2, taken * 2);
+  }
+
+  private long secondsLeft() {
+    return Overview.of(
+            scene.cluster.state, new NodeReports(new TreeMap<>()), scene.cluster.millis())
+        .progress()
+        .secondsLeft();
+  }
+
+  @Test
   void aSlotThatChangesFasterThanItIsCopiedIsSingledOutAndMoves() {
-    scene.settings = settings(1 << 30, 1_024, 1 << 20);
+    scene.settings = settings(1 << 30, 1_024);
     scene.setWeight(3, 1);
     String hot = scene.movingTag();
     AtomicInteger written = new AtomicInteger();
@@ -231,7 +259,7 @@ class MoverTest {
 
   @Test
   void aFreezeWithoutASealIsAbortedAndTheSourceServesAgain() {
-    scene.settings = settings(1 << 30, 4_096, 20_000);
+    scene.settings = settings(1 << 30, 4_096);
     scene.setWeight(3, 1);
     String tag = scene.movingTag();
     scene.afterStep = step -> scene.group(3).down |= step.hasFreeze();
@@ -279,7 +307,7 @@ class MoverTest {
   @Test
   void theSourceKeepsSlotsThatDifferFromTheSealedDigest() {
     fill("k", 300, 10);
-    scene.settings = settings(1 << 30, 1 << 20, 20_000);
+    scene.settings = settings(1 << 30, 1 << 20);
     scene.tamper =
         bytes -> {
           MoveResult result = MoveScene.parse(MoveResult.parser(), bytes);

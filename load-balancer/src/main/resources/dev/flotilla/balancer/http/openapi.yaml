@@ -1541,7 +1541,7 @@ components:
         slotsTotal: {type: integer, description: Slots that had to move after the last change.}
         slotsLeft: {type: integer}
         bytesLeft: {type: integer, format: int64, description: An estimate.}
-        secondsLeft: {type: integer, format: int64, description: "At the rate so far; 0 until one is measured."}
+        secondsLeft: {type: integer, format: int64, description: "At the recent rate; 0 until one is measured."}
         moves:
           type: array
           items:

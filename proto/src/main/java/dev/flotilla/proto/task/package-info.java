@@ -1,4 +1,4 @@
-/** Work that repeats, and the record of its failures for logs, metrics and status. */
+/** Work in the background: its budget, its repetition, and the record of its failures. */
 @NullMarked
 package dev.flotilla.proto.task;
 

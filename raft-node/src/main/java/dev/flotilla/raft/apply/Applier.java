@@ -247,6 +247,11 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       List<List<byte[]>> results = handle.machine.apply(EntryPages.committed(entries));
       handle.metrics.apply.record(clock.nanoTime() - startedNanos);
       EntryPages.checkApplied(handle, entries, results);
+      long commands = 0;
+      for (List<byte[]> ofEntry : results) {
+        commands += ofEntry.size();
+      }
+      handle.metrics.commandsApplied.addAndGet(commands);
       handle.unpublishedBytes += bytes;
       answer(handle, entries, proposals, results);
     } catch (NoSpaceException e) {

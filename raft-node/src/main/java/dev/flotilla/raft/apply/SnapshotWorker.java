@@ -1,5 +1,6 @@
 package dev.flotilla.raft.apply;
 
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
@@ -38,10 +39,12 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       int self,
       NodeEnvironment env,
       SnapshotExchange.Options options,
+      NodeBudget budget,
       ApplyEvent.Listener listener) {
     this.disk = env.disk();
     this.listener = listener;
-    this.exchange = new SnapshotExchange(self, disk, env.clock(), env.transport(), options, this);
+    this.exchange =
+        new SnapshotExchange(self, disk, env.clock(), env.transport(), options, budget, this);
   }
 
   public SnapshotExchange exchange() {

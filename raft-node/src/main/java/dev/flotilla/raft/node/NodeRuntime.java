@@ -9,6 +9,7 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.BackupHandler;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.FatalHandler;
@@ -62,6 +63,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private final NodeReceiver receiver;
   private final NodeBackup backup;
   private final NodeMetrics metrics;
+  private final NodeBudget budget;
   private final NodeEvents events;
   private final CompletableFuture<Void> bootstrapRequested = new CompletableFuture<>();
   private boolean closed;
@@ -90,7 +92,8 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     this.events = events;
     NodeOptions.Limits limits = options.limits();
     queue = new EventQueue(limits.maxPeerBytes());
-    snapshots = new SnapshotWorker(options.node(), env, options.snapshots(), queue);
+    budget = new NodeBudget(env.clock()::nanoTime, metrics::served);
+    snapshots = new SnapshotWorker(options.node(), env, options.snapshots(), budget, queue);
     applier = ApplyExecutor.of(options.applyThreads(), env.clock(), queue, metrics);
     ReplicaContext context = new ReplicaContext(options, env, metrics, events, applier, snapshots);
     replicas = new ReplicaSet(context, queue, wal, onDisk, opener);
@@ -99,6 +102,11 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     ingress = new ClientIngress(limits, replicas.accepting, env.clock(), queue, metrics);
     backup = new NodeBackup(context, queue, replicas.open);
     receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
+  }
+
+  @Override
+  public NodeBudget budget() {
+    return budget;
   }
 
   public NodeLoop loop() {

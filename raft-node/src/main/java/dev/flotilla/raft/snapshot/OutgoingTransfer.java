@@ -37,6 +37,12 @@ final class OutgoingTransfer implements AutoCloseable {
   /** Retry interval while the stream's buffer is full. */
   static final long STREAM_FULL_NANOS = 5_000_000L;
 
+  /**
+   * The budget slows no transfer below this rate. The leader keeps its log for one of 8 MiB a
+   * second, so a slower one might have to be repeated forever.
+   */
+  private static final long MIN_BYTES_PER_SECOND = 12 << 20;
+
   private enum State {
     OFFERING,
     STREAMING,
@@ -71,6 +77,7 @@ final class OutgoingTransfer implements AutoCloseable {
   private long retryNanos = FIRST_RETRY_NANOS;
   private long lastAdvanceNanos;
   private long lastSentNanos;
+  private long restUntilNanos;
 
   private int openIndex = -1;
   private @Nullable DiskFile openFile;
@@ -95,6 +102,7 @@ final class OutgoingTransfer implements AutoCloseable {
     this.retryAtNanos = nowNanos;
     this.lastAdvanceNanos = nowNanos;
     this.lastSentNanos = nowNanos;
+    this.restUntilNanos = nowNanos;
   }
 
   boolean isDone() {
@@ -233,7 +241,7 @@ final class OutgoingTransfer implements AutoCloseable {
   private long sendChunks(long nowNanos) throws IOException {
     while (inFlight.size() < context.options().windowChunks()
         && !next.equals(Position.end(manifest))) {
-      long wait = context.bucket().waitNanos(nowNanos);
+      long wait = Math.max(context.bucket().waitNanos(nowNanos), restUntilNanos - nowNanos);
       if (wait > 0) {
         if (inFlight.isEmpty()) {
           // The rate limit causes this pause, so it does not count as a stall.
@@ -250,6 +258,8 @@ final class OutgoingTransfer implements AutoCloseable {
       }
       lastSentNanos = nowNanos;
       context.bucket().take(data.size());
+      long longestNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
+      restUntilNanos = nowNanos + Math.min(context.budget().spend(0, data.size()), longestNanos);
       inFlight.addLast(next);
       next = new Position(next.file(), next.offset() + data.size()).skipComplete(manifest);
     }

@@ -5,6 +5,7 @@ import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.proto.raft.v1.SnapshotOffer;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
 import dev.flotilla.proto.raft.v1.SnapshotStatus;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.Disk;
@@ -113,7 +114,13 @@ public final class SnapshotExchange {
   private final Map<Integer, String> knownIntact = new HashMap<>();
 
   public SnapshotExchange(
-      int self, Disk disk, Clock clock, Transport transport, Options options, Listener listener) {
+      int self,
+      Disk disk,
+      Clock clock,
+      Transport transport,
+      Options options,
+      NodeBudget budget,
+      Listener listener) {
     this.self = self;
     this.clock = clock;
     this.listener = listener;
@@ -122,7 +129,8 @@ public final class SnapshotExchange {
     // Transfer numbers must not repeat after a restart, because old messages may still arrive.
     AtomicLong lastTransfer = new AtomicLong(clock.wallMillis() << 16);
     this.context =
-        new TransferContext(self, disk, transport, bucket, options, lastTransfer::incrementAndGet);
+        new TransferContext(
+            self, disk, transport, bucket, budget, options, lastTransfer::incrementAndGet);
   }
 
   public void register(int group, SnapshotStore store) {

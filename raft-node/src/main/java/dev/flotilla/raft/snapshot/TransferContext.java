@@ -2,6 +2,7 @@ package dev.flotilla.raft.snapshot;
 
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.Transport;
 import java.util.function.LongSupplier;
@@ -12,6 +13,7 @@ record TransferContext(
     Disk disk,
     Transport transport,
     TokenBucket bucket,
+    NodeBudget budget,
     SnapshotExchange.Options options,
     LongSupplier transferNumbers) {
   BulkMessage.Builder envelope(int group, int to, long term) {

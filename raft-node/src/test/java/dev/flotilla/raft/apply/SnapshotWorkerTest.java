@@ -2,6 +2,7 @@ package dev.flotilla.raft.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;
@@ -53,7 +54,8 @@ final class SnapshotWorkerTest {
     NodeEnvironment env =
         new NodeEnvironment(
             clock, disk, new MemoryNetwork(clock, new Random(1)).port(1), new SeededStreams(1));
-    SnapshotWorker worker = new SnapshotWorker(1, env, OPTIONS, recorder());
+    SnapshotWorker worker =
+        new SnapshotWorker(1, env, OPTIONS, new NodeBudget(() -> 0, () -> 0), recorder());
     worker.exchange().register(1, store);
     return worker;
   }

@@ -2,6 +2,7 @@ package dev.flotilla.raft.snapshot;
 
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
@@ -58,6 +59,9 @@ final class SnapshotFleet {
   int duplicatePercent;
   int reorderPercent;
 
+  /** Of clients, on every node. Set it before the nodes start. */
+  int requestsPerMilli;
+
   /** Sees, and may change, what is carried; null loses it. */
   UnaryOperator<Parcel> tamper = parcel -> parcel;
 
@@ -75,12 +79,15 @@ final class SnapshotFleet {
     final int id;
     SimulatedDisk disk;
     SnapshotExchange exchange;
+    final NodeBudget budget =
+        new NodeBudget(clock::nanoTime, () -> clock.nanoTime() / 1_000_000 * requestsPerMilli);
     final Map<Integer, SnapshotStore> stores = new TreeMap<>();
 
     Node(int id, SimulatedDisk disk, int... groups) throws IOException {
       this.id = id;
       this.disk = disk;
-      exchange = new SnapshotExchange(id, disk, clock, new FleetTransport(id), options, this);
+      exchange =
+          new SnapshotExchange(id, disk, clock, new FleetTransport(id), options, budget, this);
       for (int group : groups) {
         SnapshotStore store = new SnapshotStore(disk, "g" + group, group);
         stores.put(group, store);

@@ -7,6 +7,7 @@ import dev.flotilla.raft.snapshot.SnapshotFleet.Node;
 import dev.flotilla.raft.snapshot.SnapshotFleet.Report;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -105,6 +106,36 @@ final class SnapshotTrafficTest {
     double seconds = (slow.clock.nanoTime() - began) / 1e9;
     assertThat(slow.sent(1)).allMatch(Report.Sent::success);
     assertThat(seconds).isBetween(9.5, 11.5);
+  }
+
+  @Test
+  void clientsSlowATransferButNeverBelowTheRateForWhichTheLogIsKept() throws IOException {
+    assertThat(secondsForAMebibyte(0)).isLessThan(1 / 64.0);
+    assertThat(secondsForAMebibyte(50)).isBetween(1 / 16.0, 1 / 8.0);
+  }
+
+  private static double secondsForAMebibyte(int requestsPerMilli) throws IOException {
+    SnapshotFleet busy =
+        new SnapshotFleet(1, new SnapshotExchange.Options(32 << 10, 8, 0, 2_000_000_000L));
+    busy.requestsPerMilli = requestsPerMilli;
+    Node leader = busy.node(1);
+    leader.budget.setFloorPercent(1);
+    busy.node(2);
+    StoredSnapshot snapshot = busy.publish(leader, 1, 100, 1 << 20);
+    busy.clock.advanceNanos(1_000_000_000L);
+    long began = busy.clock.nanoTime();
+    AtomicLong lastMessageNanos = new AtomicLong();
+    busy.tamper =
+        parcel -> {
+          lastMessageNanos.set(busy.clock.nanoTime());
+          return parcel;
+        };
+
+    leader.exchange.send(1, 2, 7, snapshot);
+    busy.runUntil("sent", () -> !busy.sent(1).isEmpty());
+
+    assertThat(busy.sent(1).getFirst().success()).isTrue();
+    return (lastMessageNanos.get() - began) / 1e9;
   }
 
   @Test

@@ -42,6 +42,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   private final NodeHandler node;
   private final PinnedCheckpoints checkpoints;
   private final Executor files;
+  private final PacedReads reads;
   private final Supplier<Optional<ClusterState>> state;
   private final Supplier<Optional<MetaBackups>> meta;
   private final Semaphore calls = new Semaphore(MAX_CALLS);
@@ -53,11 +54,13 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
       NodeHandler node,
       PinnedCheckpoints checkpoints,
       Executor files,
+      PacedReads reads,
       Supplier<Optional<ClusterState>> state,
       Supplier<Optional<MetaBackups>> meta) {
     this.node = node;
     this.checkpoints = checkpoints;
     this.files = files;
+    this.reads = reads;
     this.state = state;
     this.meta = meta;
   }
@@ -104,14 +107,17 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   public void digestCheckpoint(FileRange range, StreamObserver<FileDigest> reply) {
     limited(
         reply,
-        () -> onFiles(() -> FileDigest.newBuilder().setSha256(checkpoints.sha256(range)).build()));
+        () -> paced(0, () -> FileDigest.newBuilder().setSha256(checkpoints.sha256(range)).build()));
   }
 
   @Override
   public void readCheckpoint(FileRange range, StreamObserver<FileBytes> reply) {
     limited(
         reply,
-        () -> onFiles(() -> FileBytes.newBuilder().setData(checkpoints.read(range)).build()));
+        () ->
+            paced(
+                range.getLength(),
+                () -> FileBytes.newBuilder().setData(checkpoints.read(range)).build()));
   }
 
   @Override
@@ -199,6 +205,10 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
 
   private static RuntimeException unavailable(String why) {
     return Status.UNAVAILABLE.withDescription(why).asRuntimeException();
+  }
+
+  private <T> CompletableFuture<T> paced(long sentBytes, Callable<T> work) {
+    return startOnFiles(() -> reads.read(sentBytes, work));
   }
 
   private <T> CompletableFuture<T> onFiles(Callable<T> work) {

@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeHandler;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Puts a node's side of backups together. */
@@ -43,16 +45,22 @@ public final class NodeBackups implements AutoCloseable {
   public NodeBackups(
       NodeHandler node,
       NodeEnvironment env,
+      NodeBudget budget,
       long diskReserveBytes,
       Supplier<Optional<ClusterState>> state)
       throws IOException {
     this.node = node;
     checkpoints =
         new PinnedCheckpoints(node.backup(), env, RESERVE_FACTOR * diskReserveBytes, files);
-    source = new BackupSourceService(node, checkpoints, files, state, () -> meta);
+    PacedReads reads = new PacedReads(env.clock()::nanoTime, budget, this::after);
+    source = new BackupSourceService(node, checkpoints, files, reads, state, () -> meta);
     Tasks.PROCESS
         .named("expire-checkpoints")
         .repeat(files, EXPIRE_EVERY, EXPIRE_EVERY, checkpoints::expire);
+  }
+
+  private void after(long nanos, Runnable task) {
+    var _ = files.schedule(task, nanos, TimeUnit.NANOSECONDS);
   }
 
   public BindableService source() {

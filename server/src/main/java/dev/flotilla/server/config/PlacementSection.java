@@ -24,6 +24,7 @@ public record PlacementSection(
     @Nullable String maxReplicas,
     @Nullable String balanceBytes,
     @Nullable String minUnevenBytes,
+    @Nullable String backgroundPercent,
     @Nullable String nodeSet) {
 
   /**
@@ -43,6 +44,7 @@ public record PlacementSection(
     given.put("max-replicas", maxReplicas);
     given.put("balance-bytes", balanceBytes);
     given.put("min-uneven-bytes", minUnevenBytes);
+    given.put("background-percent", backgroundPercent);
     PlacementSettings settings = PlacementSettings.DEFAULT;
     for (Map.Entry<String, @Nullable String> each : given.entrySet()) {
       String value = each.getValue();

@@ -23,6 +23,7 @@ import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.move.MoveSettings;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.resolver.LockResolver;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
@@ -218,6 +219,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       teach(each);
     }
     connect(state);
+    node.budget().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     agent.update(state);
     registration.update(state);
   }

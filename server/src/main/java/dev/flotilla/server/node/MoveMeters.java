@@ -11,6 +11,7 @@ final class MoveMeters implements MoveListener {
   private final LongAdder failed = new LongAdder();
   private final LongAdder slots = new LongAdder();
   private final LongAdder bytes = new LongAdder();
+  private final LongAdder restNanos = new LongAdder();
   private final DurationStat pauses = new DurationStat();
 
   @Override
@@ -30,11 +31,20 @@ final class MoveMeters implements MoveListener {
     pauses.record(nanos);
   }
 
+  @Override
+  public void rested(long nanos) {
+    restNanos.add(nanos);
+  }
+
   void addTo(MetricsPage page) {
     page.counter("move_completed", "Moves of slots that ended at their target.", completed);
     page.counter("move_failed", "Attempts to move slots that failed; they are repeated.", failed);
     page.counter("move_slots", "Slots that have moved.", slots);
     page.counter("move_bytes", "Bytes of keys and values in the slots that have moved.", bytes);
+    page.counter(
+        "move_rest_seconds",
+        "Time for which moves have waited, to leave it to clients.",
+        restNanos.sum() / 1e9);
     page.timer("move_pause", "Time for which the slots of a move were frozen.", pauses);
   }
 }

@@ -128,7 +128,9 @@ public final class NodeInstance {
       health =
           cleanup.add(new NodeHealthSource(self, layout, node.metrics(), stateMachines, network));
       long reserveBytes = config.tuning().limits().diskReserveBytes();
-      backups = cleanup.add(new NodeBackups(node.handler(), env, reserveBytes, layout::state));
+      backups =
+          cleanup.add(
+              new NodeBackups(node.handler(), env, node.budget(), reserveBytes, layout::state));
       recovery = cleanup.add(new RecoveryService(node, disk, layout::state));
       server =
           cleanup.add(
@@ -154,6 +156,7 @@ public final class NodeInstance {
               layout::current,
               self,
               node.metrics(),
+              node.budget(),
               stateMachines,
               server,
               network,

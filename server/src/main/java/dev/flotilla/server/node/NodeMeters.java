@@ -6,6 +6,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeMetrics;
@@ -22,6 +23,7 @@ record NodeMeters(
     Supplier<CurrentLayout> layout,
     ClusterConfig.Node self,
     NodeMetrics metrics,
+    NodeBudget budget,
     StateMachines machines,
     NodeServer server,
     Network network,
@@ -56,6 +58,10 @@ record NodeMeters(
         "node_applier_busy_ratio",
         "Share of the time since the start in which the node's state machines were busy.",
         of.applierBusyRatio(System.nanoTime()));
+    page.gauge(
+        "node_background_ratio",
+        "Share of the time that the node's snapshots and backups may take; 1 without clients.",
+        budget.share());
     page.counter("node_requests", "Requests accepted from clients.", of.requestsReceived);
     page.counter(
         "node_requests_overloaded",

@@ -80,11 +80,11 @@ public final class SimulatedControlPlane {
         random.nextInt(3) * 512,
         500 + random.nextInt(501),
         16L << 10 << random.nextInt(8),
-        2_000L << random.nextInt(5),
+        6 << random.nextInt(5),
         MoveSettings.DEFAULT.freezeLimit());
   }
 
-  /** Makes moves large and lifts their rate limits, so that they end while the load lasts. */
+  /** Makes moves large and lets them rest little, so that they end while the load lasts. */
   public void hurryMoves() {
     MoveSettings usual = MoveSettings.DEFAULT;
     moveSettings =
@@ -95,8 +95,8 @@ public final class SimulatedControlPlane {
             moveSettings.pageBytes(),
             usual.backlogBytes(),
             usual.trimRecords(),
-            usual.bytesPerSecond(),
-            usual.recordsPerSecond(),
+            usual.maxBytes(),
+            90,
             usual.freezeLimit());
   }
 
