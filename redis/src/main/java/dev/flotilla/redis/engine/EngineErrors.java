@@ -18,6 +18,9 @@ final class EngineErrors {
 
   static final Reply INTERNAL = Reply.error("ERR internal error; see the balancer's log");
 
+  static final Reply LOADING =
+      Reply.error("LOADING the command had no effect: a group does not answer");
+
   private EngineErrors() {}
 
   static String mebibytes(long bytes) {
@@ -34,6 +37,13 @@ final class EngineErrors {
 
   static boolean isDiskFull(Failed failed) {
     return failed.code() == FailureCode.UNAVAILABLE && failed.message().contains("disk is full");
+  }
+
+  static boolean isGroupDown(Failed failed) {
+    return switch (failed.code()) {
+      case NO_LEADER, TIMEOUT, UNAVAILABLE -> true;
+      default -> false;
+    };
   }
 
   static Reply of(Failed failed) {

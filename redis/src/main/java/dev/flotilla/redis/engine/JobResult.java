@@ -32,6 +32,9 @@ final class JobResult {
   /** Whether its batch has tried in vain for as long as it may, and had no effect. */
   boolean outOfTime;
 
+  /** Whether it ran out of time because a group does not answer. */
+  boolean groupIsDown;
+
   JobResult(int database) {
     this.database = database;
   }

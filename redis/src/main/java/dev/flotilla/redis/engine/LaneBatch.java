@@ -434,7 +434,7 @@ final class LaneBatch {
     } else if (failed.code() == FailureCode.KEY_LOCKED) {
       contend(MAX_PAUSE_NANOS, false, failed.message());
     } else if (failed.code().retryable() && !EngineErrors.isDiskFull(failed)) {
-      retry(MAX_PAUSE_NANOS, false, failed.message());
+      retry(MAX_PAUSE_NANOS, false, failed.message(), EngineErrors.isGroupDown(failed));
     } else if (jobs.size() == 1) {
       answerAll(error);
     } else if (!splitByConnection()) {
@@ -464,11 +464,16 @@ final class LaneBatch {
   }
 
   private void retry(long maxPauseNanos, boolean onlyReads, String reason) {
+    retry(maxPauseNanos, onlyReads, reason, false);
+  }
+
+  private void retry(long maxPauseNanos, boolean onlyReads, String reason, boolean groupIsDown) {
     if (engine.nanoTime() - deadlineNanos >= 0) {
       if (hasOneKey() || !splitByConnection()) {
         for (Job job : jobs) {
           job.answer(EngineErrors.tryAgain(reason));
           job.result.outOfTime = true;
+          job.result.groupIsDown = groupIsDown;
         }
         finish();
       }

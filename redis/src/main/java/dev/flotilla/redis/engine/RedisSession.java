@@ -62,6 +62,7 @@ public final class RedisSession {
 
   private long submitted;
   private int database;
+  private boolean hasUsedKeys;
   private boolean advancing;
   private boolean closed;
 
@@ -197,6 +198,10 @@ public final class RedisSession {
   /** False if the job turns out to have more to do. */
   private boolean deliver(Job job) {
     JobResult result = job.result;
+    if (result.groupIsDown && shouldConnectAgain(job)) {
+      result.reply = EngineErrors.LOADING;
+    }
+    hasUsedKeys |= !job.commands.isEmpty() && !result.outOfTime;
     if (result.denial != null) {
       peer.denied(result.denial.key(), result.denial.write());
     }
@@ -213,6 +218,15 @@ public final class RedisSession {
     started.pollFirst();
     peer.reply(result.reply);
     return true;
+  }
+
+  /**
+   * The workers of Celery and RQ exit after TRYAGAIN, but take LOADING for a broken connection and
+   * keep trying. So one that has just connected, or has waited for a job in vain, gets that. Others
+   * do not, because redis-py may then repeat a whole pipeline of which a part has taken effect.
+   */
+  private boolean shouldConnectAgain(Job job) {
+    return unanswered() == 1 && (!hasUsedKeys || job.blocking != null);
   }
 
   /** Runs the local commands of a MULTI that has committed, and fills in their replies. */
@@ -342,6 +356,7 @@ public final class RedisSession {
       }
       ranges.add(range);
     }
+    hasUsedKeys = true;
     answerLater(engine.listing.delete(ranges), false);
   }
 

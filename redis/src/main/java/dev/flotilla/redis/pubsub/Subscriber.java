@@ -121,13 +121,16 @@ public final class Subscriber {
             return;
           }
           // Others may have taken the room meanwhile.
-          Reply late =
-              caughtUp
-                  ? refusal(named)
-                  : Reply.error(
-                      "TRYAGAIN the subscription did not begin, because a group does not answer");
+          Reply late = caughtUp ? refusal(named) : notBegun();
           answer.accept(late != null ? late : confirm(kind, named, this::add));
         });
+  }
+
+  /** After LOADING redis-py connects again, which costs nothing while it has no subscription. */
+  private Reply notBegun() {
+    return Reply.error(
+        (topics.isEmpty() ? "LOADING" : "TRYAGAIN")
+            + " the subscription did not begin, because a group does not answer");
   }
 
   /**

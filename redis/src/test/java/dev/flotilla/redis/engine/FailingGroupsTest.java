@@ -43,6 +43,7 @@ class FailingGroupsTest {
 
   @Test
   void withoutALeaderCommandsGetTryAgainAndHaveNoEffect() {
+    redis.run("GET " + a);
     groups.set(1, Trouble.DOWN);
     for (String line : List.of("GET " + a, "SET " + a + " 1", "INCR " + a, "DBSIZE")) {
       long start = redis.now();
@@ -51,6 +52,47 @@ class FailingGroupsTest {
     }
     heal(1);
     assertThat(redis.run("GET " + a)).isEqualTo(NULL);
+  }
+
+  /** Celery's and RQ's workers connect again after LOADING, and exit after TRYAGAIN. */
+  @Test
+  void withoutALeaderTheFirstCommandOfAConnectionGetsLoadingAndHasNoEffect() {
+    groups.set(1, Trouble.DOWN);
+    for (String line : List.of("GET " + a, "SET " + a + " 1 NX", "INCR " + a)) {
+      Client client = redis.connect();
+      client.run("SELECT 0");
+      assertThat(textOf(client.run(line))).startsWith("LOADING");
+    }
+    Client client = redis.connect();
+    client.run("MULTI");
+    client.run("INCR " + a);
+    assertThat(textOf(client.run("EXEC"))).startsWith("LOADING");
+    heal(1);
+    assertThat(redis.run("GET " + a)).isEqualTo(NULL);
+  }
+
+  @Test
+  void aConnectionGetsLoadingForAsLongAsNoneOfItsCommandsHasRun() {
+    groups.set(1, Trouble.DOWN);
+    Client client = redis.connect();
+    client.send("INCR " + a);
+    client.send("INCR " + a);
+    assertThat(textOf(client.await().getLast())).startsWith("LOADING");
+    assertThat(textOf(client.run("INCR " + a))).startsWith("LOADING");
+  }
+
+  /** After LOADING, redis-py may send the whole pipeline again. */
+  @Test
+  void aPipelineOfWhichAnotherCommandMayTakeEffectGetsTryAgain() {
+    groups.set(1, Trouble.DOWN);
+    Client before = redis.connect();
+    before.send("INCR " + a);
+    before.send("INCR " + b);
+    assertThat(textOf(before.await().getFirst())).startsWith("TRYAGAIN");
+
+    Client after = redis.connect();
+    after.run("INCR " + b);
+    assertThat(textOf(after.run("INCR " + a))).startsWith("TRYAGAIN");
   }
 
   @Test
@@ -81,7 +123,7 @@ class FailingGroupsTest {
     unlucky.send("MSET " + a + " 100 " + b + " 100");
     other.send("INCR " + a);
     assertThat(other.await()).containsExactly(integer(1));
-    assertThat(textOf(unlucky.await().getFirst())).startsWith("TRYAGAIN");
+    assertThat(textOf(unlucky.await().getFirst())).startsWith("LOADING");
     assertThat(redis.balancer().splits).isOne();
   }
 

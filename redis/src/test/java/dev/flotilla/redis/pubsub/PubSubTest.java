@@ -264,6 +264,18 @@ class PubSubTest {
     assertThat(run(other.connect(), "PUBSUB NUMSUB c")).containsExactly("[c, :1]");
   }
 
+  /** RQ's listener subscribes again after LOADING, and ends after TRYAGAIN. */
+  @Test
+  void aFirstSubscriptionGetsLoadingWhileTheGroupsAreDown() {
+    Client client = redis.connect();
+    IntStream.rangeClosed(1, MemoryGroups.COUNT)
+        .forEach(group -> redis.groups.set(group, MemoryGroups.Trouble.DOWN));
+
+    assertThat(run(client, "SUBSCRIBE a", "PSUBSCRIBE b*"))
+        .hasSize(2)
+        .allSatisfy(refused -> assertThat(refused).startsWith("-LOADING"));
+  }
+
   @Test
   void subscribingFailsWhileTheGroupsAreDownButUnsubscribingDoesNot() {
     Client client = subscriber("SUBSCRIBE a");

@@ -319,15 +319,16 @@ class BlockingTest {
 
   @Test
   void aPopWaitsForALeaderForAMinute() {
-    redis.groups.set(1, MemoryGroups.Trouble.DOWN);
     Client worker = workers.connect();
+    worker.run("LLEN q");
+    redis.groups.set(1, MemoryGroups.Trouble.DOWN);
     worker.send("BRPOP " + redis.groups.keyIn(1, "q") + " 0");
 
     redis.advance(Duration.ofSeconds(59));
     assertThat(replies(worker)).isEmpty();
     redis.advance(Duration.ofSeconds(10));
 
-    assertThat(replies(worker)).singleElement().asString().startsWith("-TRYAGAIN");
+    assertThat(replies(worker)).singleElement().asString().startsWith("-LOADING");
     assertThat(worker.blocked).isFalse();
   }
 

@@ -110,7 +110,9 @@ public final class RedisWorkload {
   private void answered(Sent step, String reply) {
     if (reply.startsWith("-TIMEOUT")) {
       world.marks().hit(Mark.REDIS_TIMEOUT);
-    } else if (reply.startsWith("-TRYAGAIN") || reply.startsWith("-OOM")) {
+    } else if (reply.startsWith("-TRYAGAIN")
+        || reply.startsWith("-LOADING")
+        || reply.startsWith("-OOM")) {
       world.marks().hit(Mark.REDIS_REFUSED);
       step.refused = true;
     } else {

@@ -60,7 +60,7 @@ final class RedisCallers implements AutoCloseable {
 
   /** Whether it is an error that a fault may cause. Any other error fails the test. */
   static boolean isFault(String reply) {
-    assertThat(reply).matches("(?s)[^-].*|-(TRYAGAIN|TIMEOUT) .*");
+    assertThat(reply).matches("(?s)[^-].*|-(TRYAGAIN|LOADING|TIMEOUT) .*");
     return reply.startsWith("-");
   }
 
