@@ -66,7 +66,7 @@ public final class LargePage {
         / setup.replicas();
   }
 
-  static String title(Setup setup) {
+  private static String title(Setup setup) {
     return format(
         "%,d keys with `memory` at %,d MiB%s",
         setup.keys(), setup.memoryMib(), setup.hardCap() ? ", under a hard cap" : "");

@@ -96,16 +96,20 @@ public record ResultFiles(Path root) {
     }
   }
 
+  /** Which targets the stored results meet. */
+  public String verdicts() throws IOException {
+    return new TargetsPage(read()).verdicts();
+  }
+
   /** What each page should hold. */
   Map<Path, String> rendered() throws IOException {
-    List<LargeResult> large = readLarge();
-    TargetsPage targets = new TargetsPage(read(), large);
+    TargetsPage targets = new TargetsPage(read());
     ReleasePage release = new ReleasePage(readRelease());
     return Map.ofEntries(
         filled(PAGE, targets.page()),
         filled(README, release.readme()),
         filled(RELEASE_PAGE, release.page()),
-        filled(LARGE_PAGE, LargePage.sections(large)));
+        filled(LARGE_PAGE, LargePage.sections(readLarge())));
   }
 
   private Map.Entry<Path, String> filled(String name, String generated) throws IOException {

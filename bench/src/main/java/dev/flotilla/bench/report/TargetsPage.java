@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Writes the measured part of {@code docs/internals/benchmarks.md}. */
-record TargetsPage(StoredRun run, List<LargeResult> large) {
+record TargetsPage(StoredRun run) {
   private static final String NO_RESULTS =
       "No results are stored. `bench/run` measures them and writes them here.";
 
@@ -18,22 +18,6 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
 
   private static final List<Question> QUESTIONS =
       List.of(
-          new Question(
-              "Data beyond the caches",
-              "Two clusters of one group each hold values of 256 bytes. wrk sends form posts for random keys.",
-              List.of(Experiment.SIZE_WRITES, Experiment.SIZE_READS)),
-          new Question(
-              "Loading by batches",
-              "Each turn adds 200,000 ascending keys with values of 256 bytes to the group that holds 3 million, with two batches of 1,000 in flight. The time of `flotilla import` includes the start of its JVM. The single writes go to 100,000 cached keys of the smaller cluster.",
-              List.of(Experiment.LOADING)),
-          new Question(
-              "Many groups",
-              "Three nodes host one group or 128, and take writes over the native stream. More groups make smaller batches. The cluster with 128 groups is paused during the turns of the other.",
-              List.of(Experiment.GROUP_WRITES)),
-          new Question(
-              "The native stream",
-              "Commit `1f050935` is an early version with far fewer features. Each version gets its load from its own `flotilla bench run`, over one shared connection. That client is started for each turn, and has four seconds to warm up.",
-              List.of(Experiment.STREAM_WRITES, Experiment.STREAM_READS)),
           new Question(
               "HTTP",
               "wrk sends form posts to Flotilla's balancer, and JSON to the gateway of etcd's leader.",
@@ -60,6 +44,18 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
                   Experiment.SEPARATE_READS,
                   Experiment.SINGLE_WRITE)),
           new Question(
+              "Data beyond the caches",
+              "Two clusters of one group each hold values of 256 bytes. wrk sends form posts for random keys.",
+              List.of(Experiment.SIZE_WRITES, Experiment.SIZE_READS)),
+          new Question(
+              "Loading by batches",
+              "Each turn adds 200,000 ascending keys with values of 256 bytes to the group that holds 3 million, with two batches of 1,000 in flight. The time of `flotilla import` includes the start of its JVM. The single writes go to 100,000 cached keys of the smaller cluster.",
+              List.of(Experiment.LOADING)),
+          new Question(
+              "Many groups",
+              "Three nodes host one group or 128, and take writes over the native stream. More groups make smaller batches.",
+              List.of(Experiment.GROUP_WRITES)),
+          new Question(
               "After a start",
               "Each turn starts a new cluster, and wrk writes as soon as it is ready. A JVM needs a minute or two of load to reach its full speed, because its compilers share the cores with the requests.",
               List.of(Experiment.FIRST_SECONDS)));
@@ -67,8 +63,8 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
   String page() {
     MarkdownText text = new MarkdownText();
     conditions(text);
-    text.paragraph("## Targets");
-    SpeedTarget.table(text, SpeedTarget.ALL, run);
+    bias(text);
+    ratios(text);
     for (Question question : QUESTIONS) {
       text.paragraph("## %s", question.heading());
       text.paragraph("%s", question.method());
@@ -76,8 +72,34 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
     }
     text.paragraph("## Failover");
     text.paragraph("%s", failover(run).orElse("Not measured."));
-    largeRuns(text);
     return text.toString();
+  }
+
+  /** For whoever has run the benchmark. The manual has no targets, and no earlier version. */
+  String verdicts() {
+    MarkdownText text = new MarkdownText();
+    text.paragraph("## Targets");
+    SpeedTarget.table(text, SpeedTarget.ALL, run);
+    return text.toString();
+  }
+
+  private void ratios(MarkdownText text) {
+    text.paragraph("## At a glance");
+    text.table(1, "what", "ratio");
+    for (SpeedTarget target : SpeedTarget.ALL) {
+      if (target.against() != Subject.BASELINE) {
+        text.row(target.title(), target.result(run).map(Spread::text).orElse("–"));
+      }
+    }
+  }
+
+  /** A stored run may be older than the runner's pauses. */
+  private void bias(MarkdownText text) {
+    run.spread(Experiment.HTTP_WRITES, Subject.ETCD, Sample::idleCores)
+        .filter(cores -> cores.median() >= 0.01)
+        .ifPresent(cores ->
+            text.paragraph(
+                "In this run the waiting systems were not paused. They slowed the turns of etcd and RheaKV more than those of Flotilla, so the figures favour Flotilla."));
   }
 
   private void conditions(MarkdownText text) {
@@ -98,7 +120,7 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
                 .map(each -> each.getKey() + " " + each.getValue())
                 .collect(Collectors.joining(", ")));
     text.paragraph(
-        "Unless a section says otherwise, 64 requests are in flight for 100,000 keys with values of 128 bytes. Every write is fsynced on a majority, and every read is linearizable. The systems take turns; the column *others* has the share of one core that those which waited used meanwhile, and a turn in which they used more than half is left out. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.");
+        "Unless a section says otherwise, 64 requests are in flight for 100,000 keys with values of 128 bytes. Every write is fsynced on a majority, and every read is linearizable. The systems take turns, and *others* is the share of a core that the waiting ones used. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.");
   }
 
   private void table(MarkdownText text, List<Experiment> experiments) {
@@ -128,16 +150,5 @@ record TargetsPage(StoredRun run, List<LargeResult> large) {
                 run.samples(Experiment.FAILOVER, Subject.FLOTILLA).count(),
                 figure(seconds.lowest()),
                 figure(seconds.highest())));
-  }
-
-  /** These runs may be of other commits, so their figures have a page of their own. */
-  private void largeRuns(MarkdownText text) {
-    text.paragraph("## A large group");
-    text.paragraph(
-        "`bench/large/run` loads one group, restarts it, reads it back and copies it to a new member. Every process must stay below `memory`, and ten times the keys may take ten times the processor time at most. [Its page](benchmarks/large.md) has the figures.");
-    if (!large.isEmpty()) {
-      text.table(2, "run", "the limits");
-      large.forEach(result -> text.row(LargePage.title(result.setup()), LargePage.verdict(result)));
-    }
   }
 }

@@ -219,6 +219,7 @@ public final class TargetsBenchmark extends Benchmark {
     if (writesPages()) {
       ResultFiles pages = pages();
       pages.render();
+      print(pages.verdicts());
       written(pages.page());
     } else {
       super.report();

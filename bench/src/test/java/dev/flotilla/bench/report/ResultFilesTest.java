@@ -88,6 +88,40 @@ final class ResultFilesTest {
   }
 
   @Test
+  void theManualHasRatiosButNoTargets() throws IOException {
+    page(against(Experiment.GRPC_PUTS, 0, new double[] {200}, new double[] {100}));
+
+    assertThat(new ResultFiles(folder).page())
+        .content()
+        .contains("| puts over etcd's gRPC, against etcd | 2.00")
+        .doesNotContain("missed", "1f050935");
+  }
+
+  @Test
+  void onlyARunWithoutPausesIsSaidToFavourFlotilla() throws IOException {
+    for (double idleCores : new double[] {0, 0.07}) {
+      Sample turn =
+          new Sample(
+              Experiment.HTTP_WRITES,
+              Subject.ETCD,
+              1,
+              4,
+              9,
+              1,
+              1,
+              0,
+              1,
+              1,
+              idleCores,
+              "",
+              Map.of());
+      String page = page(EMPTY.plus(List.of(turn)));
+
+      assertThat(page.contains("were not paused")).isEqualTo(idleCores > 0);
+    }
+  }
+
+  @Test
   void aTurnThatWaitingServersDisturbedDoesNotMeetATarget() throws IOException {
     List<Sample> samples =
         new ArrayList<>(
@@ -184,11 +218,12 @@ final class ResultFilesTest {
         .hasMessageContaining("odd.jsonl");
   }
 
+  /** The manual's page, and what the run prints. */
   private String page(StoredRun run) throws IOException {
     ResultFiles files = MANUAL.copyTo(folder);
     files.store(run);
     files.render();
-    return Files.readString(files.page());
+    return Files.readString(files.page()) + files.verdicts();
   }
 
   /** Each figure stands for both the rate and the latency of a round. */
