@@ -1,11 +1,12 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.server.json.Json;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -32,7 +33,9 @@ final class ExportMarks {
   /** Writes the lines of an export. It holds back the latest one, which may be the last. */
   static final class Writer {
     private final OutputStream out;
-    private @Nullable ObjectNode latest;
+    private final ByteArrayOutputStream latest = new ByteArrayOutputStream();
+    private final JsonGenerator json =
+        Json.MAPPER.writer().withRootValueSeparator("").createGenerator(latest);
     private long count;
 
     Writer(OutputStream out) {
@@ -44,28 +47,33 @@ final class ExportMarks {
     }
 
     void add(ExportedKey key) throws IOException {
-      add(key.toJson());
+      writeLatest();
+      key.writeFields(json.writeStartObject());
+      json.writeBooleanProperty(MARK, true).writeEndObject().flush();
+      count++;
     }
 
     void add(ExportedPiece piece) throws IOException {
-      add(piece.toJson());
-    }
-
-    private void add(ObjectNode line) throws IOException {
-      if (latest != null) {
-        write(latest + "\n");
-      }
-      latest = line.put(MARK, true);
+      writeLatest();
+      ObjectNode line = piece.toJson().put(MARK, true);
+      latest.writeBytes(line.toString().getBytes(StandardCharsets.UTF_8));
       count += continues(line) ? 0 : 1;
     }
 
     void finish() throws IOException {
-      write((latest == null ? Json.MAPPER.createObjectNode() : latest).put(TOTAL, count) + "\n");
+      String last = latest.toString(StandardCharsets.UTF_8);
+      String open = last.isEmpty() ? "{" : last.substring(0, last.length() - 1) + ",";
+      out.write((open + "\"" + TOTAL + "\":" + count + "}\n").getBytes(StandardCharsets.UTF_8));
       out.flush();
     }
 
-    private void write(String text) throws IOException {
-      out.write(text.getBytes(StandardCharsets.UTF_8));
+    /** In one piece, so that the output of a failed export ends with a whole line. */
+    private void writeLatest() throws IOException {
+      if (latest.size() > 0) {
+        latest.write('\n');
+        latest.writeTo(out);
+        latest.reset();
+      }
     }
   }
 

@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.Request;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.text.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -44,13 +44,11 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
         key, value, revision, expiresAt.stream().mapToLong(Instant::toEpochMilli).findAny());
   }
 
-  ObjectNode toJson() {
-    ObjectNode line = Json.MAPPER.createObjectNode();
-    LineFields.put(line, "key", key);
-    LineFields.put(line, "value", value);
-    line.put("revision", revision);
-    expiresAtMillis.ifPresent(time -> line.put("expires_at_millis", time));
-    return line;
+  void writeFields(JsonGenerator line) {
+    LineFields.write(line, "key", key);
+    LineFields.write(line, "value", value);
+    line.writeNumberProperty("revision", revision);
+    expiresAtMillis.ifPresent(time -> line.writeNumberProperty("expires_at_millis", time));
   }
 
   /** Whether only the Redis port can have set its expiry, which no time to live reaches. */

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
@@ -10,6 +11,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -28,6 +30,15 @@ final class LineFields {
         .ifPresentOrElse(
             text -> line.put(name, text),
             () -> line.put(name + "_base64", Base64.getEncoder().encodeToString(bytes)));
+  }
+
+  /** Like {@link #put}, but text stays in UTF-8. Converting it took half of an export's time. */
+  static void write(JsonGenerator line, String name, byte[] bytes) {
+    if (UnsafeByteOperations.unsafeWrap(bytes).isValidUtf8()) {
+      line.writeName(name).writeUTF8String(bytes, 0, bytes.length);
+    } else {
+      line.writeStringProperty(name + "_base64", Base64.getEncoder().encodeToString(bytes));
+    }
   }
 
   static ObjectNode known(JsonNode json, List<String> names) {
