@@ -73,6 +73,14 @@ public interface KvEngine extends AutoCloseable {
     scan(from, null, visitor);
   }
 
+  /**
+   * Runs a series of scans, which cost less if each begins after the one before. It changes no
+   * result. The series must not write, nor start another.
+   */
+  default void scanSeries(Runnable scans) {
+    scans.run();
+  }
+
   /** How many deletion markers scans have passed so far. A visitor may ask. */
   default long skippedMarkers() {
     return 0;

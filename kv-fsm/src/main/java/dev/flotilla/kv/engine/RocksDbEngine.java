@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
@@ -54,6 +55,16 @@ public final class RocksDbEngine implements KvEngine {
   private volatile RocksDatabase database;
   private long skippedMarkers;
   private boolean closed;
+
+  /** Counts the writes that have ended. */
+  private final AtomicLong writeCount = new AtomicLong();
+
+  private boolean inSeries;
+
+  /** Of the running series, and the count of writes before it was made. */
+  private @Nullable RocksDbSharedIterator shared;
+
+  private long writesBeforeShared;
 
   /** Opens a store that has no other replicas. */
   public RocksDbEngine(Path root, String directory, RocksDbResources resources) {
@@ -120,6 +131,18 @@ public final class RocksDbEngine implements KvEngine {
     if (to != null && Arrays.compareUnsigned(from, to) >= 0) {
       return;
     }
+    try {
+      byte[] rest = inSeries && to != null ? sharedIterator().scan(from, to, visitor) : from;
+      if (rest != null) {
+        scanAlone(rest, to, visitor);
+      }
+    } catch (RocksDBException e) {
+      throw failed("cannot scan", e);
+    }
+  }
+
+  private void scanAlone(byte[] from, byte @Nullable [] to, Visitor visitor)
+      throws RocksDBException {
     // RocksDB counts per thread.
     database.db.setPerfLevel(PerfLevel.ENABLE_COUNT);
     try (PerfContext counters = database.db.getPerfContext();
@@ -137,8 +160,35 @@ public final class RocksDbEngine implements KvEngine {
         iterator.next();
       }
       iterator.status();
-    } catch (RocksDBException e) {
-      throw failed("cannot scan", e);
+    }
+  }
+
+  @Override
+  public void scanSeries(Runnable scans) {
+    inSeries = true;
+    try {
+      scans.run();
+    } finally {
+      inSeries = false;
+      closeSharedIterator();
+    }
+  }
+
+  /** Another thread may have written since the last scan, and this one must see that. */
+  private RocksDbSharedIterator sharedIterator() {
+    long writes = writeCount.get();
+    if (shared == null || writes != writesBeforeShared) {
+      closeSharedIterator();
+      shared = new RocksDbSharedIterator(database.db);
+      writesBeforeShared = writes;
+    }
+    return shared;
+  }
+
+  private void closeSharedIterator() {
+    if (shared != null) {
+      shared.close();
+      shared = null;
     }
   }
 
@@ -173,6 +223,7 @@ public final class RocksDbEngine implements KvEngine {
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
       writeWhenPossible(target);
+      writeCount.incrementAndGet();
       database.reclaimer.received(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
       if (isOutOfSpace(e)) {

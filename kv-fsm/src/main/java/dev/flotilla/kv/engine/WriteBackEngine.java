@@ -132,6 +132,11 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
+  public void scanSeries(Runnable scans) {
+    engine.scanSeries(scans);
+  }
+
+  @Override
   public long skippedMarkers() {
     return skippedMarkers + engine.skippedMarkers();
   }

@@ -37,19 +37,23 @@ final class SlotScan {
       ReplicatedState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
     SlotScan scan = new SlotScan(maxRecords, maxBytes);
     byte[] resumeAt = from.size() < KeyCodec.HEAD_BYTES ? KeyCodec.slot(0) : from.toByteArray();
+    state.staged().scanSeries(() -> scan.read(state, slots, resumeAt));
+    return scan;
+  }
+
+  private void read(ReplicatedState state, BitSet slots, byte[] resumeAt) {
     int first = KeyCodec.slotOf(resumeAt);
     for (int slot = slots.nextSetBit(first);
-        slot >= 0 && scan.next == null;
+        slot >= 0 && next == null;
         slot = slots.nextSetBit(slot + 1)) {
       byte[] start = slot == first ? resumeAt : KeyCodec.slot(slot);
-      if (scan.recordsLeft <= 0) {
-        scan.next = start;
+      if (recordsLeft <= 0) {
+        next = start;
       } else {
-        state.scanArea(start, scan::add);
-        scan.recordsLeft -= RECORDS_PER_SEEK;
+        state.scanArea(start, this::add);
+        recordsLeft -= RECORDS_PER_SEEK;
       }
     }
-    return scan;
   }
 
   private boolean add(byte[] key, byte[] value) {

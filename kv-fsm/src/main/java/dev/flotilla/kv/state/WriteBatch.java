@@ -98,6 +98,11 @@ public final class WriteBatch implements KvEngine.KvWrites {
         visitor);
   }
 
+  /** See {@link KvEngine#scanSeries}. */
+  public void scanSeries(Runnable scans) {
+    engine.scanSeries(scans);
+  }
+
   /** Notes that the staged changes make this much stored data obsolete. */
   void free(long bytes) {
     freedBytes += bytes;

@@ -60,6 +60,47 @@ abstract class KvEngineContract {
   }
 
   @Test
+  void aSeriesOfScansReadsWhatEachWouldReadAlone() {
+    KvBatch stored = new KvBatch();
+    KvBatch deleted = new KvBatch();
+    NavigableMap<Integer, String> left = new TreeMap<>();
+    Random random = new Random(3);
+    int keys = 6 * RocksDbSharedIterator.MAX_SKIPPED;
+    for (int number = 0; number < keys; number++) {
+      stored.put(numbered(number), bytes("v" + number));
+      if (number / RocksDbSharedIterator.MAX_SKIPPED % 3 == 1 || random.nextBoolean()) {
+        deleted.delete(numbered(number));
+      } else {
+        left.put(number, "v" + number);
+      }
+    }
+    engine.write(stored);
+    engine.flush();
+    engine.write(deleted);
+    engine.scanSeries(() -> {
+      int to = 0;
+      for (int scan = 0; scan < 1_000; scan++) {
+        int from = to > keys ? random.nextInt(keys) : Math.max(0, to + random.nextInt(-2, 6));
+        to = from + random.nextInt(random.nextInt(20) == 0 ? keys / 3 : 12);
+        int limit = random.nextInt(5) == 0 ? 2 : keys;
+        List<String> found = new ArrayList<>();
+        engine.scan(
+            numbered(from),
+            numbered(to),
+            (_, value) ->
+                found.add(new String(value, StandardCharsets.UTF_8)) && found.size() < limit);
+        assertThat(found)
+            .as("from %d to %d", from, to)
+            .isEqualTo(left.subMap(from, to).values().stream().limit(limit).toList());
+      }
+    });
+  }
+
+  private static byte[] numbered(int number) {
+    return bytes("n" + (100_000 + number));
+  }
+
+  @Test
   void operationsOfABatchTakeEffectInTheirOrder() {
     engine.write(new KvBatch().put(bytes("a"), bytes("1")).put(bytes("b"), bytes("1")));
     engine.write(

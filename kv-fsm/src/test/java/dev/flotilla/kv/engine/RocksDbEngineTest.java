@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardWatchEventKinds;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,6 +43,21 @@ class RocksDbEngineTest extends KvEngineContract {
   /** One beside it. */
   final KvEngine otherStore() {
     return new RocksDbEngine(root, "groups/g2/state", resources);
+  }
+
+  /** A cache in front forgets its records once they are written here. */
+  @Test
+  void aScanOfASeriesSeesWhatAnotherThreadHasWrittenBeforeIt() {
+    try (KvEngine engine = otherStore()) {
+      List<byte[]> found = new ArrayList<>();
+      engine.scanSeries(() -> {
+        engine.scan(bytes("a"), bytes("b"), (key, _) -> found.add(key));
+        CompletableFuture.runAsync(() -> engine.write(new KvBatch().put(bytes("c"), bytes("1"))))
+            .join();
+        engine.scan(bytes("c"), bytes("d"), (key, _) -> found.add(key));
+      });
+      assertThat(found).containsExactly(bytes("c"));
+    }
   }
 
   /** Closing drops the memtable: what comes back is what reached the files. */
