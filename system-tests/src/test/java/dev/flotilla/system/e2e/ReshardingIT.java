@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -47,7 +48,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Groups come and go on real processes, while clients count, list and watch. The long form:
+ * Groups come and go on real processes, while clients count, list, watch, run transactions and add
+ * to large collections. The long form:
  *
  * <pre>mvn -Pfull verify -Dit.test=ReshardingIT -Dflotilla.reshard=long</pre>
  */
@@ -76,6 +78,7 @@ class ReshardingIT {
   private static HttpApi balancer;
   private static TopologyApi api;
   private static StoredKeys stored;
+  private static CompoundData compound;
   private static final CounterHistory HISTORY = new CounterHistory(CountingClients.COUNTERS);
 
   @BeforeAll
@@ -87,6 +90,8 @@ class ReshardingIT {
     balancer = new HttpApi(URI.create("http://" + cluster.balancer()), Duration.ofSeconds(30));
     api = new TopologyApi(balancer);
     stored = new StoredKeys(client, KEYS);
+    String redis = Objects.requireNonNull(cluster.file().balancer().redis());
+    compound = new CompoundData(client, URI.create("redis://" + redis).getPort());
   }
 
   @AfterAll
@@ -101,7 +106,8 @@ class ReshardingIT {
   @Order(1)
   void threeGroupsBecomeFourAndSixAndTwoAndNobodyNotices() throws Exception {
     try (CounterWatchers watchers = new CounterWatchers(client, cluster.balancer(), sums());
-        CountingClients clients = clients(false)) {
+        CountingClients clients = clients(false);
+        var _ = compound.write()) {
       for (String group : List.of("g4", "g5", "g6")) {
         reshard(clients, "add", group);
       }
@@ -125,7 +131,8 @@ class ReshardingIT {
   @Order(2)
   void aLeaderOfSourceTargetOrMetaDiesAtEachStep() throws Exception {
     try (CounterWatchers watchers = new CounterWatchers(client, cluster.balancer(), sums());
-        CountingClients clients = clients(false)) {
+        CountingClients clients = clients(false);
+        var _ = compound.write()) {
       for (int step = 0; step < STEPS.size(); step++) {
         for (Victim victim : Victim.values()) {
           if (LONG || victim.ordinal() == step % Victim.values().length) {
@@ -156,6 +163,7 @@ class ReshardingIT {
       assertThat(table().owners()).isEqualTo(ring().owners()).contains(7);
       finish(clients);
     }
+    compound.check();
     Release.Ran verified = cluster.command("verify");
     assertThat(verified.exitCode()).as(verified.output()).isZero();
   }
@@ -163,7 +171,8 @@ class ReshardingIT {
   @Test
   @Order(4)
   void aNewNodeRegistersItselfAndTakesOverFromOneThatLeaves() throws Exception {
-    try (CountingClients clients = clients(false)) {
+    try (CountingClients clients = clients(false);
+        var _ = compound.write()) {
       cluster.startNew("n5", "--zone", "b");
       Awaitility.await("n5 registers itself")
           .atMost(PATIENCE)
