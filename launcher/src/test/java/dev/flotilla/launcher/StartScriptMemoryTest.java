@@ -59,6 +59,13 @@ final class StartScriptMemoryTest {
   }
 
   @Test
+  void theSingleClusterHasASmallHeapAndSmallerCaches() throws Exception {
+    assertThat(script.start(Map.of("FLOTILLA_MEMORY", "64GiB"), "up", "--single").lines())
+        .contains("-Xmx256m", "-Dflotilla.memory.caches=32")
+        .doesNotContain("-XX:+UseTransparentHugePages");
+  }
+
+  @Test
   void theFlagOverridesTheVariable() throws Exception {
     Map<String, String> variable = Map.of("FLOTILLA_MEMORY", "2GiB");
     assertThat(script.start(variable, "node").lines()).contains("-Dflotilla.memory=2048");

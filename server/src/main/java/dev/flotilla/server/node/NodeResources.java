@@ -37,9 +37,6 @@ public record NodeResources(
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeResources.class);
 
-  /** All write-back caches together get 1/HEAP_PART of the heap, as do all change histories. */
-  private static final int HEAP_PART = 4;
-
   private static final int MAX_LATER_REPLICAS = 1_024;
 
   /**
@@ -61,7 +58,7 @@ public record NodeResources(
       LOG.info("event=process-sized {} {}", size.describe(), size.describeNode());
     }
     ClusterConfig known = CurrentLayout.lastKnown(config, nodes).config();
-    CacheBudget caches = new CacheBudget(size.heapBytes() / HEAP_PART);
+    CacheBudget caches = new CacheBudget(size.cacheBytes());
     int replicas = 0;
     for (ClusterConfig.Node node : nodes) {
       for (ClusterConfig.Group group : known.groupsOf(node)) {

@@ -11,9 +11,10 @@ import java.util.Properties;
  * @param source where that number comes from, in words
  * @param heapBytes the real limit, which {@code FLOTILLA_JAVA_OPTS} may have changed
  * @param directBytes the limit of the network's buffers
+ * @param cacheBytes the heap for all write-back caches together, and again for all change histories
  */
 public record ProcessSize(
-    long memoryBytes, String source, long heapBytes, long directBytes, int cores) {
+    long memoryBytes, String source, long heapBytes, long directBytes, long cacheBytes, int cores) {
   private static final long MIB = 1 << 20;
 
   /** Classes, compiled code, stacks and native libraries. */
@@ -22,17 +23,23 @@ public record ProcessSize(
   /** The collector's tables grow with the heap. */
   private static final int HEAP_OVERHEAD_PART = 16;
 
+  /** The caches' part of the heap, unless the start script gives them less. */
+  private static final int CACHE_PART = 4;
+
   private static final long MIN_ENGINE_BYTES = 48 * MIB;
   private static final long MAX_MEMTABLE_BYTES = 2_048 * MIB;
 
   /** Of this JVM. */
   public static ProcessSize current() {
     Properties properties = System.getProperties();
+    long heap = Runtime.getRuntime().maxMemory();
+    String caches = properties.getProperty("flotilla.memory.caches");
     return new ProcessSize(
         Long.parseLong(properties.getProperty("flotilla.memory", "0")) * MIB,
         properties.getProperty("flotilla.memory.source", ""),
-        Runtime.getRuntime().maxMemory(),
+        heap,
         Long.parseLong(properties.getProperty("flotilla.memory.direct", "0")) * MIB,
+        Math.min(heap / CACHE_PART, caches == null ? heap : Long.parseLong(caches) * MIB),
         Runtime.getRuntime().availableProcessors());
   }
 

@@ -60,6 +60,6 @@ final class ProcessSizeTest {
   }
 
   private static ProcessSize size(long memory, long heap, long direct, int cores) {
-    return new ProcessSize(memory * MIB, "a test", heap * MIB, direct * MIB, cores);
+    return new ProcessSize(memory * MIB, "a test", heap * MIB, direct * MIB, 0, cores);
   }
 }
