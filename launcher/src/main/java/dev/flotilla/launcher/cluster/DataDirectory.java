@@ -280,13 +280,17 @@ public final class DataDirectory {
       throw CommandFailure.badConfiguration(
           "%s holds cluster %s with %s, but the flags ask for %s."
               .formatted(path, stored.clusterId(), storedShape, wantedShape),
-          "Start it as it was (--groups %d --nodes-per-group %d%s), choose another --data-dir, or"
-                  .formatted(
-                      stored.groups(GroupKind.KV).size(),
-                      stored.groups(GroupKind.KV).getFirst().nodes().size(),
-                      nodesFlag(stored))
-              + " delete the data with --fresh.");
+          "Start it as it was (%s), choose another --data-dir, or delete the data with --fresh."
+              .formatted(shapeFlags(stored)));
     }
+  }
+
+  private static String shapeFlags(ClusterConfig stored) {
+    int groups = stored.groups(GroupKind.KV).size();
+    int members = stored.groups(GroupKind.KV).getFirst().nodes().size();
+    return groups == 1 && members == 1
+        ? "--single"
+        : "--groups %d --nodes-per-group %d%s".formatted(groups, members, nodesFlag(stored));
   }
 
   /** The {@code --nodes} flag that describes this cluster; empty when groups share no nodes. */

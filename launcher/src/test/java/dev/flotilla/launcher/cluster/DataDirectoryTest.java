@@ -89,6 +89,15 @@ class DataDirectoryTest {
         });
   }
 
+  /** The long flags would start the same cluster in a large JVM. */
+  @Test
+  void theFlagThatFitsOneNodeIsSingle() throws Exception {
+    prepare(8080, 1, 1);
+    assertThatExceptionOfType(CommandFailure.class)
+        .isThrownBy(() -> prepare(8080, 3, 3))
+        .satisfies(e -> assertThat(e.advice()).contains("as it was (--single)"));
+  }
+
   /** Such a directory was made before there were groups of this kind. */
   @Test
   void aClusterWithoutAnEtcdStaysWithoutOne() throws Exception {
