@@ -65,6 +65,20 @@ final class SingleClusterIT {
     }
   }
 
+  @Test
+  void withSecureItLetsInNobodyWithoutAToken() throws Exception {
+    try (Workplace.Running up = user.start(flotilla("up", "--single", "--expose", "--secure"))) {
+      awaitReady(up);
+      assertThat(up.printed()).doesNotContain(WARNING);
+      String url = "https://" + network.address(CLUSTER) + ":8080/v1/kv/a";
+      List<String> curl =
+          List.of("curl", "--silent", "--include", "--insecure", "--noproxy", "*", url);
+      assertThat(user.run(inside(APPLICATION, curl)).out()).containsPattern("^HTTP/\\S+ 401");
+      assertThat(user.attempt(shop()).err()).contains("this port speaks TLS");
+      stop(up);
+    }
+  }
+
   /** The example is written for Redis, and gets nothing but the address. */
   private Object[] shop() {
     return inside(
