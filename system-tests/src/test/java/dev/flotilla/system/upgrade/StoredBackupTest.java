@@ -16,18 +16,21 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.UnfinishedPage;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,16 +47,18 @@ final class StoredBackupTest {
   @TempDir Path temp;
 
   @ParameterizedTest
-  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation"})
+  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation", "backup-0.4.0"})
   void itsLogReplaysToWhatItsReleaseAnswered(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
     Map<String, String> exported = new TreeMap<>();
     Files.readAllLines(temp.resolve("keys.jsonl")).stream()
         .map(Json.MAPPER::readTree)
         .filter(line -> line.has("key"))
-        .forEach(line -> exported.put(line.path("key").asString(), line.path("value").asString()));
+        .forEach(
+            line -> exported.put(line.path("key").asString(), line.path("value").asString("")));
     Map<String, String> replayed = new TreeMap<>();
     StringBuilder etcd = new StringBuilder();
+    UnfinishedPage.Builder unfinished = UnfinishedPage.newBuilder();
     try (OpenArchive open = new TargetOptions().open(temp.resolve("target").toString());
         WorkFolder work = new WorkFolder(temp)) {
       RestorePoint point = open.archive().choose(new RestoreGoal.NewestCut(), (String) null);
@@ -66,12 +71,19 @@ final class StoredBackupTest {
             keys(group, point.cut().getMillis())
                 .forEach(key ->
                     replayed.put(key.getKey().toStringUtf8(), key.getValue().toStringUtf8()));
+            unfinished.mergeFrom(unfinished(group, point.cut().getMillis()));
           } else if (group.name().equals("etcd")) {
             etcd.append(asEtcdctlPrints(group));
           }
         }
       }
     }
+    if (!name.startsWith("backup-0.3")) {
+      assertThat(unfinished.getLocksList()).as("the locks at the last cut").hasSize(2);
+      assertThat(unfinished.getDecisionsList()).hasSize(1);
+    }
+    exported.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
+    replayed.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
     assertThat(replayed).hasSizeGreaterThan(30).isEqualTo(exported);
     assertThat(etcd.toString())
         .contains("succeeded")
@@ -86,7 +98,7 @@ final class StoredBackupTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation"})
+  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation", "backup-0.4.0"})
   void itIsListedAndVerifiedAndStaysAsItIs(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
     Path target = temp.resolve("target");
@@ -133,6 +145,33 @@ final class StoredBackupTest {
     }
   }
 
+  @Tag("slow")
+  @Test
+  void aRestoreKeepsTypedKeysAndEndsTheTransactionsOfItsCut() throws Exception {
+    var _ = RecordedData.unpack("backup-0.4.0", temp);
+    String target = temp.resolve("target").toString();
+    ClusterBuilder builder =
+        ClusterBuilder.in(temp.resolve("restored"))
+            .named(json("backup", "list", target).at("/generations/0/cluster").asString())
+            .withoutBootstrap()
+            .nodes(1)
+            .group("g1", "n1")
+            .keyspace("etcd", 2, "n1")
+            .redisPort();
+    String file = builder.file().toString();
+    try (InJvmCluster cluster = builder.inThisJvm()) {
+      json("restore", target, "-c", file);
+      json("access", "disable", "--token-file", temp + "/token.txt", "-c", file);
+      RecordedRedisKeys typed =
+          new RecordedRedisKeys(temp, cluster.config().balancer().redis().listen().port());
+      Awaitility.await("the balancer serves everybody")
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() -> assertThat(typed.ask("EXISTS hash")).isEqualTo(":1 +OK"));
+      typed.assertSameReplies();
+      typed.assertTheyGrow();
+    }
+  }
+
   /** What a command prints that succeeds. */
   private static JsonNode json(String... words) {
     CommandRun run = CommandRun.quick();
@@ -143,7 +182,7 @@ final class StoredBackupTest {
   }
 
   private static List<KeyInfo> keys(Replay group, long millis) throws IOException {
-    Query.Builder query = Query.newBuilder();
+    Query.Builder query = Query.newBuilder().setKnowsTypes(true).setIgnoresLocks(true);
     query
         .getListBuilder()
         .setLimit(1_000)
@@ -152,6 +191,13 @@ final class StoredBackupTest {
         .setFollowsMoves(true);
     return QueryResult.parseFrom(group.machine().queryOwn(query.build().toByteArray(), millis))
         .getKeysList();
+  }
+
+  private static UnfinishedPage unfinished(Replay group, long millis) throws IOException {
+    Query.Builder query = Query.newBuilder();
+    query.getUnfinishedBuilder().setLimit(1_000);
+    return QueryResult.parseFrom(group.machine().queryOwn(query.build().toByteArray(), millis))
+        .getUnfinished();
   }
 
   private static String asEtcdctlPrints(Replay group) throws IOException {

@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
@@ -34,11 +35,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The data of every release opens whole: keys, values, revisions and expiry. The cluster can then
- * be finalized and grow.
+ * The data of every release opens whole: keys, values, revisions and expiry, and from format 5 on
+ * typed keys and the locks of transactions. The cluster can then be finalized and grow.
  */
 final class StoredDataTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final String ABORTS = "flotilla_txn_resolver_aborts_total";
 
   private static final Overrides MEMBERS_STAY =
       Overrides.of(List.of("placement.paused=true"), Map.of());
@@ -66,12 +68,30 @@ final class StoredDataTest {
         "format-4-stopped"
       })
   void opensWhole(String name) throws Exception {
+    open(name, false);
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(strings = {"format-5-killed", "format-5-stopped"})
+  void opensWithItsTypedKeysAndEndsItsTransactions(String name) throws Exception {
+    open(name, true);
+  }
+
+  private void open(String name, boolean hasTypesAndLocks) throws Exception {
     DataDirectory directory = new DataDirectory(RecordedData.unpack(name, temp));
-    ClusterConfig config =
-        directory.prepare(new LocalLayout(FreePorts.base(), 2, 3, 3), MEMBERS_STAY);
+    int port = FreePorts.base();
+    ClusterConfig stored = directory.prepare(new LocalLayout(port, 2, 3, 3), MEMBERS_STAY);
+    ClusterConfig.Endpoint redis = LocalLayout.redisBeside(port).orElseThrow();
+    ClusterConfig config = stored.with(stored.balancer().withRedis(redis));
+    RecordedRedisKeys typed = new RecordedRedisKeys(temp, redis.listen().port());
     balancer = "http://" + config.balancer().advertise();
     try (InJvmCluster cluster = ClusterBuilder.inThisJvm(config)) {
       cluster.awaitReady();
+      if (hasTypesAndLocks) {
+        awaitAnAbort(config);
+        typed.assertSameReplies();
+      }
       JsonNode keys = Json.MAPPER.readTree(temp.resolve("keys.json")).path("keys");
       List<String> values = Files.readAllLines(temp.resolve("values.txt"));
       assertSameKeys(keys, values);
@@ -90,6 +110,9 @@ final class StoredDataTest {
       }
       run("groups", "add", "g3", "-c", data);
       assertSameKeys(keys, values);
+      if (hasTypesAndLocks) {
+        typed.assertTheyGrow();
+      }
       assertThat(
               send("POST", "/api/write", "{\"data\":\"4\"}", "Content-Type", "application/json")
                   .body())
@@ -99,17 +122,42 @@ final class StoredDataTest {
     }
   }
 
+  private void awaitAnAbort(ClusterConfig config) {
+    Awaitility.await("a node ends the undecided transaction, which the recording must have")
+        .atMost(PATIENCE)
+        .untilAsserted(() -> {
+          StringBuilder metrics = new StringBuilder();
+          for (ClusterConfig.Node node : config.nodes()) {
+            URI page = URI.create("http://" + node.http().advertise() + "/metrics");
+            metrics.append(
+                http.send(
+                        HttpRequest.newBuilder(page).build(), HttpResponse.BodyHandlers.ofString())
+                    .body());
+          }
+          assertThat(metrics.toString().lines().filter(line -> line.startsWith(ABORTS)))
+              .anyMatch(line -> line.matches(".* [1-9]\\S*"));
+        });
+  }
+
+  /** Redis's keys have no line among the values. */
   private void assertSameKeys(JsonNode keys, List<String> values) throws Exception {
-    assertThat(keys.size()).isGreaterThan(150).isEqualTo(values.size());
+    assertThat(values).hasSizeGreaterThan(150);
+    Iterator<String> nextValue = values.iterator();
     Map<String, String> expected = new HashMap<>();
-    for (int i = 0; i < keys.size(); i++) {
-      expected.put(keys.get(i).path("key").asString(), describe(keys.get(i), values.get(i)));
+    for (JsonNode key : keys) {
+      String name = key.path("key").asString();
+      expected.put(name, describe(key, RecordedRedisKeys.isOfRedis(name) ? "" : nextValue.next()));
     }
+    assertThat(nextValue).isExhausted();
     Map<String, String> found = new HashMap<>();
     for (JsonNode key :
         Json.MAPPER.readTree(send("GET", "/v1/kv?limit=1000", "").body()).path("keys")) {
-      found.put(key.path("key").asString(), describe(key, send("GET", path(key), "").body()));
+      String name = key.path("key").asString();
+      String value = RecordedRedisKeys.isOfRedis(name) ? "" : send("GET", path(key), "").body();
+      found.put(name, describe(key, value));
     }
+    expected.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
+    found.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
     assertThat(found).isEqualTo(expected);
   }
 

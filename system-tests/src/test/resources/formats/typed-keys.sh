@@ -1,0 +1,82 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154  # flotilla, out and port come from the script that reads this file
+# Redis's keys and the locks of transactions, for record and record-backup. RecordedRedisKeys checks them.
+
+readonly LATE=4102444800000 # the year 2100
+readonly PADDING=........................................
+
+# Sends commands that have "; " between them. Prints the replies, and that of QUIT, with a blank for each line end.
+redis() {
+  local replies
+  exec 3<>"/dev/tcp/127.0.0.1/$((port - 1701))"
+  printf '%s\r\nQUIT\r\n' "${1//; /$'\r\n'}" >&3
+  replies=$(timeout 60 tr -d '\r' <&3)
+  exec 3>&-
+  if grep '^-[A-Z]' <<<"$replies" >&2; then
+    echo "error: this has failed: ${1:0:100}" >&2
+    return 1
+  fi
+  echo "${replies//$'\n'/ }"
+}
+
+change() { redis "$1" >/dev/null; }
+
+many() { # how many copies of a text, in which @ stands for their number
+  local number
+  for number in $(seq "$1"); do printf '%s ' "${2//@/$number}"; done
+}
+
+# Every type, once in its root alone and once with several pages.
+write_typed_keys() {
+  change "SET string text PXAT $LATE; INCRBY counter 5; SETBIT bits 30 1; SELECT 15; SADD other-database a"
+  change "HSET small-hash b 1 a 2; RPUSH small-list b a; SADD small-set b a; ZADD small-zset -inf b -0 c 1.5 a"
+  change "XADD small-stream 1-1 b 1 a 2; PEXPIREAT small-hash $LATE"
+  change "HSET hash $(many 200 "field@ @$PADDING")"
+  change "RPUSH {pages}list $(many 200 "@$PADDING"); PEXPIREAT {pages}list $LATE"
+  change "SADD set $(many 200 "@$PADDING")"
+  change "ZADD zset $(many 200 "@.5 @$PADDING")"
+  change "MULTI; $(many 100 "XADD stream @-1 field @$PADDING;")EXEC"
+}
+
+# Edits of pages, a transaction over many slots, and pages that become garbage.
+change_typed_keys() {
+  change "HSET hash field7 changed new 1; HDEL hash field8; LSET {pages}list 100 changed; LTRIM {pages}list 60 -1"
+  change "SREM set 7$PADDING; ZINCRBY zset 1000 7$PADDING; XDEL stream 50-1 100-1; XTRIM stream MINID 10"
+  change "MULTI; $(many 8 'RPUSH spread@ @;')LMOVE {pages}list small-list RIGHT LEFT; APPEND string s; EXEC"
+  change "COPY set deleted; COPY set expired; COPY set replaced"
+  change "DEL deleted; PEXPIRE expired 1; SET replaced text; PEXPIREAT zset $LATE"
+  changed_list=$(redis 'LRANGE {pages}list 0 -1; PEXPIRETIME {pages}list')
+}
+
+# Prints lines of the form COMMANDS => REPLIES.
+expect_typed_keys() {
+  local key replies question questions=(
+    'GET string' 'GET counter' 'BITPOS bits 1' 'GET replaced' 'SELECT 15; SMEMBERS other-database'
+    'HGETALL small-hash' 'LRANGE small-list 0 -1' 'SMEMBERS small-set' 'ZRANGE small-zset 0 -1 WITHSCORES'
+    'XRANGE small-stream - +' 'LRANGE spread1 0 -1' 'LRANGE spread8 0 -1'
+    'HGETALL hash' 'HLEN hash' 'HMGET hash field1 field7 field8 field100 field200'
+    'LRANGE {pages}list 0 -1' 'LINDEX {pages}list 70'
+    'SMEMBERS set' "SMISMEMBER set 1$PADDING 7$PADDING 100$PADDING 200$PADDING"
+    'ZRANGE zset 0 -1 WITHSCORES' "ZRANK zset 100$PADDING" 'ZCOUNT zset 50 150'
+    'XRANGE stream - +' 'XRANGE stream 49 52' 'XINFO STREAM stream'
+  )
+  for key in string small-hash hash '{pages}list' set zset stream deleted expired; do
+    questions+=("TYPE $key; PEXPIRETIME $key")
+  done
+  for question in "${questions[@]}"; do
+    replies=$(redis "$question")
+    echo "$question => $replies"
+  done
+}
+
+# Leaves an undecided and a committed transaction for two seconds, and prints what they must come to. Their keys have
+# "txn-" in their names. Arguments: the cluster file, and a new name.
+leave_locks() {
+  local dropped="{pages}txn-dropped-$2" copy="{pages}txn-copy-$2" lib
+  echo "EXISTS $dropped => :0 +OK"
+  echo "LRANGE $copy 0 -1; PEXPIRETIME $copy => $changed_list"
+  lib=$(dirname "$(readlink -f "$flotilla")")
+  [[ -d "$lib/lib" ]] || lib+=/launcher/target/flotilla
+  "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
+    -cp "$lib/lib/*" "$out/LeaveLocks.java" "$1" 'redis/0/{pages}list' "redis/0/$dropped" "redis/0/$copy" >&2
+}
