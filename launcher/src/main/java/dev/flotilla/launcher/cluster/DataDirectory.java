@@ -11,6 +11,7 @@ import dev.flotilla.raft.env.SystemFiles;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.ConfigException;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.PrivateDirectory;
@@ -239,6 +240,15 @@ public final class DataDirectory {
     return Files.exists(configFile())
         ? Optional.of(ClusterYaml.read(configFile(), Overrides.none()))
         : Optional.empty();
+  }
+
+  /** See {@link LocalLayout#of}. Also empty for a faulty file, which {@link #prepare} reports. */
+  public Optional<LocalLayout> storedLayout() {
+    try {
+      return stored().flatMap(LocalLayout::of);
+    } catch (ConfigException e) {
+      return Optional.empty();
+    }
   }
 
   /** Changes the cluster file under its lock. Returns the result with overrides applied. */

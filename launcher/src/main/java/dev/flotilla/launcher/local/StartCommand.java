@@ -107,8 +107,8 @@ public final class StartCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     long startNanos = dependencies.poller().nanoTime();
     up.overrides(); // fails when an argument is not KEY=VALUE
-    LocalLayout layout = up.layout();
     DataDirectory directory = new DataDirectory(clusterOption.directory());
+    LocalLayout layout = up.layout(directory);
     Path log = directory.path().resolve("logs").resolve(OUTPUT);
     Optional<RunningLauncher> running =
         RunningLauncher.find(directory.path(), dependencies.locks());

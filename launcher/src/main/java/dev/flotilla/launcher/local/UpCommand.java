@@ -94,9 +94,9 @@ public final class UpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    LocalLayout layout = options.layout();
-    Overrides overrides = options.overrides();
     DataDirectory directory = new DataDirectory(clusterOption.directory());
+    LocalLayout layout = options.layout(directory);
+    Overrides overrides = options.overrides();
     try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
       return run(layout, directory, overrides, startNanos);
     }

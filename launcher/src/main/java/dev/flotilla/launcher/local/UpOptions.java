@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.server.config.LocalLayout;
@@ -7,12 +8,14 @@ import dev.flotilla.server.config.Overrides;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /** The options of {@code flotilla up}, which {@code flotilla start} passes on to it. */
@@ -56,13 +59,16 @@ public final class UpOptions {
           "Serves HTTP and Redis on every address of this machine, for other containers. Needs --secure, or --insecure to let in everybody.")
   private boolean expose;
 
-  @Option(names = "--groups", paramLabel = "N", description = "How many groups. Default: 3.")
+  @Option(
+      names = "--groups",
+      paramLabel = "N",
+      description = "How many groups. Default: as at the cluster's first start, else 3.")
   private int groups = 3;
 
   @Option(
       names = "--nodes-per-group",
       paramLabel = "N",
-      description = "Nodes per group. Default: 3.")
+      description = "Nodes per group. Default: as at the cluster's first start, else 3.")
   private int nodesPerGroup = 3;
 
   @Option(
@@ -70,7 +76,7 @@ public final class UpOptions {
       paramLabel = "N",
       description =
           "Total number of nodes. With fewer than the default, groups share nodes. Default:"
-              + " groups times nodes per group.")
+              + " as at the cluster's first start, else groups times nodes per group.")
   private @Nullable Integer nodes;
 
   @Option(
@@ -137,6 +143,28 @@ public final class UpOptions {
   }
 
   /**
+   * The layout of the directory's cluster, unless an option contradicts it or asks for a new one.
+   * The ports hold for one run, so they always follow the options.
+   */
+  LocalLayout layout(DataDirectory directory) {
+    Optional<LocalLayout> stored = fresh || single ? Optional.empty() : directory.storedLayout();
+    return stored
+        .filter(this::agreesWith)
+        .map(kept -> new LocalLayout(basePort, kept.groups(), kept.nodesPerGroup(), kept.nodes()))
+        .orElseGet(this::layout);
+  }
+
+  private boolean agreesWith(LocalLayout stored) {
+    ParseResult parsed = command.commandLine().getParseResult();
+    return parsed.matchedOptionValue("--groups", stored.groups()) == stored.groups()
+        && parsed.matchedOptionValue("--nodes-per-group", stored.nodesPerGroup())
+            == stored.nodesPerGroup()
+        && parsed.matchedOptionValue("--nodes", stored.nodes()) == stored.nodes();
+  }
+
+  /**
+   * The layout of a new cluster.
+   *
    * @throws CommandFailure when a number is out of range, or contradicts {@code --single}
    */
   LocalLayout layout() {

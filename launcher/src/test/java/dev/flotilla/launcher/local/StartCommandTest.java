@@ -107,6 +107,16 @@ class StartCommandTest {
   }
 
   @Test
+  void theFolderSuppliesWhatTheOptionsLeaveOut() throws Exception {
+    new DataDirectory(directory).prepare(new LocalLayout(FreePorts.base(), 2, 1), Overrides.none());
+    // Two nodes are too few for the default of three in a group.
+    assertThat(start(this::comesUp, RunningLauncher::lockHolder, "--nodes", "2"))
+        .as(run::err)
+        .isZero();
+    assertThat(started.getFirst()).endsWith("--nodes", "2");
+  }
+
+  @Test
   void jsonIsOneDocument() throws IOException {
     assertThat(start(this::comesUp, RunningLauncher::lockHolder, "-o", "json"))
         .isEqualTo(ExitCode.DONE);

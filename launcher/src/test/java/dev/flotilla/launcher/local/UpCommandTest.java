@@ -9,6 +9,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.testing.FreePorts;
@@ -79,11 +80,89 @@ class UpCommandTest {
     @Mixin UpOptions options = new UpOptions();
   }
 
-  private static ClusterConfig preview(Path folder, String... arguments) {
+  private static UpOptions options(String... arguments) {
     CommandLine up = new CommandLine(new Up());
     up.parseArgs(arguments);
-    UpOptions options = up.<Up>getCommand().options;
+    return up.<Up>getCommand().options;
+  }
+
+  private static ClusterConfig preview(Path folder, String... arguments) {
+    UpOptions options = options(arguments);
     return new DataDirectory(folder).preview(options.layout(), false, options.overrides());
+  }
+
+  private static ClusterConfig prepare(DataDirectory directory, String... arguments)
+      throws Exception {
+    return directory.prepare(options(arguments).layout(directory), Overrides.none());
+  }
+
+  @Test
+  void aLaterStartNeedsNoFlagOfTheLayout(@TempDir Path folder) throws Exception {
+    for (String flags : List.of("--single", "--groups=2 --nodes=3", "--nodes-per-group=2")) {
+      DataDirectory directory = new DataDirectory(Files.createTempDirectory(folder, "data"));
+      ClusterConfig first = prepare(directory, flags.split(" ", -1));
+      assertThat(prepare(directory)).as(flags).isEqualTo(first);
+    }
+  }
+
+  @Test
+  void flagsThatFitAreCompletedFromTheFolderAndAJoinedNodeStays(@TempDir Path folder)
+      throws Exception {
+    DataDirectory directory = new DataDirectory(folder);
+    ClusterConfig first = prepare(directory, "--groups=4", "--nodes-per-group=1", "--nodes=2");
+    ClusterConfig grown = first.with(preview(folder).node(3));
+    Files.writeString(directory.configFile(), ClusterYaml.write(grown));
+
+    for (String flag : List.of("--groups=4", "--nodes-per-group=1", "--nodes=2", "--processes")) {
+      assertThat(prepare(directory, flag)).as(flag).isEqualTo(grown);
+    }
+    assertThat(options("--base-port=9080").layout(directory))
+        .isEqualTo(new LocalLayout(9080, 4, 1, 2));
+    assertThat(options("--fresh").layout(directory)).isEqualTo(new LocalLayout(8080, 3, 3));
+  }
+
+  @Test
+  void aFlagThatContradictsTheFolderIsRefused(@TempDir Path folder) throws Exception {
+    DataDirectory directory = new DataDirectory(folder);
+    prepare(directory, "--groups=2", "--nodes=4");
+    // The default of --groups counts too, once it is given.
+    for (String flag :
+        List.of("--groups=1", "--groups=3", "--nodes-per-group=1", "--nodes=3", "--single")) {
+      assertThatThrownBy(() -> prepare(directory, flag))
+          .as(flag)
+          .hasMessageContaining("but the flags ask for")
+          .isInstanceOfSatisfying(
+              CommandFailure.class,
+              failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION));
+    }
+  }
+
+  /** A start would write its own addresses and folders into the file. */
+  @Test
+  void aFileOfAnotherOriginIsNotTakenOver(@TempDir Path folder) throws Exception {
+    DataDirectory directory = new DataDirectory(folder);
+    prepare(directory, "--groups=1");
+    String written = Files.readString(directory.configFile());
+    for (String text :
+        List.of(
+            written.replace("127.0.0.1:7002", "127.0.0.1:7102"),
+            written.replace("directory: n2", "directory: disk2"),
+            written.replace("127.0.0.1:8080", "127.0.0.1:80"))) {
+      Files.writeString(directory.configFile(), text);
+      assertThatThrownBy(() -> prepare(directory)).hasMessageContaining("holds cluster");
+      assertThat(directory.configFile()).hasContent(text);
+    }
+  }
+
+  /** Settings are checked after the layout, so a wrong one shows that without a start. */
+  @Test
+  void upAcceptsTheFoldersLayout(@TempDir Path folder) throws Exception {
+    String port = "--base-port=" + FreePorts.base();
+    prepare(new DataDirectory(folder), "--single", port);
+    CommandRun run = CommandRun.quick();
+    assertThat(run.run("up", "--data-dir=" + folder, port, "--set=timings.nothing=1"))
+        .isEqualTo(ExitCode.BAD_CONFIGURATION);
+    assertThat(run.err()).contains("no such key");
   }
 
   @Test

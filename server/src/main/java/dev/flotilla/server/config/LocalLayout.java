@@ -76,6 +76,36 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     return new ServerException(Reason.ARGUMENT, message, "");
   }
 
+  /**
+   * The layout that a cluster was founded with, at its present ports. Empty if no layout gives its
+   * groups and their nodes, as for a file that was written by hand.
+   */
+  public static Optional<LocalLayout> of(ClusterConfig stored) {
+    List<Group> kv = stored.groups(GroupKind.KV);
+    LocalLayout layout;
+    try {
+      layout =
+          new LocalLayout(
+              stored.balancer().listen().port(),
+              kv.size(),
+              kv.isEmpty() ? 0 : kv.getFirst().nodes().size(),
+              (int) kv.stream().flatMap(group -> group.nodes().stream()).distinct().count());
+    } catch (ServerException outOfRange) {
+      return Optional.empty();
+    }
+    boolean fits =
+        layout.kvGroups().equals(kv)
+            && layout.initialNodes(stored.directory()).stream()
+                .allMatch(node -> isAtSamePlace(node, stored.node(node.id())));
+    return fits ? Optional.of(layout) : Optional.empty();
+  }
+
+  private static boolean isAtSamePlace(Node one, Node other) {
+    return one.grpc().equals(other.grpc())
+        && one.http().equals(other.http())
+        && one.directory().equals(other.directory());
+  }
+
   /** The configuration of a new cluster. */
   public ClusterConfig config(String clusterId, Path directory) {
     List<Group> all = kvGroups();
