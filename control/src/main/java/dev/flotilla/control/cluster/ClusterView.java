@@ -150,6 +150,19 @@ public record ClusterView(
     return wanted(group).filter(wanted -> wanted.state().equals("founding")).isPresent();
   }
 
+  /** The nodes that answer and have no replica; empty without an {@link #overview}. */
+  public List<String> spareNodes() {
+    if (overview == null) {
+      return List.of();
+    }
+    Set<String> answering =
+        overview.nodes().stream()
+            .filter(Overview.Node::answers)
+            .map(Overview.Node::name)
+            .collect(Collectors.toSet());
+    return overview.spareNodes().stream().filter(answering::contains).toList();
+  }
+
   /** The cluster's problems and their remedies. */
   public Diagnosis diagnosis() {
     return Diagnosis.of(this);

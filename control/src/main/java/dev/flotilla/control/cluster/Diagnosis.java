@@ -7,6 +7,7 @@ import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -96,6 +97,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       Overview overview = view.overview();
       if (overview != null) {
         overview.progress().moves().forEach(this::examine);
+        // A node that is paused or being removed is expected to stop.
+        overview.nodes().stream()
+            .filter(node ->
+                node.groups().isEmpty() && !node.answers() && node.state().equals("active"))
+            .forEach(this::examineWithoutReplicas);
       }
       GroupLocks.in(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
       findings.addAll(MaintenanceFindings.of(view));
@@ -329,16 +335,33 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               .toList();
       String next =
           endangered.isEmpty() ? "" : ", and the next loss stops " + list(endangered, "and");
+      addDown(node.name(), names(groups), node.problem() + next, silentSince(node, groups));
+    }
+
+    /** No group lists such a node, so a poll may know only its address. */
+    private void examineWithoutReplicas(Overview.Node node) {
+      HealthSummary summary = node.health();
+      long since = summary == null ? 0 : summary.sinceMillis();
+      view.nodes().stream()
+          .filter(polled -> polled.id() == node.id() || polled.address().equals(node.address()))
+          .filter(polled -> !polled.answers())
+          .findFirst()
+          .ifPresent(polled ->
+              addDown(node.name(), List.of(), polled.problem() + ", and has no replicas", since));
+    }
+
+    /** A removal cannot be undone, so the command to paste only shows what it would do. */
+    private void addDown(String node, List<String> groups, String cause, long sinceMillis) {
       findings.add(
           new Finding(
               Severity.WARN,
-              names(groups),
-              List.of(node.name()),
-              node.problem() + next,
-              "start " + node.name(),
-              List.of("flotilla node " + node.name()),
+              groups,
+              List.of(node),
+              cause,
+              "start " + node + ", or if it is gone for good, see flotilla nodes remove",
+              List.of("flotilla node " + node, "flotilla nodes remove " + node + " --dry-run"),
               Runbook.NODE_DOWN,
-              silentSince(node, groups)));
+              sinceMillis));
     }
 
     /** The earlier of a leader's last contact with the node and the first failed poll. */

@@ -104,6 +104,43 @@ final class ChangingClusterViewTest {
   }
 
   @Test
+  void aNodeThatIsDownIsNoSpareButAFinding() {
+    cluster.down.add(4); // before the first poll, which so does not learn its name
+    assertThat(poll().with(cluster.state).spareNodes()).containsExactly("n5", "n6");
+
+    cluster.down.add(5);
+    ClusterView view = poll().with(cluster.state);
+    assertThat(view.spareNodes()).containsExactly("n6");
+    for (String node : List.of("n4", "n5")) {
+      assertThat(findingsAbout(node, view)).singleElement().satisfies(finding -> {
+        assertThat(finding.severity()).isEqualTo(Severity.WARN);
+        assertThat(finding.cause()).isEqualTo("does not answer, and has no replicas");
+        assertThat(finding.commands())
+            .containsExactly(
+                "flotilla node " + node, "flotilla nodes remove " + node + " --dry-run");
+      });
+    }
+
+    cluster.down.clear();
+    ClusterView back = poll().with(cluster.state);
+    assertThat(back.spareNodes()).containsExactly("n4", "n5", "n6");
+    assertThat(findingsAbout("n4", back)).isEmpty();
+  }
+
+  @Test
+  void aNodeWithoutReplicasThatIsExpectedToStopIsNoFinding() {
+    cluster.apply(
+        new StateChange(cluster.state)
+            .put(FakeCluster.node(4).toBuilder().setPaused(true).build())
+            .put(FakeCluster.node(5).toBuilder().setState(NodeState.NODE_STATE_DRAINING).build()));
+    cluster.down.addAll(List.of(4, 5, 6));
+    assertThat(poll().with(cluster.state).diagnosis().findings())
+        .filteredOn(finding -> finding.runbook() == Runbook.NODE_DOWN)
+        .flatExtracting(Finding::subjects)
+        .containsExactly("n6");
+  }
+
+  @Test
   void aMoveThatKeepsFailingBecomesAFindingWithItsCause() {
     addG2AndLoseItsNodes();
     cluster.apply(

@@ -212,7 +212,12 @@ final class DiagnosisTest {
         .addPeers(PeerProgress.newBuilder().setNode(2).setSinceContactMillis(40_000));
     Finding finding = diagnosis().findings().getFirst();
     assertThat(finding.severity()).isEqualTo(Severity.WARN);
-    assertThat(finding.text()).isEqualTo("n2: down, and the next loss stops g1; start n2");
+    assertThat(finding.text())
+        .isEqualTo(
+            "n2: down, and the next loss stops g1;"
+                + " start n2, or if it is gone for good, see flotilla nodes remove");
+    assertThat(finding.commands())
+        .containsExactly("flotilla node n2", "flotilla nodes remove n2 --dry-run");
     assertThat(finding.groups()).containsExactly("g1", "g2");
     assertThat(finding.sinceMillis()).isEqualTo(60_000);
   }

@@ -105,7 +105,7 @@ public final class ClusterTable {
     List<String> lines = new ArrayList<>(List.of(table.text(terminal), ""));
     Overview overview = view.overview();
     if (overview != null) {
-      lines.addAll(changes(overview.spareNodes(), overview.progress()));
+      lines.addAll(changes(view.spareNodes(), overview.progress()));
     }
     view.backup()
         .ifPresent(backup ->
@@ -221,7 +221,7 @@ public final class ClusterTable {
     Overview overview = view.overview();
     if (overview != null) {
       document.put("progress", overview.progress());
-      document.put("spareNodes", overview.spareNodes());
+      document.put("spareNodes", view.spareNodes());
     }
     view.backup().ifPresent(backup -> document.put("backupTargets", BackupTarget.in(backup)));
     view.backup()

@@ -65,12 +65,12 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return json;
   }
 
-  /** Adds the progress of changes and the nodes without a replica, if they are known. */
+  /** Adds the progress of changes and the spare nodes, if they are known. */
   static void addProgress(ObjectNode json, ClusterView cluster) {
     Overview overview = cluster.overview();
     if (overview != null) {
       json.set("progress", JsonBody.of(overview.progress()));
-      json.set("spareNodes", JsonBody.of(overview.spareNodes()));
+      json.set("spareNodes", JsonBody.of(cluster.spareNodes()));
     }
   }
 

@@ -596,7 +596,7 @@ paths:
                   leader: {type: string, nullable: true}
                   clusterSize: {type: integer}
                   progress: {$ref: "#/components/schemas/Progress"}
-                  spareNodes: {type: array, items: {type: string}, description: "Nodes without a replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
+                  spareNodes: {type: array, items: {type: string}, description: "Nodes that answer and have no replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
                   restorableAgeMillis: {type: integer, format: int64, description: Of the newest point that the worst backup target can restore; absent without one.}
                   backupTargets:
                     type: array
