@@ -44,7 +44,9 @@ public final class UpOptions {
           "The balancer's port; the nodes' HTTP ports follow it (8081..), their gRPC ports (7001..), etcd's (2379) and Redis's (6379) shift by the same amount. Default: 8080.")
   private int basePort = LocalLayout.BALANCER_PORT;
 
-  @Option(names = "--processes", description = "A process for each node and for the balancer.")
+  @Option(
+      names = "--processes",
+      description = "A process for each node and for the balancer. One that ends stays down.")
   boolean processes;
 
   @Option(
