@@ -99,8 +99,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         overview.progress().moves().forEach(this::examine);
         // A node that is paused or being removed is expected to stop.
         overview.nodes().stream()
-            .filter(node ->
-                node.groups().isEmpty() && !node.answers() && node.state().equals("active"))
+            .filter(
+                node -> node.groups().isEmpty() && !node.answers() && node.state().equals("active"))
             .forEach(this::examineWithoutReplicas);
       }
       GroupLocks.in(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);

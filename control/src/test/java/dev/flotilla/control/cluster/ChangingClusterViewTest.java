@@ -112,13 +112,15 @@ final class ChangingClusterViewTest {
     ClusterView view = poll().with(cluster.state);
     assertThat(view.spareNodes()).containsExactly("n6");
     for (String node : List.of("n4", "n5")) {
-      assertThat(findingsAbout(node, view)).singleElement().satisfies(finding -> {
-        assertThat(finding.severity()).isEqualTo(Severity.WARN);
-        assertThat(finding.cause()).isEqualTo("does not answer, and has no replicas");
-        assertThat(finding.commands())
-            .containsExactly(
-                "flotilla node " + node, "flotilla nodes remove " + node + " --dry-run");
-      });
+      assertThat(findingsAbout(node, view))
+          .singleElement()
+          .satisfies(finding -> {
+            assertThat(finding.severity()).isEqualTo(Severity.WARN);
+            assertThat(finding.cause()).isEqualTo("does not answer, and has no replicas");
+            assertThat(finding.commands())
+                .containsExactly(
+                    "flotilla node " + node, "flotilla nodes remove " + node + " --dry-run");
+          });
     }
 
     cluster.down.clear();
