@@ -65,6 +65,16 @@ public final class ContendedRuns {
     return scenario(seed, 24, 15, faults, 4_500);
   }
 
+  /** Nothing else delays the clients, so moves find the locks of commits in their slots. */
+  public static Scenario movesOfLocks(long seed) {
+    List<Fault> faults =
+        new ArrayList<>(
+            Collections.nCopies(6, fault(Kind.RESOLVES_HELD_IN_MOVE, START, 120, 0, 0)));
+    faults.add(fault(Kind.WEIGH_GROUP, 1_100, 0, 0, 2));
+    faults.add(fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 0));
+    return scenario(seed, 48, 15, faults, 3_000);
+  }
+
   /** A group goes down with the locks of commits, for longer than a resolver waits for it. */
   public static Scenario absentParticipant(long seed) {
     List<Fault> faults = new ArrayList<>();

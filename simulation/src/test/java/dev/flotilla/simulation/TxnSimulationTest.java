@@ -52,6 +52,7 @@ class TxnSimulationTest {
                     ContendedRuns.busy(seed),
                     ContendedRuns.lateSteps(seed),
                     ContendedRuns.moves(seed),
+                    ContendedRuns.movesOfLocks(seed),
                     ContendedRuns.cuts(seed)))
             .toList();
     assertThat(run(scenarios).hits().keySet())
