@@ -167,7 +167,7 @@ public record Overview(
         }
       }
     }
-    long seconds = TimeLeft.seconds(last, left.slots(), nowMillis);
+    long seconds = MoveEstimate.seconds(last, left.slots(), nowMillis);
     List<RunningMove> moves =
         state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
     List<String> steps = steps(state, reports);

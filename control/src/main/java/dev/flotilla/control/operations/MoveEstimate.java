@@ -4,14 +4,14 @@ import dev.flotilla.proto.control.v1.Pace;
 import dev.flotilla.proto.control.v1.Resharding;
 
 /** Estimates how long the slots that are left will take to move. */
-final class TimeLeft {
+final class MoveEstimate {
   /** After so long without a finished move, the pace says little. */
   private static final long STALE_MILLIS = 30_000;
 
   /** Until then, founding a group weighs too much in the time since the change. */
   private static final long MIN_ELAPSED_MILLIS = 10_000;
 
-  private TimeLeft() {}
+  private MoveEstimate() {}
 
   /** At the driver's recent pace, or else at the mean rate since the change; 0 = not known. */
   static long seconds(Resharding change, int slotsLeft, long nowMillis) {
