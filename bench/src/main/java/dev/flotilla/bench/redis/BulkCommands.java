@@ -62,7 +62,7 @@ final class BulkCommands implements AutoCloseable {
       replies.add(connection.reply());
     }
     for (int i = 0; i < commands.size(); i++) {
-      for (int left = MAX_ATTEMPTS; left > 1 && replies.get(i).startsWith("-TRYAGAIN"); left--) {
+      for (int left = MAX_ATTEMPTS; left > 1 && hadNoEffect(replies.get(i)); left--) {
         Thread.sleep(PAUSE);
         replies.set(i, connection.call(commands.get(i)));
       }
@@ -81,5 +81,9 @@ final class BulkCommands implements AutoCloseable {
   @Override
   public void close() throws IOException {
     connection.close();
+  }
+
+  private static boolean hadNoEffect(String reply) {
+    return reply.startsWith("-TRYAGAIN") || reply.startsWith("-LOADING");
   }
 }

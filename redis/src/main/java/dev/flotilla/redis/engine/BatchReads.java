@@ -90,9 +90,15 @@ final class BatchReads {
     parts.add(part);
   }
 
+  /** A guessed key came without the time of its group, which judges its expiry. */
   void wantClock() {
     if (wanted.isEmpty()) {
-      want(key(CLOCK));
+      List<BatchKey> known = keys().stream().filter(BatchKey::isRead).toList();
+      if (guessed && !known.isEmpty()) {
+        known.forEach(this::want);
+      } else {
+        want(key(CLOCK));
+      }
     }
   }
 

@@ -142,7 +142,9 @@ final class CommitPlan {
       } else if (!op.hasPut()) {
         long revision = op.hasCheck() ? key.changeRevision : 0;
         recent.remember(name, new RecentKeys.State(key.current(), revision), nowNanos);
-      } else if (answer.results().isEmpty() || slots.groupOf(Slots.of(name)) != answer.group()) {
+      } else if (answer.results().isEmpty()
+          || answer.results().get(i).getRevision() == 0
+          || slots.groupOf(Slots.of(name)) != answer.group()) {
         recent.forget(name);
       } else {
         long revision = answer.results().get(i).getRevision();

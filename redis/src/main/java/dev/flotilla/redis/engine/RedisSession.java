@@ -63,6 +63,10 @@ public final class RedisSession {
   private long submitted;
   private int database;
   private boolean hasUsedKeys;
+
+  /** The same, since the client has last had all its replies. */
+  private boolean pipelineHasUsedKeys;
+
   private boolean advancing;
   private boolean closed;
 
@@ -78,6 +82,7 @@ public final class RedisSession {
    */
   public void submit(List<ByteString> command) {
     if (!closed) {
+      pipelineHasUsedKeys &= unanswered() > 0;
       submitted++;
       waiting.add(command);
     }
@@ -201,7 +206,9 @@ public final class RedisSession {
     if (result.groupIsDown && shouldConnectAgain(job)) {
       result.reply = EngineErrors.LOADING;
     }
-    hasUsedKeys |= !job.commands.isEmpty() && !result.outOfTime;
+    if (!job.commands.isEmpty() && !result.outOfTime) {
+      noteUseOfKeys();
+    }
     if (result.denial != null) {
       peer.denied(result.denial.key(), result.denial.write());
     }
@@ -226,7 +233,12 @@ public final class RedisSession {
    * do not, because redis-py may then repeat a whole pipeline of which a part has taken effect.
    */
   private boolean shouldConnectAgain(Job job) {
-    return unanswered() == 1 && (!hasUsedKeys || job.blocking != null);
+    return unanswered() == 1 && !(job.blocking == null ? hasUsedKeys : pipelineHasUsedKeys);
+  }
+
+  private void noteUseOfKeys() {
+    hasUsedKeys = true;
+    pipelineHasUsedKeys = true;
   }
 
   /** Runs the local commands of a MULTI that has committed, and fills in their replies. */
@@ -356,7 +368,7 @@ public final class RedisSession {
       }
       ranges.add(range);
     }
-    hasUsedKeys = true;
+    noteUseOfKeys();
     answerLater(engine.listing.delete(ranges), false);
   }
 

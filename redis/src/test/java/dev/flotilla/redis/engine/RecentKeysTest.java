@@ -64,6 +64,21 @@ class RecentKeysTest {
   }
 
   @Test
+  void aGuessedWriteTakesTheTimeFromItsOwnGroup() {
+    for (int own = 1; own <= MemoryGroups.COUNT; own++) {
+      String key = groups.keyIn(own, "n");
+      redis.run("INCR " + key);
+      for (int group = 1; group <= MemoryGroups.COUNT; group++) {
+        groups.set(group, group == own ? MemoryGroups.Trouble.NONE : MemoryGroups.Trouble.DOWN);
+      }
+      assertThat(redis.run("EXPIRE " + key + " 10")).isEqualTo(integer(1));
+      for (int group = 1; group <= MemoryGroups.COUNT; group++) {
+        groups.set(group, MemoryGroups.Trouble.NONE);
+      }
+    }
+  }
+
+  @Test
   void aReadIsNeverGuessed() {
     redis.run("HSET h f old");
     elsewhere.run("DEL h");

@@ -317,6 +317,20 @@ class BlockingTest {
     assertThat(List.of(quiet, loud)).noneMatch(client -> client.blocked);
   }
 
+  /** After LOADING, redis-py would send the push again too. */
+  @Test
+  void aPopThatFollowsAWriteInItsPipelineGetsTryAgain() {
+    Client worker = workers.connect();
+    redis.groups.set(1, MemoryGroups.Trouble.DOWN);
+    worker.send(
+        "LPUSH " + redis.groups.keyIn(2, "requests") + " x",
+        "BRPOP " + redis.groups.keyIn(1, "replies") + " 0");
+
+    redis.advance(Duration.ofSeconds(69));
+
+    assertThat(replies(worker)).hasSize(2).last().asString().startsWith("-TRYAGAIN");
+  }
+
   @Test
   void aPopWaitsForALeaderForAMinute() {
     Client worker = workers.connect();

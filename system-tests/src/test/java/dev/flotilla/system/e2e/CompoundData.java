@@ -144,7 +144,7 @@ final class CompoundData {
         .pollDelay(Duration.ZERO)
         .until(
             () -> redis.write(RespSocket.command(words)).read(),
-            reply -> !reply.startsWith("-TRYAGAIN") && !reply.startsWith("-TIMEOUT"));
+            reply -> !reply.matches("(?s)-(TRYAGAIN|LOADING|TIMEOUT) .*"));
   }
 
   private static List<Long> balances(List<Optional<StoredValue>> values) {
