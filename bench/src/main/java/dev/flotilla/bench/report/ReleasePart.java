@@ -11,7 +11,7 @@ public enum ReleasePart {
   SCALE("Groups on nodes of their own", "growth --only scale --warmup 120", "growth/scale"),
   GROWTH(
       "Moves, backups, many groups and light load",
-      "growth --only start,light,idle,groups,move,backup,archive,export --keys 600000 --warmup 75 --seconds 4",
+      "growth --only start,light,idle,groups,move,backup,archive,export --keys 300000 --warmup 75 --seconds 4",
       "growth/start-light-idle-groups-move-backup-archive-export");
 
   final String heading;
