@@ -61,4 +61,19 @@ public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
         .flatMap(node -> node.getReplicasList().stream())
         .filter(replica -> replica.getGroup() == group);
   }
+
+  /** What keeps a node from taking a new replica of the group, as in {@code has a full disk}. */
+  public Optional<String> whyCannotReceive(int node, int group) {
+    NodeStatus status = nodes.get(node);
+    if (status == null) {
+      return Optional.of("does not answer");
+    }
+    if (status.getDiskFull()) {
+      return Optional.of("has a full disk");
+    }
+    return status.getReplicasList().stream()
+        .filter(replica -> replica.getGroup() == group && replica.getRole() == Role.ROLE_FAILED)
+        .findAny()
+        .map(_ -> "has stopped its new replica");
+  }
 }

@@ -10,7 +10,6 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
-import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.ReplicaMove;
@@ -84,7 +83,8 @@ final class ReplicaMoves {
       return false; // the group's leader records it
     }
     ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setGroup(group);
-    boolean works = works(reports, to, group);
+    // A move that cannot end would hold up the group's repairs, and the restarts of its nodes.
+    boolean works = reports.whyCannotReceive(to, group).isEmpty();
     if (works) {
       targetStuckSince.remove(group);
     }
@@ -109,17 +109,6 @@ final class ReplicaMoves {
       send(state, leader, request.setTimeoutMillis(CATCH_UP_MILLIS).build(), nowNanos);
     }
     return false;
-  }
-
-  /** A move that cannot end would hold up the group's repairs, and the restarts of its nodes. */
-  private static boolean works(NodeReports reports, int node, int group) {
-    return reports
-        .of(node)
-        .filter(status -> !status.getDiskFull())
-        .filter(status ->
-            status.getReplicasList().stream()
-                .noneMatch(it -> it.getGroup() == group && it.getRole() == Role.ROLE_FAILED))
-        .isPresent();
   }
 
   private static boolean hosts(NodeReports reports, int node, int group) {

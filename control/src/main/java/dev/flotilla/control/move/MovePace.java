@@ -57,6 +57,9 @@ final class MovePace {
     if (loaded) {
       loadedBytes = (long) ((double) move.getBytes() * MOVE_NANOS / Math.max(1, now - beganNanos));
     }
+    if (!marks.isEmpty() && beganNanos - marks.getLast().nanos() >= WINDOW_NANOS) {
+      marks.clear(); // an outage says nothing about the moves that follow it
+    }
     if (marks.isEmpty()) {
       marks.add(new Mark(beganNanos, 0));
     }

@@ -2,6 +2,7 @@ package dev.flotilla.control.operations;
 
 import dev.flotilla.proto.control.v1.Pace;
 import dev.flotilla.proto.control.v1.Resharding;
+import dev.flotilla.proto.level.Levels;
 
 /** Estimates how long the slots that are left will take to move. */
 final class MoveEstimate {
@@ -13,12 +14,17 @@ final class MoveEstimate {
 
   private MoveEstimate() {}
 
-  /** At the driver's recent pace, or else at the mean rate since the change; 0 = not known. */
-  static long seconds(Resharding change, int slotsLeft, long nowMillis) {
+  /** At the driver's recent pace; 0 = not known. */
+  static long seconds(Resharding change, int level, int slotsLeft, long nowMillis) {
     Pace pace = change.getPace();
     if (pace.getSlots() > 0 && nowMillis - pace.getMeasuredAtMillis() < STALE_MILLIS) {
       return Math.ceilDiv(pace.getMillis() * slotsLeft, pace.getSlots() * 1_000);
     }
+    // The mean rate counts outages as work, so it serves only while the driver may record no pace.
+    return level < Levels.V0_4 ? atMeanRate(change, slotsLeft, nowMillis) : 0;
+  }
+
+  private static long atMeanRate(Resharding change, int slotsLeft, long nowMillis) {
     long moved = change.getSlots() - slotsLeft;
     long elapsedMillis = nowMillis - change.getStartedAtMillis();
     return moved > 0 && elapsedMillis >= MIN_ELAPSED_MILLIS

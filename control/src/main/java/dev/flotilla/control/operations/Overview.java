@@ -11,15 +11,12 @@ import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.GroupSpec;
-import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,7 +105,7 @@ public record Overview(
         state.addresses().keySet().stream()
             .map(node -> node(state, reports, health, node))
             .toList(),
-        progress(state, reports, nowMillis));
+        progress(state, reports, health, nowMillis));
   }
 
   /** The names of the nodes that have no replica. */
@@ -154,7 +151,8 @@ public record Overview(
         HealthSummary.of(health.of(id)));
   }
 
-  private static Progress progress(ClusterState state, NodeReports reports, long nowMillis) {
+  private static Progress progress(
+      ClusterState state, NodeReports reports, HealthView health, long nowMillis) {
     PendingSlots left = PendingSlots.between(state.slots(), state.finalSlots(), reports);
     Resharding last = state.resharding().orElse(Resharding.getDefaultInstance());
     int total = Math.max(last.getSlots(), left.slots());
@@ -167,10 +165,10 @@ public record Overview(
         }
       }
     }
-    long seconds = MoveEstimate.seconds(last, left.slots(), nowMillis);
+    long seconds = MoveEstimate.seconds(last, state.level(), left.slots(), nowMillis);
     List<RunningMove> moves =
         state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
-    List<String> steps = steps(state, reports);
+    List<String> steps = OpenSteps.of(state, reports, health, nowMillis);
     boolean done = left.slots() == 0 && moves.isEmpty() && steps.isEmpty();
     return new Progress(
         done, total, left.slots(), bytes, seconds, moves, steps, last.getLongestPauseMicros());
@@ -185,39 +183,5 @@ public record Overview(
         move.getProblem(),
         move.getBytes(),
         Math.max(0, nowMillis - move.getStartedAtMillis()) / 1_000);
-  }
-
-  private static List<String> steps(ClusterState state, NodeReports reports) {
-    List<String> steps = new ArrayList<>();
-    for (GroupSpec spec : state.specs().values()) {
-      if (spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
-        String silent =
-            spec.getFoundersList().stream()
-                .filter(founder ->
-                    reports
-                        .of(founder.getNode())
-                        .filter(status -> status.getIncarnation() == founder.getIncarnation())
-                        .isEmpty())
-                .map(founder -> Names.ofNode(state, founder.getNode()))
-                .collect(Collectors.joining(", "));
-        steps.add("founding " + spec.getName() + (silent.isEmpty() ? "" : ": waits for " + silent));
-      } else if (spec.getState() == GroupState.GROUP_STATE_DRAINING) {
-        steps.add("removing " + spec.getName());
-      }
-      if (spec.hasReplicaMove()) {
-        steps.add(
-            "moving the replica of %s from %s to %s"
-                .formatted(
-                    spec.getName(),
-                    Names.ofNode(state, spec.getReplicaMove().getFrom()),
-                    Names.ofNode(state, spec.getReplicaMove().getTo())));
-      }
-    }
-    for (NodeSpec node : state.nodes().values()) {
-      if (node.getState() == NodeState.NODE_STATE_DRAINING) {
-        steps.add("removing " + node.getName());
-      }
-    }
-    return steps;
   }
 }

@@ -138,25 +138,54 @@ class ClusterDriverTest {
     assertThat(cluster.state.nodeNamed("n4")).isEmpty();
   }
 
+  private List<String> steps() {
+    return cluster.operations.overview().join().progress().steps();
+  }
+
+  @Test
+  void aRemovalSaysThatItsTargetIsSilent() {
+    cluster.operations.removeNode("n4", NOW).join();
+    cluster.beforeCommit = () -> cluster.down.add(1);
+    drive();
+    cluster.pass(A_WHILE);
+    assertThat(steps())
+        .containsExactly(
+            "moving the replica of g2 from n4 to n1: n1 does not answer", "removing n4");
+  }
+
+  @Test
+  void aRemovalSaysWhichReplicaWaitsAndWhy() {
+    cluster.operations.removeNode("n4", NOW).join();
+    assertThat(steps()).containsExactly("removing n4");
+    cluster.down.addAll(List.of(1, 2, 3));
+    assertThat(steps())
+        .containsExactly(
+            "removing n4: its replica of g2 waits:"
+                + " no other node answers, has disk space and is not in g2 yet; start one");
+  }
+
   @Test
   void aMoveToAFullDiskIsGivenUp() {
-    assertTargetIsGivenUp(node -> node.setDiskFull(true));
+    assertTargetIsGivenUp(node -> node.setDiskFull(true), "n1 has a full disk");
   }
 
   @Test
   void aMoveWhoseNewReplicaFailsIsGivenUp() {
-    assertTargetIsGivenUp(node ->
-        node.getReplicasBuilderList().stream()
-            .filter(replica -> replica.getGroup() == 2)
-            .forEach(replica -> replica.setRole(Role.ROLE_FAILED)));
+    assertTargetIsGivenUp(
+        node ->
+            node.getReplicasBuilderList().stream()
+                .filter(replica -> replica.getGroup() == 2)
+                .forEach(replica -> replica.setRole(Role.ROLE_FAILED)),
+        "n1 has stopped its new replica");
   }
 
-  private void assertTargetIsGivenUp(Consumer<NodeStatus.Builder> trouble) {
+  private void assertTargetIsGivenUp(Consumer<NodeStatus.Builder> trouble, String reason) {
     cluster.operations.removeNode("n4", NOW).join();
     cluster.beforeCommit = () -> cluster.troubles.put(1, trouble);
     drive();
     cluster.pass(A_WHILE);
     assertThat(cluster.state.specs().get(2).getReplicaMove().getTo()).isEqualTo(1);
+    assertThat(steps()).contains("moving the replica of g2 from n4 to n1: " + reason);
     List<Integer> targets = new ArrayList<>();
     cluster.followers.add(state -> targets.add(state.specs().get(2).getReplicaMove().getTo()));
     cluster.pass(PlacementSettings.DEFAULT.targetTimeout());

@@ -8,12 +8,16 @@ import dev.flotilla.control.operations.RefusedChange.Kind;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.control.v1.Pace;
+import dev.flotilla.proto.control.v1.Resharding;
+import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -277,8 +281,10 @@ class ClusterOperationsTest {
     operations.register(node.toBuilder().setName("b10").build()).join();
   }
 
-  @Test
-  void timeLeftFollowsTheRateSoFar() {
+  /** Returns how many slots have to move in all. */
+  private int moveAThousandSlotsAtLevel(int level) {
+    cluster.apply(
+        new StateChange(cluster.state).put(ClusterLevel.newBuilder().setLevel(level).build()));
     assertThat(operations.overview().join().progress().done()).isTrue();
     int total = operations.setWeight("g1", 3, NOW).join().slots();
     List<Integer> owners = new ArrayList<>(cluster.state.slots().owners());
@@ -293,6 +299,12 @@ class ClusterOperationsTest {
                     .clearSlotOwners()
                     .addAllSlotOwners(owners)
                     .build()));
+    return total;
+  }
+
+  @Test
+  void timeLeftFollowsTheRateSoFarWhileTheDriverMayRecordNoPace() {
+    int total = moveAThousandSlotsAtLevel(Levels.V0_3);
     cluster.pass(Duration.ofSeconds(100));
 
     Overview.Progress progress = operations.overview().join().progress();
@@ -300,6 +312,23 @@ class ClusterOperationsTest {
     assertThat(progress.slotsTotal()).isEqualTo(total);
     assertThat(progress.slotsLeft()).isEqualTo(total - 1_000);
     assertThat(progress.secondsLeft()).isEqualTo(Math.ceilDiv(total - 1_000, 10));
+  }
+
+  @Test
+  void anOutageDoesNotCountAsTimeSpentMoving() {
+    int total = moveAThousandSlotsAtLevel(Levels.V0_4);
+    cluster.pass(Duration.ofMinutes(6));
+    assertThat(operations.overview().join().progress().secondsLeft()).as("no pace yet").isZero();
+
+    Pace.Builder pace =
+        Pace.newBuilder().setSlots(500).setMillis(5_000).setMeasuredAtMillis(cluster.millis());
+    Resharding change = cluster.state.resharding().orElseThrow().toBuilder().setPace(pace).build();
+    cluster.apply(new StateChange(cluster.state).put(change));
+    assertThat(operations.overview().join().progress().secondsLeft())
+        .isEqualTo(Math.ceilDiv(total - 1_000, 100));
+
+    cluster.pass(Duration.ofMinutes(6));
+    assertThat(operations.overview().join().progress().secondsLeft()).as("an old pace").isZero();
   }
 
   @Test
