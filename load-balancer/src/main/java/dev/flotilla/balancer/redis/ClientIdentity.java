@@ -28,8 +28,6 @@ final class ClientIdentity {
   private static final Reply NO_AUTH = Reply.error("NOAUTH Authentication required.");
   private static final Reply NO_CERTIFICATE =
       Reply.error("NOAUTH show a client certificate; flotilla cert create makes one");
-  private static final Reply NO_RULES =
-      Reply.error("LOADING the balancer has not loaded the access rules yet");
   private static final Reply WRONG_PASSWORD =
       Reply.error("WRONGPASS invalid username-password pair or user is disabled.");
   private static final Reply NO_PASSWORD =
@@ -101,8 +99,7 @@ final class ClientIdentity {
 
   /** The answer to a command while it is not authenticated. */
   Reply refusal() {
-    AccessRules rules = rules();
-    return !rules.isKnown() ? NO_RULES : rules.isOpen() ? NO_CERTIFICATE : NO_AUTH;
+    return rules().isOpen() ? NO_CERTIFICATE : NO_AUTH;
   }
 
   /** Whether a token is all that it lacks. */
@@ -142,7 +139,7 @@ final class ClientIdentity {
    */
   Reply logIn(@Nullable String user, ByteString password) {
     AccessRules rules = rules();
-    if (!rules.isKnown() || (rules.isOpen() && lacksCertificate)) {
+    if (rules.isOpen() && lacksCertificate) {
       return refusal();
     }
     boolean anyOwner = user == null || user.equals(DEFAULT_USER);

@@ -81,8 +81,12 @@ final class RedisClients {
 
   /** Whether the balancer is so new that it may yet learn the cluster's level and access rules. */
   boolean isStarting() {
-    return !(host.hasLevel() && host.gate().access().rules().isKnown())
+    return !(host.hasLevel() && hasRules())
         && uptimeNanos() < host.gate().limits().maxTimeout().toNanos();
+  }
+
+  boolean hasRules() {
+    return host.gate().access().rules().isKnown();
   }
 
   static String hostOf(Channel channel) {

@@ -49,6 +49,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private static final long STRANGER_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  private static final Reply NO_RULES =
+      Reply.error("LOADING the balancer has not loaded the access rules yet");
   private static final Reply NO_MEMORY =
       Reply.error("TRYAGAIN the balancer has no memory for the command");
   private static final Reply NO_MEMORY_FOR_REPLY =
@@ -197,6 +199,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private boolean step(boolean inTurn, long now) {
     if (clients.isStarting()) {
       return false;
+    }
+    if (!clients.hasRules()) {
+      // If it stayed open, the rules could arrive after a refused MULTI, and the rest would run.
+      fail(NO_RULES, Dropped.UNAUTHENTICATED);
+      return true;
     }
     switch (reader.peek()) {
       case null -> {

@@ -142,10 +142,23 @@ final class RedisAccessTest {
   @Test
   void nothingIsServedBeforeTheRulesAreKnown() throws IOException {
     port.access = new AccessControl(() -> AccessRules.UNKNOWN, null);
+    port.port();
+    port.pass(5);
+    for (String command : List.of("GET a", "AUTH anna", "MGET a b c d e f g h i j k l")) {
+      assertThat(port.connect().call(command)).startsWith("-LOADING");
+    }
+  }
+
+  @Test
+  void theRestOfAMultiDoesNotRunWhenTheRulesArriveAfterItsStart() throws IOException {
+    AtomicReference<AccessRules> rules = new AtomicReference<>(AccessRules.UNKNOWN);
+    port.access = new AccessControl(rules::get, null);
     RespSocket client = port.connect();
     port.pass(5);
-    assertThat(client.call("GET a")).startsWith("-LOADING");
-    assertThat(client.call("AUTH anna")).startsWith("-LOADING");
+    assertThat(client.call("MULTI")).startsWith("-LOADING");
+    rules.set(AccessRules.OPEN);
+    assertThat(client.call("SET a 1")).isEqualTo(CLOSED);
+    assertThat(port.requests).isEmpty();
   }
 
   @Test
