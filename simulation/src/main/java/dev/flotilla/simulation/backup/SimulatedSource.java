@@ -25,6 +25,7 @@ import dev.flotilla.proto.source.v1.RecordReply;
 import dev.flotilla.proto.source.v1.TargetRecord;
 import dev.flotilla.proto.source.v1.UpdateRecordRequest;
 import dev.flotilla.raft.BackupRefusedException;
+import dev.flotilla.raft.backup.PinnedCheckpoints;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Role;
 import dev.flotilla.simulation.check.MetaChecker;
@@ -309,13 +310,25 @@ final class SimulatedSource implements ClusterSource {
 
         private InputStream content() throws SourceException {
           if (content == null) {
-            content =
-                fetch(host -> completedFuture(nodes.of(host).checkpoints().read(range(part))))
-                    .newInput();
+            content = fetchInPieces(part).newInput();
           }
           return content;
         }
       };
+    }
+
+    private ByteString fetchInPieces(Part part) throws SourceException {
+      ByteString whole = ByteString.EMPTY;
+      while (whole.size() < part.length()) {
+        FileRange piece =
+            range(part).toBuilder()
+                .setOffset(part.offset() + whole.size())
+                .setLength(Math.min(PinnedCheckpoints.MAX_READ_BYTES, part.length() - whole.size()))
+                .build();
+        whole =
+            whole.concat(fetch(host -> completedFuture(nodes.of(host).checkpoints().read(piece))));
+      }
+      return whole;
     }
 
     private ByteString fetch(Serve<ByteString> serve) throws SourceException {
