@@ -27,6 +27,9 @@ final class PortCommand {
   /** Its name in the audit log. */
   final String auditName;
 
+  /** Whether it changes what the connection's later commands mean, as MULTI and SELECT do. */
+  final boolean changesConnection;
+
   final boolean isExec;
 
   final CommandLatencies latencies = new CommandLatencies();
@@ -40,8 +43,15 @@ final class PortCommand {
     this.spec = spec;
     this.local = local;
     this.isExec = name.equals("exec");
+    this.changesConnection =
+        spec.group() == CommandGroup.TRANSACTIONS
+            || Set.of("select", "auth", "hello", "reset").contains(name);
+    // After a refused MULTI, the commands that were sent with it could run one by one.
     this.needsCluster =
-        local == null && spec.group() != CommandGroup.CONNECTION && !name.startsWith("command");
+        local == null
+            && spec.group() != CommandGroup.CONNECTION
+            && !name.startsWith("command")
+            && !name.equals("multi");
     this.isOperation =
         needsCluster && (name.equals("watch") || spec.group() != CommandGroup.TRANSACTIONS);
     this.writes =

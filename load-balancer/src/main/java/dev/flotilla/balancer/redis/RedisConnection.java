@@ -40,6 +40,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private static final int MAX_WINDOW = 512;
   private static final int WINDOW_BYTES = 4 << 20;
 
+  /** A command that has arrived in part, and takes more than this, is no MULTI, EXEC or SELECT. */
+  private static final int SHORT_COMMAND_BYTES = 256;
+
   /** A client that reads nothing for so long is gone, or soon fills the memory. */
   private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -267,12 +270,21 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     if (!waitsForRoom || now - waitingSinceNanos < maxNanos || !isQuiet()) {
       return false;
     }
-    if (reader.dropCommand()) {
+    if (!mayChangeConnection() && reader.dropCommand()) {
       refuse(error, now);
     } else {
       fail(error, Dropped.MEMORY);
     }
     return true;
+  }
+
+  /** Whether the commands behind the next one could mean something else without it. */
+  private boolean mayChangeConnection() {
+    if (reader.peek() instanceof Decoded.Words words) {
+      PortCommand command = service.find(words.words());
+      return command != null && command.changesConnection;
+    }
+    return reader.peek() == null && reader.commandBytes() < SHORT_COMMAND_BYTES;
   }
 
   private boolean isQuiet() {

@@ -195,4 +195,16 @@ final class ConnectionCommandsTest {
     port.level = Levels.V0_4;
     assertThat(client.call("SET a b")).isEqualTo("+OK");
   }
+
+  @Test
+  void aMultiDoesNotRunInPartWhenTheLevelRisesAfterItsStart() throws IOException {
+    port.level = Levels.V0_4 - 1;
+    port.pass(5);
+    client.call("MULTI");
+    client.call("SET a b");
+    port.level = Levels.V0_4;
+    assertThat(client.call("SET c d")).isEqualTo("+QUEUED");
+    assertThat(client.call("EXEC")).startsWith("-EXECABORT");
+    assertThat(port.requests).isEmpty();
+  }
 }

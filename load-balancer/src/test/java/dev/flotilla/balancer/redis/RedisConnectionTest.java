@@ -297,6 +297,26 @@ final class RedisConnectionTest {
     assertThat(List.of(first.read(), second.read())).containsExactly("$-1", "$-1");
   }
 
+  /** The client would take the MULTI for ended, and get QUEUED for all that it sends next. */
+  @Test
+  void anExecThatIsRefusedForOverloadClosesItsConnection() throws Exception {
+    port.maxOperations = 4;
+    RespSocket client = port.connect();
+    client.call("MULTI");
+    assertThat(client.call("SET a 1")).isEqualTo("+QUEUED");
+    await(() -> port.gauge("flotilla_balancer_in_flight") == 0);
+    port.connect().write("get slow\r\n");
+    await(() -> port.gauge("flotilla_balancer_in_flight") == 1);
+    Future<String> refused = threads.submit(() -> client.call("EXEC"));
+    await(() -> {
+      port.pass(1);
+      return refused.isDone();
+    });
+    assertThat(refused.get()).isEqualTo("-TRYAGAIN too many operations are in flight");
+    port.slow.complete(new KvAnswer.Absent(1, 1));
+    assertThat(client.call("GET a")).isEqualTo(RespSocket.CLOSED);
+  }
+
   @Test
   void anAddressHasAQuarterOfTheConnections() throws IOException {
     port.maxConnections = 4;
