@@ -14,6 +14,7 @@ final class RedisMutants {
                 "return condition == null ? null",
                 "return condition == null || version == null ? null"),
         of("redis-loose-snapshot", Focus.BUSY_REDIS, "MGET reads its groups at different instants")
+            .within(30)
             .edit(
                 "LaneBatch",
                 "snapshot ? KvRequest.Txn.ordered(ops, claim)",
