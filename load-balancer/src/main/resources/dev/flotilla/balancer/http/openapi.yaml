@@ -525,7 +525,7 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "409": {description: The header names another cluster., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "415": {description: The body is not application/x-protobuf., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "429": {$ref: "#/components/responses/Overloaded"}
         default: {$ref: "#/components/responses/Internal"}
   /v1/layout:
