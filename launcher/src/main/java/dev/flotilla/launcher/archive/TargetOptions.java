@@ -8,7 +8,6 @@ import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.server.node.LogFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -109,7 +108,6 @@ public final class TargetOptions {
    * @throws CommandFailure when the target, an option or the key file is wrong
    */
   public OpenArchive open(String target) {
-    LogFiles.printOnlyWarnings();
     TargetSpelling.check(target);
     S3Settings s3 = isS3(target) ? s3Settings(target) : null;
     Optional<Path> keyFile = keyFile();

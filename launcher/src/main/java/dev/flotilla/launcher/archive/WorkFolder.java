@@ -9,7 +9,6 @@ import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.FileTree;
 import dev.flotilla.raft.env.NioDisk;
-import dev.flotilla.server.node.LogFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -41,7 +40,6 @@ public final class WorkFolder implements AutoCloseable {
    * @param parent null for the system's temporary folder
    */
   public WorkFolder(@Nullable Path parent) throws IOException {
-    LogFiles.printOnlyWarnings();
     Path home = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
     TargetSpelling.checkExpanded(home.toString());
     PrivateFiles.createFolders(home);

@@ -42,12 +42,6 @@ public final class LogFiles {
 
   private LogFiles() {}
 
-  /** For a command without a log file. Unconfigured, libraries would print every request. */
-  public static void printOnlyWarnings() {
-    LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-    context.getLogger(ch.qos.logback.classic.Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
-  }
-
   /**
    * Writes a line to the audit log.
    *
