@@ -3,7 +3,9 @@ package dev.flotilla.system.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +23,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.testcontainers.containers.Container;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
 
 /**
  * The image, built and run: one group of three nodes and a balancer, in containers. One cluster for
@@ -38,6 +42,7 @@ import org.testcontainers.containers.Container;
 class ContainerIT {
   @TempDir private static Path directory;
 
+  private static String image = "";
   private static @Nullable ContainerCluster running;
   private static @Nullable RecordingWriter opened;
 
@@ -49,7 +54,8 @@ class ContainerIT {
       System.out.println("ContainerIT is skipped: " + lacking.get());
       abort(lacking.get());
     }
-    running = new ContainerCluster(ContainerImage.build(), directory.resolve("config"));
+    image = ContainerImage.build();
+    running = new ContainerCluster(image, directory.resolve("config"));
     running.start();
     running.initialise();
     opened = new RecordingWriter(running::balancer);
@@ -129,6 +135,26 @@ class ContainerIT {
                 "/etc/flotilla/cluster.yaml");
     assertThat(members.getExitCode()).as(members.getStderr()).isZero();
     assertThat(members.getStdout()).contains("n1").contains("n2").contains("n3");
+  }
+
+  /** The lines of docs/start/install.md for Testcontainers, and the health check for Compose. */
+  @Test
+  @Order(4)
+  void theSingleClusterServesRedisClientsOutsideItsContainer() throws Exception {
+    try (GenericContainer<?> flotilla = new GenericContainer<>(image)) {
+      flotilla
+          .withImagePullPolicy(_ -> false)
+          .withCommand("up --single --expose --insecure")
+          .withExposedPorts(6379, 8080)
+          .waitingFor(Wait.forHttp("/readyz").forPort(8080))
+          .start();
+
+      try (RespSocket redis = new RespSocket(new Socket(), flotilla.getMappedPort(6379))) {
+        assertThat(redis.call("INCR visits")).isEqualTo(":1");
+      }
+      assertThat(flotilla.execInContainer("/opt/flotilla/probe", "8080", "/readyz").getExitCode())
+          .isZero();
+    }
   }
 
   @Test
