@@ -210,7 +210,8 @@ public final class AccessCommand implements Callable<Integer> {
               names = "--level",
               paramLabel = "LEVEL",
               description =
-                  "observe: status and metrics. operate: also leadership transfers. admin: everything.")
+                  "observe: status and metrics. operate: also changes of groups, nodes and leaders,"
+                      + " fault injection and compaction. admin: everything.")
           @Nullable String level) {
     Map<String, @Nullable Object> fields =
         Json.object("action", "grant", "role", role, "read", read, "write", write, "level", level);
