@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dflotilla.behaviour=CHECKOUT} first records what that built checkout answers.
  */
 final class BehaviourTest {
-  private static final String RECORDING = "0.3.0.jsonl";
+  private static final String RECORDING = "0.4.0.jsonl";
   private static final Pattern ROUTE = Pattern.compile("(?m)^## `([A-Z]+ /\\S*)`$");
 
   @TempDir Path temp;
