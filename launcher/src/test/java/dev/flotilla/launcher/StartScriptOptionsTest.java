@@ -83,6 +83,16 @@ final class StartScriptOptionsTest {
         .contains("-XX:MaxHeapSize=" + (heap << 20), "-XX:+Use" + collector + "GC");
   }
 
+  @Test
+  void onlyASingleBackupCompilesLessAndItsJvmSaysNothingAboutThat() throws Exception {
+    String threshold = "-XX:Tier4InvocationThreshold=100000";
+    assertThat(flags("FLOTILLA_JAVA_OPTS=", "backup create target"))
+        .contains(threshold)
+        .doesNotContain("CompileCommand:");
+    assertThat(flags("FLOTILLA_JAVA_OPTS=", "backup run target")).doesNotContain(threshold);
+    assertThat(flags("FLOTILLA_JAVA_OPTS=", "restore target")).doesNotContain(threshold);
+  }
+
   /** The cache would hold machine code for the processor that made it. */
   @ParameterizedTest
   @ValueSource(strings = {"FLOTILLA_START_CACHE=", "FLOTILLA_START_CACHE=none"})
