@@ -46,12 +46,13 @@ final class PortCommand {
     this.changesConnection =
         spec.group() == CommandGroup.TRANSACTIONS
             || Set.of("select", "auth", "hello", "reset").contains(name);
-    // After a refused MULTI, the commands that were sent with it could run one by one.
+    // After a refused MULTI its commands could run one by one, and after a refused DISCARD the
+    // connection would stay in its MULTI.
     this.needsCluster =
         local == null
             && spec.group() != CommandGroup.CONNECTION
             && !name.startsWith("command")
-            && !name.equals("multi");
+            && !Set.of("multi", "discard", "unwatch").contains(name);
     this.isOperation =
         needsCluster && (name.equals("watch") || spec.group() != CommandGroup.TRANSACTIONS);
     this.writes =

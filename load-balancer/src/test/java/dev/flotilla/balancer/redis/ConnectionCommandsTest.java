@@ -197,6 +197,27 @@ final class ConnectionCommandsTest {
   }
 
   @Test
+  void belowLevelFiveAMultiCanBeDiscarded() throws IOException {
+    port.level = Levels.V0_4 - 1;
+    port.pass(5);
+    client.call("MULTI");
+    assertThat(client.call("DISCARD")).isEqualTo("+OK");
+    assertThat(client.call("PING")).isEqualTo("+PONG");
+  }
+
+  @Test
+  void theExecAfterARefusedWatchHasNoEffect() throws IOException {
+    port.level = Levels.V0_4 - 1;
+    port.pass(5);
+    assertThat(client.call("WATCH a")).startsWith("-ERR");
+    port.level = Levels.V0_4;
+    client.call("MULTI");
+    client.call("SET a b");
+    assertThat(client.call("EXEC")).isEqualTo("*-1");
+    assertThat(port.requests).isEmpty();
+  }
+
+  @Test
   void aMultiDoesNotRunInPartWhenTheLevelRisesAfterItsStart() throws IOException {
     port.level = Levels.V0_4 - 1;
     port.pass(5);

@@ -53,6 +53,10 @@ public final class RedisSession {
   private final Deque<Job> started = new ArrayDeque<>(1);
   private Map<ByteString, Long> watched = Map.of();
   private long watchedBytes;
+
+  /** A client may not have looked at that error, so its next EXEC must not run unguarded. */
+  private boolean watchFailed;
+
   private @Nullable MultiQueue multi;
   private @Nullable Subscriber subscriber;
   private @Nullable CompletableFuture<?> beforePublish;
@@ -213,6 +217,9 @@ public final class RedisSession {
       peer.denied(result.denial.key(), result.denial.write());
     }
     if (job == barrier) {
+      if (job.watched == null && !job.commands.isEmpty() && result.reply instanceof Reply.Failure) {
+        noteFailureOf(job.commands.getFirst().spec());
+      }
       result.revisions.forEach(this::watch);
       if (job.watched != null && result.reply instanceof Reply.Array replies) {
         database = result.database;
@@ -290,6 +297,7 @@ public final class RedisSession {
       refusal = PubSubCommands.whileSubscribed(spec, command);
     }
     if (refusal != null) {
+      noteFailureOf(spec);
       reject(spec, refusal);
     } else if (queued) {
       enqueue(Objects.requireNonNull(multi), spec, command, local);
@@ -343,6 +351,7 @@ public final class RedisSession {
         }
       }
     } catch (CommandError e) {
+      noteFailureOf(spec);
       answer(e.reply());
     }
   }
@@ -489,13 +498,14 @@ public final class RedisSession {
   private void exec() {
     MultiQueue queue = multi;
     Map<ByteString, Long> watches = watched;
+    boolean unguarded = watchFailed;
     if (queue == null) {
       throw new CommandError("ERR EXEC without MULTI");
     }
     endMulti();
     Reply abort = queue.abort();
-    if (abort != null) {
-      answer(abort);
+    if (abort != null || unguarded) {
+      answer(abort != null ? abort : Reply.NULL_ARRAY);
       return;
     }
     KeyRights rights = peer.rights();
@@ -530,6 +540,10 @@ public final class RedisSession {
     }
   }
 
+  private void noteFailureOf(CommandSpec spec) {
+    watchFailed |= multi == null && spec.name().equals("watch");
+  }
+
   private void watch(ByteString key, long changeRevision) {
     if (watched.isEmpty()) {
       watched = new LinkedHashMap<>();
@@ -542,5 +556,6 @@ public final class RedisSession {
   private void unwatch() {
     watched = Map.of();
     watchedBytes = 0;
+    watchFailed = false;
   }
 }

@@ -95,6 +95,20 @@ class FailingGroupsTest {
     assertThat(textOf(after.run("INCR " + a))).startsWith("TRYAGAIN");
   }
 
+  /** Some libraries send WATCH with their reads, and do not look at its reply. */
+  @Test
+  void theExecAfterAFailedWatchHasNoEffect() {
+    Client client = redis.connect();
+    groups.set(1, Trouble.DOWN);
+    assertThat(client.run("WATCH " + a)).isInstanceOf(Reply.Failure.class);
+    heal(1);
+    for (Reply expected : List.of(Reply.NULL_ARRAY, Reply.array(List.of(integer(1))))) {
+      client.run("MULTI");
+      client.run("INCR " + a);
+      assertThat(client.run("EXEC")).isEqualTo(expected);
+    }
+  }
+
   @Test
   void aShortOutageIsNotNoticed() {
     groups.set(1, Trouble.DOWN);
