@@ -36,9 +36,9 @@ public final class ElementsController {
 
   @GetMapping("/api/elements")
   ObjectNode elements(WebRequest request) {
-    QueryString query = QueryString.parse(request.query(), Set.of("key", "from", "limit"));
+    QueryString query = QueryString.parse(request.query(), Set.of("key", "offset", "limit"));
     ByteString key = ByteString.copyFrom(query.bytes("key"));
-    CollectionPage page = read(request, key, from(query), KeyspaceController.limit(query));
+    CollectionPage page = read(request, key, offset(query), KeyspaceController.limit(query));
     ObjectNode json =
         JsonBody.object().put("type", page.type().redisName()).put("size", page.size());
     ArrayNode elements = json.putArray("elements");
@@ -76,10 +76,10 @@ public final class ElementsController {
     return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
   }
 
-  private static long from(QueryString query) {
-    String text = query.text("from").orElse("0");
+  private static long offset(QueryString query) {
+    String text = query.text("offset").orElse("0");
     if (!text.matches("[0-9]{1,15}")) {
-      throw HttpProblem.badRequest("from must be a rank, counted from 0");
+      throw HttpProblem.badRequest("offset must be a rank, counted from 0");
     }
     return Long.parseLong(text);
   }

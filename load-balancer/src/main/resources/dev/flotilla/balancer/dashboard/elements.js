@@ -32,7 +32,7 @@ export function typeName(type) {
 }
 
 async function read(key, from) {
-  const { type, size, elements } = await json('GET', `/api/elements?key=${percentEncoded(key)}&from=${from}&limit=${PAGE_ROWS}`);
+  const { type, size, elements } = await json('GET', `/api/elements?key=${percentEncoded(key)}&offset=${from}&limit=${PAGE_ROWS}`);
   const end = from + elements.length;
   const rows = elements.map((element, i) => ({ ...element, rank: from + i }));
   return { type, size, from, rows, next: elements.length > 0 && end < size ? end : null };

@@ -1136,7 +1136,7 @@ paths:
         the order of its scores. Ranks shift when the collection changes.
       parameters:
         - {name: key, in: query, required: true, description: "As in `redis/0/jobs`.", schema: {type: string}}
-        - {name: from, in: query, description: The rank of the first element., schema: {type: integer, format: int64, minimum: 0, default: 0}}
+        - {name: offset, in: query, description: The rank of the first element., schema: {type: integer, format: int64, minimum: 0, default: 0}}
         - {$ref: "#/components/parameters/PageLimit"}
       responses:
         "200":
@@ -1419,7 +1419,12 @@ components:
         score: {type: string, description: Of a sorted set's member.}
         id: {type: string, description: Of a stream's entry.}
         fieldCount: {type: integer, description: Of a stream's entry.}
-        fields: {type: array, items: {type: object}, description: "The entry's first 20, each with `name` and `value`."}
+        fields: {type: array, items: {$ref: "#/components/schemas/EntryField"}, description: "The entry's first 20."}
+    EntryField:
+      type: object
+      properties:
+        name: {$ref: "#/components/schemas/Excerpt"}
+        value: {$ref: "#/components/schemas/Excerpt"}
     Excerpt:
       type: object
       properties:

@@ -71,7 +71,7 @@ final class DashboardApiTest {
     assertThat(value.path("size").asInt()).isEqualTo(5_000);
     assertThat(get("reader", "/api/elements?key=other").statusCode()).isEqualTo(403);
     assertThat(get("reader", "/api/elements?key=absent").statusCode()).isEqualTo(403);
-    for (String query : List.of("", "key=app/long&from=-1", "key=app/long&limit=101")) {
+    for (String query : List.of("", "key=app/long&offset=-1", "key=app/long&limit=101")) {
       assertThat(get("admin", "/api/elements?" + query).statusCode()).as(query).isEqualTo(400);
     }
   }
