@@ -61,7 +61,8 @@ public final class Scores {
         share -> "its network loses packets: " + percent(share) + " of its heartbeats are resent");
     measure(
         Symptom.SYMPTOM_SLOW_FSYNC,
-        100_000,
+        // An fsync that meets a pause lasts as long, and chance decides on which nodes enough do.
+        mostArePaused() ? 1_000_000 : 100_000,
         reported(HealthReport::getFsyncP99Micros).andThen(p99 -> p99.filter(micros -> micros > 0)),
         micros -> "its disk is slow: one fsync in a hundred takes " + (long) micros / 1000 + " ms");
     measure(
@@ -99,6 +100,14 @@ public final class Scores {
   /** Whether the node answers another node's heartbeats. */
   boolean isHeard(int node) {
     return links.isHeard(node);
+  }
+
+  private boolean mostArePaused() {
+    long paused =
+        reports.nodes().values().stream()
+            .filter(status -> status.getHealth().getPausedShare() >= PAUSED_FLOOR)
+            .count();
+    return 2 * paused > reports.nodes().size();
   }
 
   private void measure(

@@ -80,6 +80,18 @@ final class ScoresTest {
   }
 
   @Test
+  void whileAllArePausedAnFsyncThatMetAPauseIsNoSlowDisk() {
+    fsyncMillis(200, 5, 5);
+    for (int id = 1; id <= 3; id++) {
+      report(id).setPausedShare(0.7f);
+    }
+    assertThat(score(1).isBad()).isFalse();
+    fsyncMillis(2_000, 5, 5);
+    assertThat(score(1).symptom()).isEqualTo(Symptom.SYMPTOM_SLOW_FSYNC);
+    assertThat(score(1).isBad()).isTrue();
+  }
+
+  @Test
   void loadAloneNeverMakesAScoreBad() {
     fsyncMillis(1, 1, 1);
     report(1).setLoopUtilization(1);
