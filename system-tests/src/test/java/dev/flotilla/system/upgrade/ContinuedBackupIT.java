@@ -34,7 +34,7 @@ final class ContinuedBackupIT {
     cluster = oneNode("cluster", old).processes();
     cluster.startAndAwait(cluster::awaitHealthy);
     cluster.endBootstrap();
-    run(Release.THIS, "set first value -c FILE");
+    runAsProcess(Release.THIS, "set first value -c FILE");
     archive(old, "is complete", "old");
     run(old, "backup create TARGET -c FILE");
     List<String> ofOld = backups();
@@ -90,7 +90,8 @@ final class ContinuedBackupIT {
     try {
       service.start();
       service.awaitPrinted(readyLine);
-      run(Release.THIS, "set " + key + " value -c FILE");
+      // Commands in this JVM share their connections, which a restart of the balancer has broken.
+      runAsProcess(Release.THIS, "set " + key + " value -c FILE");
       service.stop();
     } finally {
       service.kill();
@@ -145,6 +146,11 @@ final class ContinuedBackupIT {
       assertThat(run.run(words(command))).as(() -> command + ": " + run.out() + run.err()).isZero();
       return run.out();
     }
+    return runAsProcess(release, command);
+  }
+
+  private String runAsProcess(Release release, String command)
+      throws IOException, InterruptedException {
     Release.Ran ran = release.run(words(command));
     assertThat(ran.exitCode()).as("%s: %s", command, ran.output()).isZero();
     return ran.output();
