@@ -63,7 +63,7 @@ public final class TurnsPage {
     rows.forEach((entrant, turns) -> {
       List<String> figures = new ArrayList<>(figures(turns));
       figures.add(turns.equals(first) ? "–" : ratio(turns, first, Sample::perSecond));
-      details.forEach(name -> figures.add(median(turns, sample -> sample.detail(name))));
+      details.forEach(name -> figures.add(detail(turns, name)));
       text.row(cells(List.of(entrant), figures));
     });
   }
@@ -123,6 +123,14 @@ public final class TurnsPage {
         .distinct()
         .sorted()
         .toList();
+  }
+
+  /** A detail that is its experiment's result has its spread. */
+  private static String detail(List<Sample> turns, String name) {
+    ToDoubleFunction<Sample> figure = sample -> sample.detail(name);
+    Spread spread = Spread.of(turns, figure);
+    boolean isResult = name.equals(GrowthTurn.TO_FULL_SPEED) || name.equals(GrowthTurn.CORE);
+    return isResult && spread.median() > 0 ? spread.text() : median(turns, figure);
   }
 
   private static String median(List<Sample> turns, ToDoubleFunction<Sample> figure) {
