@@ -1,10 +1,12 @@
 package dev.flotilla.balancer.redis;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Decoded;
 import dev.flotilla.redis.resp.RespDecoder;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +50,11 @@ final class CommandReader {
   /** The memory of the command that is arriving, or has not been taken yet. */
   long commandBytes() {
     return next instanceof Decoded.Words words ? words.heapBytes() : decoder.heapBytes();
+  }
+
+  /** The whole words of the command that is arriving, or has not been taken yet. */
+  List<ByteString> commandWords() {
+    return next instanceof Decoded.Words words ? words.words() : decoder.wordsSoFar();
   }
 
   long backlogBytes() {

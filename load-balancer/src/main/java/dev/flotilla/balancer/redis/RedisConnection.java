@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
@@ -18,6 +19,7 @@ import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -39,9 +41,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private static final int FIRST_WINDOW = 16;
   private static final int MAX_WINDOW = 512;
   private static final int WINDOW_BYTES = 4 << 20;
-
-  /** A command that has arrived in part, and takes more than this, is no MULTI, EXEC or SELECT. */
-  private static final int SHORT_COMMAND_BYTES = 256;
 
   /** A client that reads nothing for so long is gone, or soon fills the memory. */
   private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -280,11 +279,12 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
 
   /** Whether the commands behind the next one could mean something else without it. */
   private boolean mayChangeConnection() {
-    if (reader.peek() instanceof Decoded.Words words) {
-      PortCommand command = service.find(words.words());
-      return command != null && command.changesConnection;
+    List<ByteString> words = reader.commandWords();
+    if (words.isEmpty()) {
+      return reader.peek() == null; // its name is still to come
     }
-    return reader.peek() == null && reader.commandBytes() < SHORT_COMMAND_BYTES;
+    PortCommand command = service.find(words);
+    return command != null && command.changesConnection;
   }
 
   private boolean isQuiet() {

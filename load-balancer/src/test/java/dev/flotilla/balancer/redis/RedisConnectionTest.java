@@ -267,6 +267,25 @@ final class RedisConnectionTest {
     }
   }
 
+  /** The MULTI behind it would run unguarded. */
+  @Test
+  void aWatchThatGetsNoMemoryForItsRestClosesItsConnection() throws Exception {
+    try (Permit _ = fillTheGate()) {
+      RespSocket borrower = port.connect();
+      borrower.call("MULTI");
+      assertThat(borrower.call("ECHO " + "v".repeat(100_000))).isEqualTo("+QUEUED");
+      RespSocket client = port.connect();
+      Future<String> reply =
+          threads.submit(() -> client.call("WATCH" + (" " + "k".repeat(4_000)).repeat(25)));
+      await(() -> {
+        port.pass(1);
+        return reply.isDone();
+      });
+      assertThat(reply.get()).isEqualTo("-TRYAGAIN the balancer has no memory for the command");
+      assertThat(client.call("MULTI")).isEqualTo(RespSocket.CLOSED);
+    }
+  }
+
   @Test
   void theQueueOfAMultiIsCountedUntilItEnds() throws IOException {
     RespSocket client = port.connect();

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,11 @@ public final class RespDecoder {
   /** Whether a command has begun and not ended. */
   public boolean isInsideCommand() {
     return state != State.BETWEEN_COMMANDS && state != State.BROKEN;
+  }
+
+  /** The whole words of the array that is arriving; none while a command is skipped. */
+  public List<ByteString> wordsSoFar() {
+    return words == null ? List.of() : Collections.unmodifiableList(words);
   }
 
   /** The memory of the command that is arriving. */
