@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "  flotilla members                      of every group",
       "  flotilla members g1                   of one",
-      "  flotilla node n10 --join g1           starts a new node, which waits to be added",
+      "  flotilla node n10                     starts a new node, which registers itself",
       "  flotilla members add g1 n10           adds it",
       "  flotilla members replace g1 n3 n10    adds n10 and removes n3",
       "  flotilla members remove g1 n3         removes n3; its process may be stopped afterwards"
@@ -155,8 +155,7 @@ public final class MembersCommand implements Callable<Integer> {
         "Adds a node to a group.",
         "",
         "The node joins as a learner, catches up, and becomes a voter. Start it first with",
-        "flotilla node NODE --join GROUP. Exit code 1 if the change is rejected, 5 if the group",
-        "has no leader."
+        "flotilla node NODE. Exit code 1 if the change is rejected, 5 if the group has no leader."
       },
       footer = {
         "  flotilla members add g1 n10",
@@ -205,7 +204,7 @@ public final class MembersCommand implements Callable<Integer> {
         "works even if the old node is down."
       },
       footer = {
-        "  flotilla node n10 --join g1            first, in another terminal",
+        "  flotilla node n10                      first, in another terminal",
         "  flotilla members replace g1 n3 n10"
       })
   int replace(
