@@ -50,6 +50,9 @@ public final class DataDirectory {
   /** Lock file for changes to the cluster file, by the launcher or by joining nodes. */
   private static final String CONFIG_LOCK_NAME = CONFIG_NAME + ".lock";
 
+  /** Ends the name of a file that is being written, which a kill may leave behind. */
+  private static final String NEXT = ".next";
+
   /** Long, because several joining nodes may queue for the lock, each in a cold JVM. */
   private static final Duration CONFIG_LOCK_TIMEOUT = Duration.ofMinutes(1);
 
@@ -348,6 +351,7 @@ public final class DataDirectory {
     for (Path entry : contents(path)) {
       String name = String.valueOf(entry.getFileName());
       if (!known.contains(entry)
+          && !name.equals(CONFIG_NAME + NEXT)
           && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, Inbox.NAME, RESTORE_NAME, "logs").contains(name)
           && !(name.matches("n\\d+|" + ClusterConfig.Tls.DIRECTORY) && isEmptyFolder(entry))) {
         return Optional.of(name);
@@ -392,7 +396,7 @@ public final class DataDirectory {
 
   /** Writes the file under another name and renames it, so readers never see a partial file. */
   static void replace(Path file, String text) throws IOException {
-    Path next = file.resolveSibling(file.getFileName() + ".next");
+    Path next = file.resolveSibling(file.getFileName() + NEXT);
     Files.writeString(next, text);
     try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
       channel.force(true);

@@ -65,6 +65,12 @@ class DataDirectoryTest {
   }
 
   @Test
+  void aFirstStartThatWasKilledWhileWritingTheClusterFileCanBeRepeated() throws Exception {
+    Files.writeString(directory.path().resolve("flotilla.yaml.next"), "clus");
+    assertThat(prepare(8080, 1, 1).nodes()).hasSize(1);
+  }
+
+  @Test
   void noOtherUserCanReadTheData() throws Exception {
     assumeThat(temp.getFileSystem().supportedFileAttributeViews()).contains("posix");
     DataDirectory fresh = new DataDirectory(temp.resolve("some/where"));
