@@ -39,6 +39,8 @@ export class KeyEditor {
   #writing = false;
   /** Whether a write of this key had an unknown outcome since it was read. */
   #outcomeUnknown = false;
+  /** The time to live as it was filled in; as long as it stays so, saving keeps the expiry. */
+  #offeredTtl = '';
   #elements = new ElementsView();
   #onWritten;
 
@@ -129,7 +131,24 @@ export class KeyEditor {
     this.#forget();
   }
 
+  #millisLeft() {
+    return Math.max(1, this.#loaded.expiresAt - Date.now());
+  }
+
+  #offerTtl() {
+    this.#offeredTtl = Number.isFinite(this.#loaded.expiresAt) ? `${Math.ceil(this.#millisLeft() / 1000)}s` : '';
+    this.#panel.ttl = this.#offeredTtl;
+  }
+
+  #keepsExpiry() {
+    return this.#offeredTtl !== '' && this.#panel.ttl === this.#offeredTtl;
+  }
+
   #forget() {
+    if (this.#keepsExpiry()) {
+      this.#panel.ttl = '';
+    }
+    this.#offeredTtl = '';
     this.#generation++;
     this.#loaded = null;
     this.#outcomeUnknown = false;
@@ -207,7 +226,7 @@ export class KeyEditor {
       ...look,
     };
     this.#outcomeUnknown = false;
-    this.#panel.ttl = '';
+    this.#offerTtl();
     this.#panel.offer(null);
     this.#panel.tell(answer.found ? `Read at ${clock(answer.readAt)}.` : `There is no key ${keyLabel(key)}.`);
     this.#draw();
@@ -218,7 +237,7 @@ export class KeyEditor {
 
   async #write(condition) {
     const key = this.#key();
-    const ttl = this.#panel.ttl;
+    const ttl = this.#keepsExpiry() ? `${this.#millisLeft()}ms` : this.#panel.ttl;
     if (this.#writing || this.#lacksKey(key) || this.#mayNotWrite()) {
       return;
     }
@@ -243,7 +262,7 @@ export class KeyEditor {
           note: '',
         };
         this.#outcomeUnknown = false;
-        this.#panel.ttl = '';
+        this.#offerTtl();
         this.#panel.offer(null);
         this.#panel.keepDraft(null);
       }
