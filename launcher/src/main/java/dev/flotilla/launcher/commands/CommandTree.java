@@ -47,6 +47,7 @@ import dev.flotilla.server.json.Json;
 import java.io.PrintWriter;
 import java.lang.reflect.Constructor;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
@@ -244,6 +245,10 @@ public final class CommandTree {
           case NotAppliedException refused when refused.reason() == Outcome.Reason.UNAVAILABLE ->
               new CommandFailure(ExitCode.NO_QUORUM, exception.getMessage() + ".", SEE_STATUS);
           case NotAppliedException _ -> CommandFailure.failed(exception.getMessage() + ".", "");
+          case AccessDeniedException denied ->
+              CommandFailure.failed(
+                  "Permission denied: " + denied.getFile() + ".",
+                  "Run as the owner of its folder, or give this user access to the folder.");
           default ->
               CommandFailure.failed(
                   exception.getClass().getSimpleName()
