@@ -41,6 +41,8 @@ export class Stream {
   #hiddenSince = 0;
   #paused = false;
   #forbidden = false;
+  /** A page that is kept for the back button must not hold a connection. */
+  #left = false;
 
   /**
    * @param onPast, onCluster, onFeed called with an event's parsed data
@@ -69,8 +71,12 @@ export class Stream {
     this.#connect();
     setInterval(() => this.check(), CHECK_MILLIS);
     document.addEventListener('visibilitychange', () => this.seen(!document.hidden));
-    window.addEventListener('pagehide', () => this.#close());
+    window.addEventListener('pagehide', () => {
+      this.#left = true;
+      this.#close();
+    });
     window.addEventListener('pageshow', (event) => {
+      this.#left = false;
       if (event.persisted) {
         this.#connect();
       }
@@ -142,7 +148,7 @@ export class Stream {
   }
 
   #connect() {
-    if (this.#forbidden) {
+    if (this.#forbidden || this.#left) {
       return;
     }
     this.#close();
