@@ -5,7 +5,7 @@
 set -euo pipefail
 umask 022
 
-here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+here=$(CDPATH="" cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 readonly here archive=${1:-}
 
 if ! [[ "${archive##*/}" =~ ^flotilla-(.+)-linux-(x86_64|aarch64)\.tar\.gz$ ]]; then
