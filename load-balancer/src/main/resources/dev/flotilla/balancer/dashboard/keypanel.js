@@ -9,6 +9,7 @@ export class KeyPanel {
   #input = byId('key-input');
   #value = byId('key-value');
   #ttl = byId('key-ttl');
+  #crlf = byId('key-crlf');
   #result = byId('key-result');
   #conflict = byId('key-conflict');
   #draftBox = byId('key-draft');
@@ -25,6 +26,7 @@ export class KeyPanel {
     });
     this.#input.addEventListener('input', on.keyTyped);
     this.#value.addEventListener('input', on.valueTyped);
+    this.#crlf.addEventListener('change', on.valueTyped);
     this.#value.addEventListener('keydown', (event) => {
       if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) {
         event.preventDefault();
@@ -74,6 +76,15 @@ export class KeyPanel {
 
   set ttl(text) {
     this.#ttl.value = text;
+  }
+
+  /** The line end to save with. The textarea itself knows only LF. */
+  get eol() {
+    return this.#crlf.checked ? '\r\n' : '\n';
+  }
+
+  set eol(text) {
+    this.#crlf.checked = text === '\r\n';
   }
 
   focusKey() {
@@ -135,6 +146,7 @@ export class KeyPanel {
     show(byId('key-other'), fixed);
     show(byId('key-meta'), found);
     show(byId('key-string'), !isCollection && (found || permitted));
+    show(byId('key-crlf-line'), !readOnly && loaded?.eol === '\r\n');
     show(byId('key-ttl-line'), !readOnly);
     show(byId('key-actions'), permitted);
     show(byId('key-save'), !isCollection);

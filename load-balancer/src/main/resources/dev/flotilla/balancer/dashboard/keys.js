@@ -149,6 +149,7 @@ export class KeyEditor {
       this.#panel.ttl = '';
     }
     this.#offeredTtl = '';
+    this.#panel.eol = '\n';
     this.#generation++;
     this.#loaded = null;
     this.#outcomeUnknown = false;
@@ -163,7 +164,7 @@ export class KeyEditor {
     if (loaded === null || !loaded.found) {
       return this.#panel.value !== '';
     }
-    return loaded.editable && this.#panel.value !== loaded.text;
+    return loaded.editable && (this.#panel.value !== loaded.text || this.#panel.eol !== loaded.eol);
   }
 
   async #mayDiscard() {
@@ -210,6 +211,7 @@ export class KeyEditor {
     const value = answer.found ? answer.value : new Uint8Array();
     const look = value === null ? collectionLook() : valueLook(value);
     this.#panel.value = look.text;
+    this.#panel.eol = look.eol;
     if (look.editable && this.#panel.value !== look.text) {
       look.editable = false;
       look.note = 'The value has characters that an editor would change, so it cannot be edited here.';
@@ -242,7 +244,7 @@ export class KeyEditor {
       return;
     }
     const text = this.#panel.value;
-    const eol = this.#loaded?.eol ?? '\n';
+    const eol = this.#panel.eol;
     const bytes = utf8(fromTextarea(text, eol));
     await this.#runWrite(key, 'Not saved', async (isShown) => {
       const answer = await put(key, bytes, condition, ttl);
