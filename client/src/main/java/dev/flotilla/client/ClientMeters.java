@@ -1,11 +1,11 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.routing.GroupAnswer;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.Op;
-import dev.flotilla.client.routing.RetryReason;
-import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.call.RouterEvents;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.proto.task.Tasks;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;

@@ -2,12 +2,12 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvService;
-import dev.flotilla.client.routing.MvccService;
-import dev.flotilla.client.routing.PagedScan;
 import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.client.routing.scan.PagedScan;
 import dev.flotilla.range.KeyInterval;
 import java.util.concurrent.CompletableFuture;
 

@@ -2,8 +2,8 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.KvAnswer;
 import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.Refusals;
-import dev.flotilla.client.routing.ScanCursor;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.client.routing.scan.ScanCursor;
 import java.util.Optional;
 import java.util.function.Function;
 

@@ -1,6 +1,6 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.client.routing.request.Refusals;
 import java.util.OptionalInt;
 
 /** The request had no effect and never will. It is safe to send again. */

@@ -4,10 +4,10 @@ import static dev.flotilla.client.KeyMessages.millis;
 import static dev.flotilla.client.Utf8.bytes;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.ScanCursor;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.scan.ScanCursor;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.CommandOperation;

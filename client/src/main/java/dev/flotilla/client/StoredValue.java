@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;

@@ -2,9 +2,9 @@ package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.AttemptQueue;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Refusals;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -3,6 +3,7 @@ package dev.flotilla.client;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -124,6 +125,47 @@ final class ClientArchitectureTest {
             "dev.flotilla.client.ring..",
             "dev.flotilla.client.coordinator..",
             "dev.flotilla.client.routing..")
+        .check(CLASSES);
+  }
+
+  @Test
+  void requestsLeadersAndScansKnowOnlyWhatLiesBelowThem() {
+    String routing = "dev.flotilla.client.routing";
+    layeredArchitecture()
+        .consideringOnlyDependenciesInLayers()
+        .layer("shared")
+        .definedBy(routing)
+        .layer("request")
+        .definedBy(routing + ".request")
+        .layer("leader")
+        .definedBy(routing + ".leader")
+        .layer("scan")
+        .definedBy(routing + ".scan")
+        .layer("call")
+        .definedBy(routing + ".call")
+        .whereLayer("shared")
+        .mayNotAccessAnyLayer()
+        .whereLayer("request")
+        .mayOnlyAccessLayers("shared")
+        .whereLayer("leader")
+        .mayOnlyAccessLayers("shared")
+        .whereLayer("scan")
+        .mayOnlyAccessLayers("shared", "request")
+        .whereLayer("call")
+        .mayOnlyAccessLayers("shared", "request", "leader")
+        .check(CLASSES);
+  }
+
+  /** These classes are public only because the router is in another package. */
+  @Test
+  void onlyTheRouterSeesLeadersAndTheBytesOfRequests() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("..routing.call", "..routing.leader", "..routing.request")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(
+            ".*\\.routing\\.(leader\\..*|request\\.(Slot|Batch|Bytes|Keyspace)Request)")
         .check(CLASSES);
   }
 

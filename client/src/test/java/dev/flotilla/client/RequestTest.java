@@ -3,7 +3,7 @@ package dev.flotilla.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -2,11 +2,11 @@ package dev.flotilla.control;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.RawAnswer;
-import dev.flotilla.client.routing.RawRequest;
-import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.RawAnswer;
+import dev.flotilla.client.routing.request.RawRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**

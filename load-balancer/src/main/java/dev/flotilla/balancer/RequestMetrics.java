@@ -1,13 +1,13 @@
 package dev.flotilla.balancer;
 
-import dev.flotilla.client.routing.GroupAnswer;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.Op;
-import dev.flotilla.client.routing.RetryReason;
-import dev.flotilla.client.routing.RouterEvents;
-import dev.flotilla.client.routing.TxnPath;
+import dev.flotilla.client.routing.call.RouterEvents;
+import dev.flotilla.client.routing.call.TxnPath;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.client.routing.request.RetryReason;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;

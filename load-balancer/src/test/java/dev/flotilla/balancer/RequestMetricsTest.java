@@ -2,11 +2,11 @@ package dev.flotilla.balancer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.Op;
-import dev.flotilla.client.routing.TxnPath;
+import dev.flotilla.client.routing.call.TxnPath;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.proto.operation.CommandOperation;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;

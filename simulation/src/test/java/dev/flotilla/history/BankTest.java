@@ -2,7 +2,7 @@ package dev.flotilla.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.history.Transaction.Ending;
+import dev.flotilla.history.RecordedTransaction.Ending;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

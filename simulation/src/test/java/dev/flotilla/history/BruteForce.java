@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
  * compared with.
  */
 final class BruteForce {
-  private final List<Operation> operations;
+  private final List<RecordedOperation> operations;
   private final boolean[] placed;
   private final long highest;
 
-  private BruteForce(List<Operation> operations) {
+  private BruteForce(List<RecordedOperation> operations) {
     this.operations = operations;
     this.placed = new boolean[operations.size()];
     long shown = 0;
-    for (Operation operation : operations) {
+    for (RecordedOperation operation : operations) {
       if (operation.completion() instanceof Completion.Ok ok) {
         shown =
             Math.max(
@@ -37,8 +37,8 @@ final class BruteForce {
     this.highest = shown + operations.size() + 1;
   }
 
-  static boolean isLegal(List<Operation> operations) {
-    List<Operation> relevant =
+  static boolean isLegal(List<RecordedOperation> operations) {
+    List<RecordedOperation> relevant =
         operations.stream()
             .filter(operation -> !(operation.completion() instanceof Completion.Refused))
             .filter(operation -> !(operation.isOpen() && operation.action().isRead()))
@@ -67,7 +67,7 @@ final class BruteForce {
     return false;
   }
 
-  private boolean nothingReturnedBefore(Operation candidate) {
+  private boolean nothingReturnedBefore(RecordedOperation candidate) {
     for (int i = 0; i < placed.length; i++) {
       if (!placed[i] && operations.get(i).returnNanos() < candidate.callNanos()) {
         return false;
@@ -76,7 +76,8 @@ final class BruteForce {
     return true;
   }
 
-  private boolean place(Operation operation, @Nullable String value, long revision, long counter) {
+  private boolean place(
+      RecordedOperation operation, @Nullable String value, long revision, long counter) {
     Answer answer = operation.completion() instanceof Completion.Ok ok ? ok.answer() : null;
     if (operation.action() instanceof Action.Get) {
       Answer right = value == null ? new Answer.Absent() : new Answer.Found(value, revision);

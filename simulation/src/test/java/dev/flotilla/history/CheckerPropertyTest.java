@@ -24,7 +24,7 @@ class CheckerPropertyTest {
       long seed = seeds.nextLong();
       SplittableRandom random = new SplittableRandom(seed);
       RandomHistories histories = new RandomHistories(random);
-      List<Operation> operations =
+      List<RecordedOperation> operations =
           histories.legal(random.nextInt(1, 5), random.nextInt(2, 8), random.nextInt(0, 50));
       int mutations = random.nextInt(0, 3);
       for (int mutation = 0; mutation < mutations; mutation++) {
@@ -52,11 +52,11 @@ class CheckerPropertyTest {
     for (int i = 0; i < 1_500; i++) {
       SplittableRandom random = new SplittableRandom(seeds.nextLong());
       RandomHistories histories = new RandomHistories(random);
-      List<Operation> whole = histories.mutated(histories.legal(3, 7, 20));
+      List<RecordedOperation> whole = histories.mutated(histories.legal(3, 7, 20));
       if (checker.check(new History(whole)) instanceof Verdict.Violation violation) {
         explained++;
-        List<Integer> kept = violation.because().stream().map(Operation::id).toList();
-        List<Operation> forgotten =
+        List<Integer> kept = violation.because().stream().map(RecordedOperation::id).toList();
+        List<RecordedOperation> forgotten =
             whole.stream()
                 .map(operation -> kept.contains(operation.id()) ? operation : operation.opened())
                 .toList();
@@ -75,7 +75,7 @@ class CheckerPropertyTest {
     for (int i = 0; i < runs; i++) {
       long seed = seeds.nextLong();
       RandomHistories histories = new RandomHistories(new SplittableRandom(seed));
-      List<Operation> legal = histories.legal(8, 400, 3);
+      List<RecordedOperation> legal = histories.legal(8, 400, 3);
       assertThat(checker.check(new History(legal)))
           .as("seed %d", seed)
           .isInstanceOf(Verdict.Linearizable.class);

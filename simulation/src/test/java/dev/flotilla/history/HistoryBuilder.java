@@ -7,7 +7,7 @@ import java.util.List;
 final class HistoryBuilder {
   static final String KEY = "k";
 
-  private final List<Operation> operations = new ArrayList<>();
+  private final List<RecordedOperation> operations = new ArrayList<>();
 
   static HistoryBuilder nothing() {
     return new HistoryBuilder();
@@ -74,7 +74,7 @@ final class HistoryBuilder {
   }
 
   HistoryBuilder open(long call, Action action) {
-    return add(call, Operation.NEVER, action, Completion.OPEN);
+    return add(call, RecordedOperation.NEVER, action, Completion.OPEN);
   }
 
   HistoryBuilder refused(long call, long end, Action action) {
@@ -83,11 +83,11 @@ final class HistoryBuilder {
 
   private HistoryBuilder add(long call, long end, Action action, Completion completion) {
     int id = operations.size() + 1;
-    operations.add(new Operation(id, id, KEY, action, call, end, completion));
+    operations.add(new RecordedOperation(id, id, KEY, action, call, end, completion));
     return this;
   }
 
-  List<Operation> operations() {
+  List<RecordedOperation> operations() {
     return List.copyOf(operations);
   }
 

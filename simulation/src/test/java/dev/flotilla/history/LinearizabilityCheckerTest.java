@@ -41,17 +41,18 @@ class LinearizabilityCheckerTest {
   }
 
   /** A list with so many open appends that too many of their orders would have to be tried. */
-  private static List<Operation> hard(String key) {
-    List<Operation> operations = new ArrayList<>();
+  private static List<RecordedOperation> hard(String key) {
+    List<RecordedOperation> operations = new ArrayList<>();
     for (int i = 1; i <= 24; i++) {
       operations.add(
-          new Operation(
-              i, i, key, new Action.Append("x" + i), 0, Operation.NEVER, Completion.OPEN));
+          new RecordedOperation(
+              i, i, key, new Action.Append("x" + i), 0, RecordedOperation.NEVER, Completion.OPEN));
     }
     Answer impossible =
         HistoryBuilder.listed("x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "nobody's");
     operations.add(
-        new Operation(30, 30, key, new Action.Elements(), 10, 20, new Completion.Ok(impossible)));
+        new RecordedOperation(
+            30, 30, key, new Action.Elements(), 10, 20, new Completion.Ok(impossible)));
     return operations;
   }
 
@@ -66,9 +67,10 @@ class LinearizabilityCheckerTest {
 
   @Test
   void aViolationOnAnEasyKeyIsFoundBeforeAHardKeyEatsTheBudget() {
-    List<Operation> operations = hard("a-hard");
+    List<RecordedOperation> operations = hard("a-hard");
     operations.add(
-        new Operation(31, 31, "b-easy", get(), 10, 20, new Completion.Ok(found("none", 99))));
+        new RecordedOperation(
+            31, 31, "b-easy", get(), 10, 20, new Completion.Ok(found("none", 99))));
     assertThat(CHECKER.check(new History(operations)))
         .isInstanceOfSatisfying(
             Verdict.Violation.class, violation -> assertThat(violation.key()).isEqualTo("b-easy"));
@@ -99,10 +101,10 @@ class LinearizabilityCheckerTest {
 
   @Test
   void historiesThatProveNothingAreRefused() {
-    Operation first =
-        new Operation(1, 1, "k", get(), 0, 10, new Completion.Ok(new Answer.Absent()));
-    Operation second =
-        new Operation(2, 1, "k", get(), 5, 15, new Completion.Ok(new Answer.Absent()));
+    RecordedOperation first =
+        new RecordedOperation(1, 1, "k", get(), 0, 10, new Completion.Ok(new Answer.Absent()));
+    RecordedOperation second =
+        new RecordedOperation(2, 1, "k", get(), 5, 15, new Completion.Ok(new Answer.Absent()));
     assertThatThrownBy(() -> new History(List.of(first, second)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("two things at once");

@@ -3,8 +3,8 @@ package dev.flotilla.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.history.Anomaly.Kind;
+import dev.flotilla.history.RecordedTransaction.Read;
 import dev.flotilla.history.SerializabilityChecker.Report;
-import dev.flotilla.history.Transaction.Read;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -14,14 +14,15 @@ import org.junit.jupiter.api.Test;
 class LongHistoryTest {
   @Test
   void findsOneStaleReadAmongAHundredThousandTransactions() {
-    List<Transaction> history = SerialOrders.legal(new SplittableRandom(1), 100_000, 4, 100);
+    List<RecordedTransaction> history =
+        SerialOrders.legal(new SplittableRandom(1), 100_000, 4, 100);
     history.add(
-        new Transaction(
+        new RecordedTransaction(
             -1,
             List.of(new Read("k3", List.of())),
             2_000_000,
             2_000_001,
-            Transaction.Ending.COMMITTED));
+            RecordedTransaction.Ending.COMMITTED));
     Report report = SerializabilityChecker.check(history);
     assertThat(report.effective()).isGreaterThan(80_000);
     assertThat(report.anomalies().getLast().kind()).isEqualTo(Kind.CYCLE);

@@ -26,7 +26,7 @@ final class RandomHistories {
   /**
    * @param openPercent how many commands never get an answer
    */
-  List<Operation> legal(int clients, int operations, int openPercent) {
+  List<RecordedOperation> legal(int clients, int operations, int openPercent) {
     values = 0;
     List<Plan> plans = new ArrayList<>();
     long[] freeAt = new long[clients];
@@ -43,7 +43,8 @@ final class RandomHistories {
       long end = effect + random.nextInt(0, MAX_LENGTH);
       boolean open = !action.isRead() && random.nextInt(100) < openPercent;
       if (open) {
-        effect = random.nextBoolean() ? call + random.nextInt(6 * MAX_LENGTH) : Operation.NEVER;
+        effect =
+            random.nextBoolean() ? call + random.nextInt(6 * MAX_LENGTH) : RecordedOperation.NEVER;
       }
       plans.add(new Plan(i + 1, process[client], action, call, effect, end, open));
       freeAt[client] = end + 1;
@@ -70,15 +71,15 @@ final class RandomHistories {
     };
   }
 
-  private List<Operation> carryOut(List<Plan> plans) {
-    List<Operation> told = new ArrayList<>();
+  private List<RecordedOperation> carryOut(List<Plan> plans) {
+    List<RecordedOperation> told = new ArrayList<>();
     String value = null;
     long revision = 0;
     long counter = 0;
     for (Plan plan : plans) {
       Action action = guessed(plan.action(), counter);
       Answer answer;
-      if (plan.effect() == Operation.NEVER) {
+      if (plan.effect() == RecordedOperation.NEVER) {
         answer = new Answer.Absent(); // nobody is told
       } else if (action instanceof Action.Get) {
         answer = value == null ? new Answer.Absent() : new Answer.Found(value, revision);
@@ -93,13 +94,13 @@ final class RandomHistories {
         revision = counter;
       }
       told.add(
-          new Operation(
+          new RecordedOperation(
               plan.id(),
               plan.process(),
               HistoryBuilder.KEY,
               action,
               plan.call(),
-              plan.open() ? Operation.NEVER : plan.end(),
+              plan.open() ? RecordedOperation.NEVER : plan.end(),
               plan.open() ? Completion.OPEN : new Completion.Ok(answer)));
     }
     return told;
@@ -134,8 +135,8 @@ final class RandomHistories {
   }
 
   /** The same with one answer changed into one that a faulty database might have given. */
-  List<Operation> mutated(List<Operation> legal) {
-    List<Operation> mutated = new ArrayList<>(legal);
+  List<RecordedOperation> mutated(List<RecordedOperation> legal) {
+    List<RecordedOperation> mutated = new ArrayList<>(legal);
     List<Integer> answered = new ArrayList<>();
     for (int i = 0; i < legal.size(); i++) {
       if (legal.get(i).completion() instanceof Completion.Ok) {
@@ -146,7 +147,7 @@ final class RandomHistories {
       return mutated;
     }
     int at = answered.get(random.nextInt(answered.size()));
-    Operation victim = legal.get(at);
+    RecordedOperation victim = legal.get(at);
     Answer answer = ((Completion.Ok) victim.completion()).answer();
     Answer changed =
         switch (answer) {
@@ -166,7 +167,7 @@ final class RandomHistories {
         };
     mutated.set(
         at,
-        new Operation(
+        new RecordedOperation(
             victim.id(),
             victim.process(),
             victim.key(),
@@ -178,9 +179,9 @@ final class RandomHistories {
   }
 
   /** What another read of the run was told: an old state, or one still to come. */
-  private Answer anotherRead(List<Operation> legal, Answer own) {
+  private Answer anotherRead(List<RecordedOperation> legal, Answer own) {
     List<Answer> others = new ArrayList<>();
-    for (Operation operation : legal) {
+    for (RecordedOperation operation : legal) {
       if (operation.action() instanceof Action.Put put
           && operation.completion() instanceof Completion.Ok ok
           && ok.answer() instanceof Answer.Written written) {

@@ -15,7 +15,7 @@ class RecorderTest {
   private final AtomicLong nanos = new AtomicLong(100);
   private final Recorder recorder = new Recorder(nanos::get, new Recorder.Bounds(8, 5));
 
-  private List<Operation> operations(String key) {
+  private List<RecordedOperation> operations(String key) {
     return recorder.history().byKey().getOrDefault(key, List.of());
   }
 
@@ -27,7 +27,7 @@ class RecorderTest {
     pending.ok(created(1));
     assertThat(operations("k"))
         .containsExactly(
-            new Operation(1, 1, "k", put("a"), 100, 250, new Completion.Ok(created(1))));
+            new RecordedOperation(1, 1, "k", put("a"), 100, 250, new Completion.Ok(created(1))));
   }
 
   @Test
@@ -37,7 +37,7 @@ class RecorderTest {
     worker.begin("k", put("a")).open();
     worker.begin("k", put("b")).ok(created(1));
     other.begin("k", put("c")).open();
-    assertThat(operations("k")).extracting(Operation::process).containsExactly(1, 3, 2);
+    assertThat(operations("k")).extracting(RecordedOperation::process).containsExactly(1, 3, 2);
     assertThat(worker.process()).isEqualTo(3);
   }
 
@@ -46,7 +46,9 @@ class RecorderTest {
     Recorder.Pending retried = recorder.worker().begin("k", put("a"));
     retried.attemptInDoubt();
     retried.refused();
-    assertThat(operations("k")).extracting(Operation::completion).containsExactly(Completion.OPEN);
+    assertThat(operations("k"))
+        .extracting(RecordedOperation::completion)
+        .containsExactly(Completion.OPEN);
   }
 
   @Test
@@ -60,7 +62,9 @@ class RecorderTest {
   @Test
   void whatIsStillUnderWayIsOpen() {
     recorder.worker().begin("k", put("a"));
-    assertThat(operations("k")).extracting(Operation::completion).containsExactly(Completion.OPEN);
+    assertThat(operations("k"))
+        .extracting(RecordedOperation::completion)
+        .containsExactly(Completion.OPEN);
   }
 
   @Test
@@ -68,7 +72,7 @@ class RecorderTest {
     Recorder.Worker worker = recorder.worker();
     worker.begin("k", put("a")).ok(created(1));
     worker.begin("k", get()).ok(new Answer.Found("a", 1));
-    List<Operation> told = operations("k");
+    List<RecordedOperation> told = operations("k");
     assertThat(told.get(0).returnNanos()).isLessThan(told.get(1).callNanos());
   }
 

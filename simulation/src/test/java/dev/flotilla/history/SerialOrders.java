@@ -1,9 +1,9 @@
 package dev.flotilla.history;
 
-import dev.flotilla.history.Transaction.Access;
-import dev.flotilla.history.Transaction.Append;
-import dev.flotilla.history.Transaction.Ending;
-import dev.flotilla.history.Transaction.Read;
+import dev.flotilla.history.RecordedTransaction.Access;
+import dev.flotilla.history.RecordedTransaction.Append;
+import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.Read;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -16,15 +16,15 @@ final class SerialOrders {
   private SerialOrders() {}
 
   /** Tries every order, with and without each transaction whose outcome is unknown. */
-  static boolean isLegal(List<Transaction> history) {
+  static boolean isLegal(List<RecordedTransaction> history) {
     return search(history.stream().filter(t -> t.ending() != Ending.REFUSED).toList(), Map.of());
   }
 
-  private static boolean search(List<Transaction> left, Map<String, List<String>> store) {
+  private static boolean search(List<RecordedTransaction> left, Map<String, List<String>> store) {
     if (left.stream().allMatch(t -> t.ending() == Ending.UNKNOWN)) {
       return true;
     }
-    for (Transaction next : left) {
+    for (RecordedTransaction next : left) {
       Map<String, List<String>> after = new HashMap<>(store);
       if (left.stream().noneMatch(other -> other.returnNanos() < next.callNanos())
           && run(next.steps(), after).equals(next.steps())
@@ -51,9 +51,9 @@ final class SerialOrders {
   }
 
   /** Transaction i takes effect at the time 10 i, if at all. The keys change as time passes. */
-  static List<Transaction> legal(SplittableRandom random, int size, int keys, int spread) {
+  static List<RecordedTransaction> legal(SplittableRandom random, int size, int keys, int spread) {
     Map<String, List<String>> store = new HashMap<>();
-    List<Transaction> history = new ArrayList<>();
+    List<RecordedTransaction> history = new ArrayList<>();
     for (int id = 0; id < size; id++) {
       List<Access> steps = new ArrayList<>();
       for (int left = random.nextInt(1, 5); left > 0; left--) {
@@ -73,9 +73,9 @@ final class SerialOrders {
   }
 
   /** Changes one thing, which may or may not make the history illegal. */
-  static void mutate(SplittableRandom random, List<Transaction> history) {
+  static void mutate(SplittableRandom random, List<RecordedTransaction> history) {
     int index = random.nextInt(history.size());
-    Transaction old = history.get(index);
+    RecordedTransaction old = history.get(index);
     List<Access> steps = new ArrayList<>(old.steps());
     long call = old.callNanos();
     long end = old.ending() == Ending.UNKNOWN ? call + 20 : old.returnNanos();
@@ -97,10 +97,11 @@ final class SerialOrders {
     history.set(index, ended(old.id(), steps, call, end, ending));
   }
 
-  private static Read misread(SplittableRandom random, Read read, List<Transaction> history) {
+  private static Read misread(
+      SplittableRandom random, Read read, List<RecordedTransaction> history) {
     List<String> list = new ArrayList<>(read.elements());
     List<String> appended = new ArrayList<>();
-    for (Transaction transaction : history) {
+    for (RecordedTransaction transaction : history) {
       for (Access step : transaction.steps()) {
         if (step instanceof Append append && append.key().equals(read.key())) {
           appended.add(append.element());
@@ -122,8 +123,9 @@ final class SerialOrders {
     return Ending.values()[random.nextInt(Ending.values().length)];
   }
 
-  private static Transaction ended(int id, List<Access> steps, long call, long end, Ending ending) {
-    return new Transaction(
-        id, steps, call, ending == Ending.UNKNOWN ? Operation.NEVER : end, ending);
+  private static RecordedTransaction ended(
+      int id, List<Access> steps, long call, long end, Ending ending) {
+    return new RecordedTransaction(
+        id, steps, call, ending == Ending.UNKNOWN ? RecordedOperation.NEVER : end, ending);
   }
 }

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.history.Anomaly.Kind;
 import dev.flotilla.history.PrecedenceGraph.Edge;
 import dev.flotilla.history.PrecedenceGraph.Reason;
+import dev.flotilla.history.RecordedTransaction.Access;
+import dev.flotilla.history.RecordedTransaction.Append;
+import dev.flotilla.history.RecordedTransaction.Read;
 import dev.flotilla.history.SerializabilityChecker.Report;
-import dev.flotilla.history.Transaction.Access;
-import dev.flotilla.history.Transaction.Append;
-import dev.flotilla.history.Transaction.Read;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -40,7 +40,7 @@ class SerializabilityCheckerTest {
     int illegal = 0;
     for (int seed = 0; seed < 8_000; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
-      List<Transaction> history =
+      List<RecordedTransaction> history =
           SerialOrders.legal(random, random.nextInt(2, 7), random.nextInt(1, 4), 1 << (seed % 7));
       int mutations = random.nextInt(4);
       for (int i = 0; i < mutations; i++) {

@@ -1,13 +1,13 @@
 package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.Failed;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.StepRequest;
-import dev.flotilla.client.routing.StepRouter;
-import dev.flotilla.client.routing.TxnService;
+import dev.flotilla.client.routing.call.StepRouter;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.client.routing.request.TxnService;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,13 +1,13 @@
 package dev.flotilla.client.coordinator;
 
-import dev.flotilla.client.routing.GroupAnswer;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.Failed;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.RetryReason;
-import dev.flotilla.client.routing.StepAnswer;
-import dev.flotilla.client.routing.StepRequest;
-import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.client.routing.call.StepRouter;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.RetryReason;
+import dev.flotilla.client.routing.request.StepAnswer;
+import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;

@@ -1,11 +1,11 @@
 package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.GroupAnswer;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.StepAnswer;
-import dev.flotilla.client.routing.StepRequest;
-import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.client.routing.call.StepRouter;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.StepAnswer;
+import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Forget;

@@ -1,9 +1,9 @@
 package dev.flotilla.client.coordinator;
 
-import dev.flotilla.client.routing.GroupAnswer;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.StepRequest;
-import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.client.routing.call.StepRouter;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.StepRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 

@@ -1,8 +1,8 @@
 package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.ClientSession;
-import dev.flotilla.client.routing.StepRouter;
+import dev.flotilla.client.routing.call.ClientSession;
+import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.proto.kv.v1.Command;
 import org.jspecify.annotations.Nullable;
 

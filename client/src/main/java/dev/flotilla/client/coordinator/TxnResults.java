@@ -1,8 +1,8 @@
 package dev.flotilla.client.coordinator;
 
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.StepAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package dev.flotilla.client.discovery;
 
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.Router;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.call.Router;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -3,7 +3,7 @@ package dev.flotilla.client.exchange;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.connection.BalancerUrls;
 import dev.flotilla.client.connection.TlsFailures;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.ExchangeHeader;
 import java.io.IOException;

@@ -2,11 +2,11 @@ package dev.flotilla.client.exchange;
 
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.ClientSession;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.RetryReason;
 import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
-import dev.flotilla.client.routing.RouterEvents;
+import dev.flotilla.client.routing.call.ClientSession;
+import dev.flotilla.client.routing.call.RouterEvents;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.ExchangeHeader;

@@ -1,6 +1,6 @@
 package dev.flotilla.client.exchange;
 
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 
 /** An exchange failed as a whole. Has no stack trace, because it is part of normal operation. */
 final class ExchangeException extends Exception {

@@ -1,7 +1,7 @@
 package dev.flotilla.client.exchange;
 
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.CommandId;

@@ -2,8 +2,8 @@ package dev.flotilla.client.history;
 
 import dev.flotilla.client.history.HistoryReader.Cursor;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.MvccAnswer;
-import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.range.KeyInterval;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package dev.flotilla.client.history;
 
-import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.flotilla.client.history;
 
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.EpochRound;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.MvccAnswer;
 import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.scan.EpochRound;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.range.KeyInterval;

@@ -1,6 +1,6 @@
 package dev.flotilla.client.meta;
 
-import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
 
 /** The group {@code meta} gave no answer, or refused a request as invalid. */
 public final class MetaException extends RuntimeException {

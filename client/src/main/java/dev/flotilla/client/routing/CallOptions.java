@@ -23,7 +23,7 @@ public record CallOptions(long timeoutNanos, @Nullable CallerIdentity identity) 
    * @param elapsedNanos since the call began
    * @return with the time left, at least 1 ns
    */
-  CallOptions after(long elapsedNanos) {
+  public CallOptions after(long elapsedNanos) {
     long callNanos = timeoutNanos == 0 ? MAX_CALL_NANOS : timeoutNanos;
     return new CallOptions(Math.max(1, callNanos - elapsedNanos), identity);
   }

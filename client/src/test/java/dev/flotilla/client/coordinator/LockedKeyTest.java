@@ -3,11 +3,11 @@ package dev.flotilla.client.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.MergingScan;
-import dev.flotilla.client.routing.RouterScene;
+import dev.flotilla.client.routing.call.RouterScene;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.QueryResult;

@@ -2,9 +2,9 @@ package dev.flotilla.client.exchange;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.proto.exchange.v1.Call;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.redis.dump.CollectionWriter;
 import dev.flotilla.redis.dump.DumpException;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.client.routing.RangeDelete;
+import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import tools.jackson.databind.JsonNode;

@@ -4,8 +4,8 @@ import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.discovery.BalancerSource;
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.request.KvService;
 
 /** The layout for clients, which then connect to the nodes directly. */
 record LayoutApi(KvService service) {

@@ -12,10 +12,10 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.MergingScan;
-import dev.flotilla.client.routing.ScanCursor;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.client.routing.scan.ScanCursor;
 import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import java.util.Set;
@@ -49,7 +49,7 @@ final class ListApi {
     KvRequest.Scan scan = new KvRequest.Scan(range(query), limit, withValues);
     calls.check(scan);
     CallOptions options = CallHeaders.parse(request);
-    reserve(request.permit(), withValues ? MergingScan.MAX_PAGE_BYTES : keyBytes(limit));
+    reserve(request.permit(), withValues ? KvRequest.Scan.MAX_PAGE_BYTES : keyBytes(limit));
     KvAnswer answer = KvCalls.await(request.permit().list(walk, scan, options));
     return switch (answer) {
       case KvAnswer.Keys page -> WebResponse.json(200, body(page).toBuffer());
@@ -78,7 +78,7 @@ final class ListApi {
   }
 
   private int keyBytes(int limit) {
-    return Math.min(MergingScan.MAX_PAGE_BYTES, limit * calls.gate().limits().maxKeyBytes());
+    return Math.min(KvRequest.Scan.MAX_PAGE_BYTES, limit * calls.gate().limits().maxKeyBytes());
   }
 
   /** Waits until memory for the largest possible page is reserved. */

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.JsonBytes;
-import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
 
 /** The fields that an operation's result has both in a batch and in a transaction. */
 final class OperationResults {

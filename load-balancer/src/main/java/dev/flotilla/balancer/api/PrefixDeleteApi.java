@@ -11,13 +11,12 @@ import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.MergingScan;
-import dev.flotilla.client.routing.RangeDelete;
-import dev.flotilla.client.routing.RangeDelete.Progress;
-import dev.flotilla.client.routing.ScanCursor;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.scan.RangeDelete;
+import dev.flotilla.client.routing.scan.RangeDelete.Progress;
+import dev.flotilla.client.routing.scan.ScanCursor;
 import dev.flotilla.range.KeyInterval;
 import java.util.Optional;
 import java.util.Set;
@@ -65,7 +64,7 @@ final class PrefixDeleteApi {
     request.onHangUp(() -> run.abandoned = true);
     return request
         .permit()
-        .reserve(MergingScan.MAX_PAGE_BYTES, calls.gate().limits().maxTimeout().toNanos())
+        .reserve(KvRequest.Scan.MAX_PAGE_BYTES, calls.gate().limits().maxTimeout().toNanos())
         .thenCompose(reserved -> {
           if (!reserved) {
             throw HttpProblem.overloaded("there is no memory for a page of keys");

@@ -2,8 +2,8 @@ package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.api;
 
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
-import dev.flotilla.client.routing.KvRequest.Write;
+import dev.flotilla.client.routing.request.KvRequest.Write;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;

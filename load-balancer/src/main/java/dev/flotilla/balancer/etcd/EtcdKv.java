@@ -2,9 +2,9 @@ package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.watch.EventFeed;
-import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.MvccAnswer;
-import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.proto.etcd.v3.CompactionRequest;
 import dev.flotilla.proto.etcd.v3.CompactionResponse;
 import dev.flotilla.proto.etcd.v3.KVGrpc;

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.AlarmMember;
 import dev.flotilla.proto.etcd.v3.AlarmRequest;
 import dev.flotilla.proto.etcd.v3.AlarmResponse;

@@ -2,11 +2,11 @@ package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.balancer.lease.LeaseRights;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.MvccAnswer;
-import dev.flotilla.client.routing.MvccRequest;
-import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GetState;
 import dev.flotilla.proto.mvcc.v1.Query;

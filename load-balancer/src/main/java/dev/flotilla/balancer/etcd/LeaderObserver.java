@@ -3,7 +3,7 @@ package dev.flotilla.balancer.etcd;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.lock.LockKeys;
-import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.proto.etcd.v3.LeaderResponse;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;

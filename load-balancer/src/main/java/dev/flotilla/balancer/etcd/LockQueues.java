@@ -3,7 +3,7 @@ package dev.flotilla.balancer.etcd;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.ClientSession;
+import dev.flotilla.client.routing.call.ClientSession;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;

@@ -7,7 +7,7 @@ import dev.flotilla.client.lock.Contender.Step;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.GrantLease;

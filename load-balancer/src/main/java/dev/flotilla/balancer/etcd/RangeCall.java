@@ -2,9 +2,9 @@ package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.AnswerMemory;
-import dev.flotilla.client.routing.KvRequest.Consistency;
-import dev.flotilla.client.routing.MvccAnswer;
-import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.RawRequest;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.RawRequest;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.StoreState;
 import dev.flotilla.proto.mvcc.v1.Tick;

@@ -6,11 +6,11 @@ import dev.flotilla.client.exchange.AnswerFormat;
 import dev.flotilla.client.exchange.CallFormat;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvService;
-import dev.flotilla.client.routing.MergingScan;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.exchange.v1.CommandId;
@@ -50,7 +50,7 @@ record ExchangeCalls(
       CallDeadline deadline,
       Function<CallOptions, CompletableFuture<Answer.Builder>> read) {
     return permit
-        .reserve(MergingScan.MAX_PAGE_BYTES, deadline.left().timeoutNanos())
+        .reserve(KvRequest.Scan.MAX_PAGE_BYTES, deadline.left().timeoutNanos())
         .thenCompose(reserved ->
             reserved
                 ? read.apply(deadline.left())

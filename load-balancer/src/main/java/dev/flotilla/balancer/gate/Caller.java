@@ -3,8 +3,8 @@ package dev.flotilla.balancer.gate;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import org.jspecify.annotations.Nullable;
 
 /** The identity and address of a request's sender. Thread-safe. */

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import tools.jackson.databind.node.ObjectNode;
 

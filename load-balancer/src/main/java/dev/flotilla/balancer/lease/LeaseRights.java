@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.client.routing.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GetLease;
 import dev.flotilla.proto.mvcc.v1.LeaseInfo;

@@ -5,7 +5,7 @@ import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
 import dev.flotilla.balancer.view.Feed;
 import dev.flotilla.balancer.view.StatusSample;
 import dev.flotilla.balancer.view.Traffic;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;

@@ -7,7 +7,7 @@ import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.Feed;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.request.KvService;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executor;

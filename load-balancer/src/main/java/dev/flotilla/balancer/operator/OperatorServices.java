@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.operator;
 
 import dev.flotilla.balancer.view.ClusterWatch;
-import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.operations.ClusterOperations;

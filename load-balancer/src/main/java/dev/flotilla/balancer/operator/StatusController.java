@@ -4,7 +4,7 @@ import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.compat.SingleGroupStatus;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.GroupLocks;

@@ -3,7 +3,7 @@ package dev.flotilla.balancer.redis;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
-import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.engine.KeyRights;
 import dev.flotilla.redis.engine.RedisKeys;

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.waiting.Watches;

@@ -2,8 +2,8 @@ package dev.flotilla.balancer.view;
 
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.GroupKind;
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;

@@ -3,7 +3,7 @@ package dev.flotilla.balancer.web;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.watch.KeyFeeds;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.request.KvService;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 
 /** The parts of a balancer that its web uses. They exist before Spring's context and outlive it. */

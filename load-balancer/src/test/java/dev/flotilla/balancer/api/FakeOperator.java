@@ -6,7 +6,7 @@ import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.Traffic;
 import dev.flotilla.client.connection.ThreadTimer;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;

@@ -8,7 +8,7 @@ import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;

@@ -2,8 +2,8 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.net.http.HttpResponse;
 import org.junit.jupiter.api.AfterAll;

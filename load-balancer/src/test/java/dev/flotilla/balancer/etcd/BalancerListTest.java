@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.MvccService;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.MvccService;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.RawAnswer;
-import dev.flotilla.client.routing.RawRequest;
+import dev.flotilla.client.routing.request.RawAnswer;
+import dev.flotilla.client.routing.request.RawRequest;
 import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.proto.level.Levels;

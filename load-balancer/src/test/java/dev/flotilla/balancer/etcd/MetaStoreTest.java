@@ -14,7 +14,7 @@ import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.MvccRequest;
+import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;

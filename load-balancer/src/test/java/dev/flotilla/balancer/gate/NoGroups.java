@@ -2,10 +2,10 @@ package dev.flotilla.balancer.gate;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import java.util.List;

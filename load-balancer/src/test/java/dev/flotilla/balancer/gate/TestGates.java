@@ -2,7 +2,7 @@ package dev.flotilla.balancer.gate;
 
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.request.KvService;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;

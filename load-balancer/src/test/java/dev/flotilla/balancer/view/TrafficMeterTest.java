@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.RequestMetrics;
 import dev.flotilla.balancer.view.Traffic.Rates;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.Op;
-import dev.flotilla.client.routing.RetryReason;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.QueryOperation;
 import io.micrometer.prometheusmetrics.PrometheusConfig;

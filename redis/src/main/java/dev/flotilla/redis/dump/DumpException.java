@@ -1,8 +1,8 @@
 package dev.flotilla.redis.dump;
 
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.Refusals;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.Refusals;
 import org.jspecify.annotations.Nullable;
 
 /** A collection could not be read or written. The message is a sentence without its full stop. */

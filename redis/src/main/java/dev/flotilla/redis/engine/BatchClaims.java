@@ -1,7 +1,7 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;

@@ -2,8 +2,8 @@ package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;

@@ -1,13 +1,13 @@
 package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.Failed;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvService;
-import dev.flotilla.client.routing.MergingScan;
-import dev.flotilla.client.routing.RangeDelete;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.resp.Reply;

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.client.routing.KvAnswer.Failed;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 

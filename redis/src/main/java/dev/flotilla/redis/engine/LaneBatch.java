@@ -2,10 +2,10 @@ package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.Failed;
-import dev.flotilla.client.routing.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.level.Levels;

@@ -2,8 +2,8 @@ package dev.flotilla.redis.engine;
 
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.pubsub.Broker;

@@ -2,7 +2,7 @@ package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.TaskLoop;
-import dev.flotilla.client.routing.KvService;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.waiting.Watches;

@@ -1,7 +1,7 @@
 package dev.flotilla.server.node;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
  *
  * @param transactions those that show it; of a cycle, in its order
  */
-public record Anomaly(Kind kind, String text, List<Transaction> transactions) {
+public record Anomaly(Kind kind, String text, List<RecordedTransaction> transactions) {
 
   public enum Kind {
     /** A list has an element twice. */

@@ -1,6 +1,6 @@
 package dev.flotilla.history;
 
-import dev.flotilla.history.Transaction.Ending;
+import dev.flotilla.history.RecordedTransaction.Ending;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

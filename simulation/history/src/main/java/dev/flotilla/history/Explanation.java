@@ -23,7 +23,7 @@ final class Explanation {
   private static final long MAX_TOTAL_STEPS = 500_000;
 
   private final String key;
-  private final List<Operation> operations;
+  private final List<RecordedOperation> operations;
   private final long maxSteps;
   private long trialSteps;
 
@@ -31,17 +31,17 @@ final class Explanation {
    * @param operations an impossible history
    * @param maxSteps enough steps to prove that
    */
-  Explanation(String key, List<Operation> operations, long maxSteps) {
+  Explanation(String key, List<RecordedOperation> operations, long maxSteps) {
     this.key = key;
     this.operations = operations;
     this.maxSteps = maxSteps;
   }
 
   Verdict.Violation violation() {
-    List<Operation> byReturn =
+    List<RecordedOperation> byReturn =
         operations.stream()
             .filter(operation -> !operation.isOpen())
-            .sorted(Comparator.comparingLong(Operation::returnNanos))
+            .sorted(Comparator.comparingLong(RecordedOperation::returnNanos))
             .toList();
     int low = 0;
     int high = byReturn.size() - 1;
@@ -53,18 +53,19 @@ final class Explanation {
         low = middle + 1;
       }
     }
-    Operation culprit = byReturn.get(high);
-    List<Operation> all = until(culprit.returnNanos());
+    RecordedOperation culprit = byReturn.get(high);
+    List<RecordedOperation> all = until(culprit.returnNanos());
     trialSteps = 0;
-    List<Operation> reduced = minimise(all, culprit);
-    List<Operation> because = reduced.stream().filter(operation -> !operation.isOpen()).toList();
+    List<RecordedOperation> reduced = minimise(all, culprit);
+    List<RecordedOperation> because =
+        reduced.stream().filter(operation -> !operation.isOpen()).toList();
     return new Verdict.Violation(key, culprit, because, text(all, reduced, culprit));
   }
 
   /** The history as it was known at that moment. */
-  private List<Operation> until(long nanos) {
-    List<Operation> known = new ArrayList<>();
-    for (Operation operation : operations) {
+  private List<RecordedOperation> until(long nanos) {
+    List<RecordedOperation> known = new ArrayList<>();
+    for (RecordedOperation operation : operations) {
       if (operation.callNanos() <= nanos) {
         addKnownOrOpen(operation.returnNanos() <= nanos, operation, known);
       }
@@ -72,7 +73,8 @@ final class Explanation {
     return known;
   }
 
-  private static void addKnownOrOpen(boolean known, Operation operation, List<Operation> into) {
+  private static void addKnownOrOpen(
+      boolean known, RecordedOperation operation, List<RecordedOperation> into) {
     if (known) {
       into.add(operation);
     } else if (!operation.action().isRead()) {
@@ -81,11 +83,11 @@ final class Explanation {
   }
 
   /** Removes answers in ever smaller chunks, so that a long history needs few trials. */
-  private List<Operation> minimise(List<Operation> all, Operation culprit) {
-    List<Operation> reduced = all;
+  private List<RecordedOperation> minimise(List<RecordedOperation> all, RecordedOperation culprit) {
+    List<RecordedOperation> reduced = all;
     for (int piece = Math.max(1, all.size() / 2); ; piece /= 2) {
       for (int from = 0; from < all.size(); from += piece) {
-        List<Operation> candidate =
+        List<RecordedOperation> candidate =
             without(reduced, all.subList(from, Math.min(all.size(), from + piece)), culprit);
         if (isImpossible(candidate, trialBudget())) {
           reduced = candidate;
@@ -97,13 +99,13 @@ final class Explanation {
     }
   }
 
-  private static List<Operation> without(
-      List<Operation> reduced, List<Operation> piece, Operation culprit) {
+  private static List<RecordedOperation> without(
+      List<RecordedOperation> reduced, List<RecordedOperation> piece, RecordedOperation culprit) {
     Set<Integer> removedIds = new HashSet<>();
     piece.forEach(operation -> removedIds.add(operation.id()));
     removedIds.remove(culprit.id());
-    List<Operation> candidate = new ArrayList<>();
-    for (Operation operation : reduced) {
+    List<RecordedOperation> candidate = new ArrayList<>();
+    for (RecordedOperation operation : reduced) {
       addKnownOrOpen(!removedIds.contains(operation.id()), operation, candidate);
     }
     return candidate;
@@ -113,21 +115,22 @@ final class Explanation {
     return Math.min(MAX_TRIAL_STEPS, MAX_TOTAL_STEPS - trialSteps);
   }
 
-  private boolean isImpossible(List<Operation> operations, long maxSteps) {
+  private boolean isImpossible(List<RecordedOperation> operations, long maxSteps) {
     Search<?> search = new Search<>(Model.of(operations.getFirst().action()), operations);
     Search.Result result = search.run(maxSteps);
     trialSteps += Math.min(search.steps(), maxSteps);
     return result == Search.Result.IMPOSSIBLE;
   }
 
-  private String text(List<Operation> all, List<Operation> reduced, Operation culprit) {
+  private String text(
+      List<RecordedOperation> all, List<RecordedOperation> reduced, RecordedOperation culprit) {
     long origin = all.getFirst().callNanos();
     String others =
         reduced.stream()
             .filter(operation -> !operation.isOpen() && operation.id() != culprit.id())
             .map(operation -> "  " + operation.describe(origin) + "\n")
             .collect(Collectors.joining());
-    long open = reduced.stream().filter(Operation::isOpen).count();
+    long open = reduced.stream().filter(RecordedOperation::isOpen).count();
     String commands = open + (open == 1 ? " other command" : " other commands");
     return """
     not linearizable: key %s; no order explains the answer

@@ -14,17 +14,19 @@ import java.util.TreeMap;
  * are left out, because they constrain no other answer.
  */
 public final class History {
-  private final Map<String, List<Operation>> byKey = new TreeMap<>();
+  private final Map<String, List<RecordedOperation>> byKey = new TreeMap<>();
 
   /**
    * @throws IllegalArgumentException when operations of a process overlap, a process continues
    *     after an open operation, or a value is written twice: such a history proves nothing
    */
-  public History(List<Operation> operations) {
-    List<Operation> ordered = new ArrayList<>(operations);
-    ordered.sort(Comparator.comparingLong(Operation::callNanos).thenComparing(Operation::id));
+  public History(List<RecordedOperation> operations) {
+    List<RecordedOperation> ordered = new ArrayList<>(operations);
+    ordered.sort(
+        Comparator.comparingLong(RecordedOperation::callNanos)
+            .thenComparing(RecordedOperation::id));
     rejectOverlaps(ordered);
-    for (Operation operation : ordered) {
+    for (RecordedOperation operation : ordered) {
       boolean irrelevant =
           operation.completion() instanceof Completion.Refused
               || (operation.isOpen() && operation.action().isRead());
@@ -36,7 +38,7 @@ public final class History {
   }
 
   /** Operations by key, ascending, in the order of their calls. */
-  public Map<String, List<Operation>> byKey() {
+  public Map<String, List<RecordedOperation>> byKey() {
     return byKey;
   }
 
@@ -45,9 +47,9 @@ public final class History {
     return byKey.values().stream().mapToInt(List::size).sum();
   }
 
-  private static void rejectOverlaps(List<Operation> ordered) {
+  private static void rejectOverlaps(List<RecordedOperation> ordered) {
     Map<Integer, Long> freeAtNanos = new HashMap<>();
-    for (Operation operation : ordered) {
+    for (RecordedOperation operation : ordered) {
       Long free = freeAtNanos.put(operation.process(), operation.returnNanos());
       if (free != null && operation.callNanos() < free) {
         throw new IllegalArgumentException(
@@ -56,9 +58,9 @@ public final class History {
     }
   }
 
-  private static void rejectRepeatedValues(String key, List<Operation> operations) {
+  private static void rejectRepeatedValues(String key, List<RecordedOperation> operations) {
     Set<String> seen = new HashSet<>();
-    for (Operation operation : operations) {
+    for (RecordedOperation operation : operations) {
       String written =
           switch (operation.action()) {
             case Action.Put put -> put.value();

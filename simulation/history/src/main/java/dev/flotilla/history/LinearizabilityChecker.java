@@ -35,7 +35,7 @@ public final class LinearizabilityChecker {
   }
 
   public Verdict check(History history) {
-    List<Map.Entry<String, List<Operation>>> undecided =
+    List<Map.Entry<String, List<RecordedOperation>>> undecided =
         new ArrayList<>(history.byKey().entrySet());
     long steps = 0;
     long maxSteps = budget.firstSteps();
@@ -43,9 +43,9 @@ public final class LinearizabilityChecker {
       if (round > 0) {
         maxSteps *= budget.growth();
       }
-      List<Map.Entry<String, List<Operation>>> later = new ArrayList<>();
-      for (Map.Entry<String, List<Operation>> key : undecided) {
-        List<Operation> operations = key.getValue();
+      List<Map.Entry<String, List<RecordedOperation>>> later = new ArrayList<>();
+      for (Map.Entry<String, List<RecordedOperation>> key : undecided) {
+        List<RecordedOperation> operations = key.getValue();
         Search<?> search = new Search<>(Model.of(operations.getFirst().action()), operations);
         Search.Result result = search.run(maxSteps);
         steps += search.steps();

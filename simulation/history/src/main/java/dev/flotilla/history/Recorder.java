@@ -25,7 +25,7 @@ public final class Recorder {
 
   private final LongSupplier monotonicNanos;
   private final Bounds bounds;
-  private final List<Operation> ended = new ArrayList<>();
+  private final List<RecordedOperation> ended = new ArrayList<>();
   private final Map<String, Integer> operationsOf = new HashMap<>();
   private final List<Worker> workers = new ArrayList<>();
   private long lastNanos = Long.MIN_VALUE;
@@ -58,7 +58,7 @@ public final class Recorder {
 
   /** All operations so far. Those in flight count as open. */
   public synchronized History history() {
-    List<Operation> all = new ArrayList<>(ended);
+    List<RecordedOperation> all = new ArrayList<>(ended);
     for (Worker worker : workers) {
       if (worker.pending != null) {
         all.add(worker.pending.operation);
@@ -106,9 +106,15 @@ public final class Recorder {
           throw new IllegalStateException("no room for more operations on " + key);
         }
         operationsOf.merge(key, 1, Integer::sum);
-        Operation operation =
-            new Operation(
-                nextId++, process, key, action, nextTimestamp(), Operation.NEVER, Completion.OPEN);
+        RecordedOperation operation =
+            new RecordedOperation(
+                nextId++,
+                process,
+                key,
+                action,
+                nextTimestamp(),
+                RecordedOperation.NEVER,
+                Completion.OPEN);
         pending = new Pending(this, operation);
         return pending;
       }
@@ -118,10 +124,10 @@ public final class Recorder {
   /** An operation in flight. It ends exactly once. */
   public final class Pending {
     private final Worker worker;
-    private final Operation operation;
+    private final RecordedOperation operation;
     private boolean inDoubt;
 
-    private Pending(Worker worker, Operation operation) {
+    private Pending(Worker worker, RecordedOperation operation) {
       this.worker = worker;
       this.operation = operation;
     }
@@ -157,7 +163,7 @@ public final class Recorder {
     /** The outcome is unknown. */
     public void open() {
       synchronized (Recorder.this) {
-        end(Operation.NEVER, Completion.OPEN);
+        end(RecordedOperation.NEVER, Completion.OPEN);
         worker.process = nextProcess++;
       }
     }

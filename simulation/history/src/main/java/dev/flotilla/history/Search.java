@@ -48,7 +48,7 @@ final class Search<S> {
   private final Model<S> model;
 
   /** The answered operations in the order of calls, then the open ones in the order of calls. */
-  private final List<Operation> operations = new ArrayList<>();
+  private final List<RecordedOperation> operations = new ArrayList<>();
 
   private final int answered;
   private final BitSet placed = new BitSet();
@@ -60,11 +60,11 @@ final class Search<S> {
   private final List<Frame<S>> path = new ArrayList<>();
   private long steps;
 
-  Search(Model<S> model, List<Operation> ordered) {
+  Search(Model<S> model, List<RecordedOperation> ordered) {
     this.model = model;
     ordered.stream().filter(operation -> !operation.isOpen()).forEach(operations::add);
     this.answered = operations.size();
-    ordered.stream().filter(Operation::isOpen).forEach(operations::add);
+    ordered.stream().filter(RecordedOperation::isOpen).forEach(operations::add);
     for (int i = 0; i < answered; i++) {
       if (operations.get(i).completion() instanceof Completion.Ok ok) {
         ranked.add(new Ranked(i, model.rank(ok.answer())));
@@ -109,7 +109,7 @@ final class Search<S> {
     return Result.EXPLAINED;
   }
 
-  private @Nullable S after(S state, Operation operation) {
+  private @Nullable S after(S state, RecordedOperation operation) {
     return switch (operation.completion()) {
       case Completion.Ok ok -> model.answered(state, operation.action(), ok.answer());
       case Completion.Open _ -> model.unanswered(state, operation.action());
@@ -137,9 +137,9 @@ final class Search<S> {
   /** The unplaced operations that were called before the first of them returned. */
   private Iterator<Integer> candidates() {
     List<Integer> found = new ArrayList<>();
-    long firstReturn = Operation.NEVER;
+    long firstReturn = RecordedOperation.NEVER;
     for (int i = placed.nextClearBit(0); i < operations.size(); i = placed.nextClearBit(i + 1)) {
-      Operation operation = operations.get(i);
+      RecordedOperation operation = operations.get(i);
       if (operation.callNanos() <= firstReturn) {
         firstReturn = Math.min(firstReturn, operation.returnNanos());
         found.add(i);

@@ -3,10 +3,10 @@ package dev.flotilla.history;
 import dev.flotilla.history.Anomaly.Kind;
 import dev.flotilla.history.PrecedenceGraph.Edge;
 import dev.flotilla.history.PrecedenceGraph.Reason;
-import dev.flotilla.history.Transaction.Access;
-import dev.flotilla.history.Transaction.Append;
-import dev.flotilla.history.Transaction.Ending;
-import dev.flotilla.history.Transaction.Read;
+import dev.flotilla.history.RecordedTransaction.Access;
+import dev.flotilla.history.RecordedTransaction.Append;
+import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.Read;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -76,16 +76,16 @@ public final class SerializabilityChecker {
     int lastReader = -1;
   }
 
-  private final List<Transaction> history;
+  private final List<RecordedTransaction> history;
   private final Map<String, KeyOrder> keys = new LinkedHashMap<>();
   private final BitSet effective = new BitSet();
   private final Deque<Integer> unread = new ArrayDeque<>();
   private final EnumMap<Kind, List<Anomaly>> anomalies = new EnumMap<>(Kind.class);
   private final PrecedenceGraph graph;
 
-  private SerializabilityChecker(List<Transaction> transactions) {
+  private SerializabilityChecker(List<RecordedTransaction> transactions) {
     history = new ArrayList<>(transactions);
-    history.sort(Comparator.comparingLong(Transaction::callNanos));
+    history.sort(Comparator.comparingLong(RecordedTransaction::callNanos));
     graph = new PrecedenceGraph(history.size());
   }
 
@@ -93,7 +93,7 @@ public final class SerializabilityChecker {
    * @throws IllegalArgumentException if an element is appended to a key twice: such a history
    *     proves nothing
    */
-  public static Report check(List<Transaction> transactions) {
+  public static Report check(List<RecordedTransaction> transactions) {
     return new SerializabilityChecker(transactions).check();
   }
 

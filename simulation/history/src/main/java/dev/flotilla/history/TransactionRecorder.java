@@ -1,7 +1,7 @@
 package dev.flotilla.history;
 
-import dev.flotilla.history.Transaction.Access;
-import dev.flotilla.history.Transaction.Ending;
+import dev.flotilla.history.RecordedTransaction.Access;
+import dev.flotilla.history.RecordedTransaction.Ending;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  */
 public final class TransactionRecorder {
   private final LongSupplier monotonicNanos;
-  private final List<Transaction> transactions = new ArrayList<>();
+  private final List<RecordedTransaction> transactions = new ArrayList<>();
   private long lastNanos = Long.MIN_VALUE;
 
   public TransactionRecorder(LongSupplier monotonicNanos) {
@@ -28,12 +28,13 @@ public final class TransactionRecorder {
   public synchronized Begun begin(List<? extends Access> steps) {
     int id = transactions.size() + 1;
     transactions.add(
-        new Transaction(id, List.copyOf(steps), nextTimestamp(), Operation.NEVER, Ending.UNKNOWN));
+        new RecordedTransaction(
+            id, List.copyOf(steps), nextTimestamp(), RecordedOperation.NEVER, Ending.UNKNOWN));
     return new Begun(id - 1);
   }
 
   /** All transactions so far. */
-  public synchronized List<Transaction> history() {
+  public synchronized List<RecordedTransaction> history() {
     return List.copyOf(transactions);
   }
 
@@ -86,12 +87,13 @@ public final class TransactionRecorder {
     }
 
     private void end(List<Access> steps, Ending ending) {
-      Transaction begun = transactions.get(index);
+      RecordedTransaction begun = transactions.get(index);
       if (begun.ending() != Ending.UNKNOWN) {
         throw new IllegalStateException(begun.name() + " has ended already");
       }
       transactions.set(
-          index, new Transaction(begun.id(), steps, begun.callNanos(), nextTimestamp(), ending));
+          index,
+          new RecordedTransaction(begun.id(), steps, begun.callNanos(), nextTimestamp(), ending));
     }
   }
 }

@@ -24,7 +24,8 @@ public sealed interface Verdict {
    *     culprit is among them
    * @param explanation all of it as readable text
    */
-  record Violation(String key, Operation culprit, List<Operation> because, String explanation)
+  record Violation(
+      String key, RecordedOperation culprit, List<RecordedOperation> because, String explanation)
       implements Verdict {
     public Violation {
       because = List.copyOf(because);

@@ -1,7 +1,7 @@
 package dev.flotilla.simulation.control;
 
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.driver.NodeAgent;

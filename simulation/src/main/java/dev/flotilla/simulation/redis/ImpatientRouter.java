@@ -2,10 +2,10 @@ package dev.flotilla.simulation.redis;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvService;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;

@@ -5,7 +5,7 @@ import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.engine.EngineEnvironment;

@@ -1,6 +1,6 @@
 package dev.flotilla.simulation.workload;
 
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.history.Bank;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;

@@ -2,9 +2,9 @@ package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;

@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.workload;
 
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.check.CommandChecker;

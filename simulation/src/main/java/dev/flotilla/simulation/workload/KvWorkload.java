@@ -2,9 +2,9 @@ package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.history.History;
 import dev.flotilla.history.LinearizabilityChecker;
 import dev.flotilla.history.Recorder;

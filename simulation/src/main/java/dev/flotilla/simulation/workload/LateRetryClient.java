@@ -1,7 +1,7 @@
 package dev.flotilla.simulation.workload;
 
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;

@@ -1,12 +1,12 @@
 package dev.flotilla.simulation.workload;
 
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.history.RecordedTransaction.Access;
+import dev.flotilla.history.RecordedTransaction.Append;
+import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.Read;
 import dev.flotilla.history.SerializabilityChecker;
-import dev.flotilla.history.Transaction.Access;
-import dev.flotilla.history.Transaction.Append;
-import dev.flotilla.history.Transaction.Ending;
-import dev.flotilla.history.Transaction.Read;
 import dev.flotilla.history.TransactionRecorder;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;

@@ -2,10 +2,10 @@ package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.MergingScan;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import dev.flotilla.simulation.check.KeyHistory;

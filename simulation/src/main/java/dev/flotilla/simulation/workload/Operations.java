@@ -1,9 +1,9 @@
 package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.history.Action;
 import dev.flotilla.history.Answer;
 import dev.flotilla.history.Condition;

@@ -1,7 +1,7 @@
 package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.world.World;
 import java.util.List;

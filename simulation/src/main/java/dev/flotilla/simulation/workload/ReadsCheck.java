@@ -1,6 +1,6 @@
 package dev.flotilla.simulation.workload;
 
-import dev.flotilla.client.routing.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.simulation.world.Violation;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,10 +2,10 @@ package dev.flotilla.simulation.workload;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvAnswer.OutcomeCode;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.history.Action;
 import dev.flotilla.history.Recorder;
 import dev.flotilla.simulation.world.Balancer;

@@ -1,9 +1,9 @@
 package dev.flotilla.simulation.workload;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.KvAnswer;
-import dev.flotilla.client.routing.KvRequest;
-import dev.flotilla.history.Transaction.Ending;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.history.RecordedTransaction.Ending;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.check.KeyHistory;

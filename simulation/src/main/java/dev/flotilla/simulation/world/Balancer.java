@@ -2,7 +2,7 @@ package dev.flotilla.simulation.world;
 
 import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import java.util.concurrent.atomic.AtomicBoolean;

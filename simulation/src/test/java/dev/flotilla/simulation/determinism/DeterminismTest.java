@@ -3,7 +3,7 @@ package dev.flotilla.simulation.determinism;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.backup.write.Pruner;
-import dev.flotilla.client.routing.Router;
+import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.raft.core.RaftCore;

@@ -2,10 +2,10 @@ package dev.flotilla.system.txn;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
+import dev.flotilla.history.RecordedTransaction.Access;
+import dev.flotilla.history.RecordedTransaction.Append;
+import dev.flotilla.history.RecordedTransaction.Read;
 import dev.flotilla.history.SerializabilityChecker;
-import dev.flotilla.history.Transaction.Access;
-import dev.flotilla.history.Transaction.Append;
-import dev.flotilla.history.Transaction.Read;
 import dev.flotilla.history.TransactionRecorder;
 import dev.flotilla.history.TransactionRecorder.Begun;
 import dev.flotilla.system.txn.TxnSender.Check;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
 import dev.flotilla.history.Bank;
-import dev.flotilla.history.Transaction.Ending;
+import dev.flotilla.history.RecordedTransaction.Ending;
 import dev.flotilla.system.txn.TxnSender.Add;
 import dev.flotilla.system.txn.TxnSender.Result;
 import java.util.HashMap;

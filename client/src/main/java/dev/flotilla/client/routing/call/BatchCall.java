@@ -1,0 +1,173 @@
+package dev.flotilla.client.routing.call;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.request.BatchRequest;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.LevelCheck;
+import dev.flotilla.client.routing.request.SlotRequest;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Requests that start together. The writes to a group travel in {@link BatchRequest}s, in their
+ * order; everything else travels alone.
+ *
+ * <p>A write is sent again, alone and with a new number, only when its batch has certainly not
+ * applied it and never will: the batch has skipped it, or was refused as a whole. Alone it follows
+ * its own slot, waits for a lock on its key, and gets its own error. If the outcome of a batch is
+ * unknown, so is that of each write.
+ */
+final class BatchCall {
+  /** Small enough that replication and the state machine work on different commands at once. */
+  static final int MAX_WRITES = 256;
+
+  /** Of keys and values. A larger write travels alone. */
+  static final int MAX_BYTES = 64 << 10;
+
+  private final Router router;
+  private final long timeoutNanos;
+  private final long startNanos;
+
+  BatchCall(Router router, long timeoutNanos) {
+    this.router = router;
+    this.timeoutNanos = timeoutNanos;
+    this.startNanos = router.now();
+  }
+
+  List<CompletableFuture<KvAnswer>> start(List<? extends KvRequest> requests) {
+    Layout layout = router.layout();
+    SlotTable slots = layout.slots();
+    Map<Integer, Part> open = new LinkedHashMap<>();
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
+    for (KvRequest request : requests) {
+      if (!(request instanceof KvRequest.Write write) || !LevelCheck.allows(layout, write)) {
+        answers.add(router.execute(request, remainingTime()));
+        continue;
+      }
+      int slot = Slots.of(write.key());
+      int group = slots.groupOf(slot);
+      Part part = open.get(group);
+      if (part == null || !part.hasRoomFor(write)) {
+        if (part != null) {
+          part.send();
+        }
+        part = new Part();
+        open.put(group, part);
+      }
+      answers.add(part.add(write, slot));
+    }
+    open.values().forEach(Part::send);
+    return answers;
+  }
+
+  private CallOptions remainingTime() {
+    return new CallOptions(timeoutNanos, null).after(router.now() - startNanos);
+  }
+
+  private static int sizeOf(KvRequest.Write write) {
+    return write.operation().bytes(write.message());
+  }
+
+  /** Whether a write of a batch that has failed so may fare better alone. */
+  private static boolean isWorthSplitting(KvAnswer.Failed failed) {
+    return failed.outcome() == OutcomeCode.NOT_APPLIED
+        && switch (failed.code()) {
+          // A full disk is UNAVAILABLE, and still takes deletes.
+          case WRONG_SHARD, SLOT_MOVING, TOO_LARGE, BAD_REQUEST, UNAVAILABLE -> true;
+          default -> false;
+        };
+  }
+
+  /** Writes to one group that share a command. */
+  private final class Part {
+    private final List<KvRequest.Write> writes = new ArrayList<>();
+    private final List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
+    private int bytes;
+
+    /** With the lowest, a client's batches use few sessions, and each drops the answers before. */
+    private int lowestSlot = Slots.COUNT;
+
+    boolean hasRoomFor(KvRequest.Write write) {
+      return write.combinable()
+          && writes.getFirst().combinable()
+          && writes.size() < MAX_WRITES
+          && (long) bytes + sizeOf(write) <= MAX_BYTES;
+    }
+
+    CompletableFuture<KvAnswer> add(KvRequest.Write write, int slot) {
+      writes.add(write);
+      answers.add(new CompletableFuture<>());
+      bytes += sizeOf(write);
+      lowestSlot = Math.min(lowestSlot, slot);
+      return answers.getLast();
+    }
+
+    void send() {
+      if (writes.size() == 1) {
+        sendAlone(0);
+        return;
+      }
+      var unused =
+          router
+              .execute(new BatchRequest(writes, lowestSlot, bytes), remainingTime())
+              .thenAccept(this::answered);
+    }
+
+    private void sendAlone(int write) {
+      var unused =
+          router
+              .execute(writes.get(write), remainingTime())
+              .thenAccept(answers.get(write)::complete);
+    }
+
+    private void answered(GroupAnswer answer) {
+      long tookNanos = router.now() - startNanos;
+      @Nullable KvAnswer[] decided = new KvAnswer[writes.size()];
+      try {
+        for (int i = 0; i < decided.length; i++) {
+          decided[i] = answerOf(i, answer, tookNanos < timeoutNanos);
+          if (decided[i] == null) {
+            sendAlone(i);
+          }
+        }
+        for (int i = 0; i < decided.length; i++) {
+          KvAnswer own = decided[i];
+          if (own != null) {
+            router.events.finished(writes.get(i).op(), own, tookNanos);
+          }
+        }
+      } finally {
+        // The first one last, so that a caller who waits in order is woken once.
+        for (int i = decided.length - 1; i >= 0; i--) {
+          KvAnswer own = decided[i];
+          if (own != null) {
+            answers.get(i).complete(own);
+          }
+        }
+      }
+    }
+
+    /** Null when the write is to be sent alone. */
+    private @Nullable KvAnswer answerOf(int write, GroupAnswer answer, boolean hasTime) {
+      if (answer instanceof KvAnswer.Failed failed) {
+        return hasTime && isWorthSplitting(failed) ? null : failed;
+      }
+      CommandResult result = ((BatchRequest.Results) answer).results().get(write);
+      return result.getStatus() == Status.STATUS_SKIPPED
+          ? null
+          : SlotRequest.decodeCommand(answer.group(), answer.term(), result);
+    }
+  }
+}

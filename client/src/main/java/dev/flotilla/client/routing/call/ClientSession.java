@@ -1,0 +1,75 @@
+package dev.flotilla.client.routing.call;
+
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The router's own identity towards one group, which makes its retries exactly-once. Numbers below
+ * the lowest in flight are never sent again, so the state machine drops their answers and refuses
+ * delayed duplicates.
+ *
+ * <p>Each group has its own session, because the lowest number waits for the slowest command: a
+ * group without a leader must not delay the clean-up in others. A command whose slot moves stays in
+ * the session that numbered it. The slot's records of that session move with the slot, so the new
+ * owner recognises a retry, and the lowest number does not pass the command meanwhile.
+ */
+public final class ClientSession {
+  private final long clientHigh;
+  private final long clientLow;
+
+  /** One bit per number of the window [lowest, lowest + window): set = in flight. */
+  private final long[] inFlight;
+
+  private final int window;
+  private long lowest = 1;
+  private long next = 1;
+
+  /**
+   * @param window limit of the distance between the lowest and the newest number in flight; a power
+   *     of two, 64 or more
+   */
+  public ClientSession(RandomGenerator random, int window) {
+    if (window < 64 || Integer.bitCount(window) != 1) {
+      throw new IllegalArgumentException("window must be a power of two from 64: " + window);
+    }
+    // Client id 0 means "no session" on the wire.
+    this.clientHigh = random.nextLong() | 1;
+    this.clientLow = random.nextLong();
+    this.window = window;
+    this.inFlight = new long[window / Long.SIZE];
+  }
+
+  /**
+   * Returns the identity of a new command, or null when the window is full. Call {@link #end} when
+   * the command will not be sent again.
+   */
+  public synchronized @Nullable CallerIdentity begin() {
+    if (next - lowest >= window) {
+      return null;
+    }
+    long seq = next++;
+    inFlight[word(seq)] |= bit(seq);
+    return new CallerIdentity(clientHigh, clientLow, seq, lowest);
+  }
+
+  /** The command was answered and will not be sent again. */
+  public synchronized void end(long seq) {
+    inFlight[word(seq)] &= ~bit(seq);
+    while (lowest < next && (inFlight[word(lowest)] & bit(lowest)) == 0) {
+      lowest++;
+    }
+  }
+
+  synchronized long lowestInFlight() {
+    return lowest;
+  }
+
+  private int word(long seq) {
+    return (int) ((seq & (window - 1)) >>> 6);
+  }
+
+  private static long bit(long seq) {
+    return 1L << (seq & 63);
+  }
+}

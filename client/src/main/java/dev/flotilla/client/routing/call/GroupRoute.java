@@ -1,0 +1,125 @@
+package dev.flotilla.client.routing.call;
+
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.leader.GroupBreaker;
+import dev.flotilla.client.routing.leader.GroupMembership;
+import dev.flotilla.client.routing.leader.LeaderCache;
+import dev.flotilla.client.routing.leader.LeaderFinder;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Router state of one group. */
+final class GroupRoute {
+  /** Large reads retry for seconds, because a node's lack of memory for them is temporary. */
+  private static final int LARGE_ATTEMPTS = 200;
+
+  /** Limit of the requests in flight. They are kept for retries, so this bounds their memory. */
+  static final long MAX_IN_FLIGHT_BYTES = 128L << 20;
+
+  private static final int SESSION_WINDOW = 1 << 18;
+
+  final int id;
+  final String name;
+  final GroupKind kind;
+  final GroupMembership members;
+  final ClientSession session;
+  final GroupBreaker breaker;
+  final RetryPolicy retries;
+  final RetryPolicy largeRetries;
+  final LeaderFinder finder;
+  private final AtomicInteger inFlight = new AtomicInteger();
+  private final AtomicLong inFlightBytes = new AtomicLong();
+  private final AtomicInteger staleTurn = new AtomicInteger();
+  private final AtomicReference<@Nullable Answered> lastStale = new AtomicReference<>();
+  private final int maxInFlight;
+
+  GroupRoute(
+      GroupView group,
+      GroupMembership members,
+      LeaderCache leaders,
+      NodeConnections nodes,
+      RouterEnvironment environment,
+      RouterOptions options,
+      Runnable onUnreachable) {
+    id = group.id();
+    name = group.name();
+    kind = group.kind();
+    this.members = members;
+    session = new ClientSession(environment.random(), SESSION_WINDOW);
+    breaker = new GroupBreaker(name, environment.ticker());
+    retries = new RetryPolicy(options, environment);
+    largeRetries =
+        new RetryPolicy(options.withRetries(LARGE_ATTEMPTS, options.retryReserve()), environment);
+    finder = new LeaderFinder(id, members, leaders, nodes, environment, onUnreachable);
+    maxInFlight = options.maxInFlightPerGroup();
+  }
+
+  /** A replica, and the log index at which it has answered a stale read. */
+  private record Answered(int node, long index) {}
+
+  void answeredStale(int node, long index) {
+    lastStale.set(new Answered(node, index));
+  }
+
+  /**
+   * Returns members in turn, for reads that any replica may serve. A read that needs the index of
+   * the last answer goes to that replica first: by turns alone, each such read could meet the same
+   * member that is behind.
+   */
+  int anyMember(long minIndex) {
+    Answered last = lastStale.get();
+    if (last != null
+        && minIndex > 0
+        && minIndex <= last.index()
+        && members.has(last.node())
+        && lastStale.compareAndSet(last, null)) {
+      return last.node();
+    }
+    List<GroupView.Member> all = members.members();
+    return all.get(Math.floorMod(staleTurn.getAndIncrement(), all.size())).node();
+  }
+
+  record Refusal(FailureCode code, String message) {}
+
+  /**
+   * Counts a request as in flight, unless it is refused. At its end, report to the breaker and call
+   * {@link #leave}, or call {@link #withdraw}.
+   */
+  @Nullable Refusal admit(int bytes) {
+    int requests = inFlight.incrementAndGet();
+    if (inFlightBytes.addAndGet(bytes) > MAX_IN_FLIGHT_BYTES || requests > maxInFlight) {
+      leave(bytes);
+      return new Refusal(FailureCode.OVERLOADED, "too many requests to the group are in flight");
+    }
+    if (!breaker.permits()) {
+      leave(bytes);
+      return new Refusal(
+          FailureCode.NO_LEADER,
+          "the group has not answered recently; its circuit breaker is open");
+    }
+    return null;
+  }
+
+  /** Ends a request that says nothing about the group's health. */
+  void withdraw(int bytes) {
+    breaker.inconclusive();
+    leave(bytes);
+  }
+
+  void leave(int bytes) {
+    inFlight.decrementAndGet();
+    inFlightBytes.addAndGet(-bytes);
+  }
+
+  int inFlight() {
+    return inFlight.get();
+  }
+}

@@ -1,0 +1,581 @@
+package dev.flotilla.client.routing.call;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.GroupView.Leader;
+import dev.flotilla.client.routing.NodeConnections.NodeChannel;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.GroupRequest;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.client.routing.request.RetryReason;
+import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Reply;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request: finds the leader, sends, and retries with the same (client, seq) until there is an
+ * answer or the deadline.
+ *
+ * <p>An attempt is <i>applied</i> when the state machine answered, <i>not applied</i> when it
+ * certainly has no effect, and otherwise <i>unknown</i>. The request is applied as soon as one
+ * attempt is: all attempts carry the same (client, seq), so the answer holds for all. It is unknown
+ * when some attempt is unknown and none is applied; a later "not applied" is valid for its own
+ * attempt only. Reads are never unknown.
+ *
+ * <p>A request follows its slot to another group with the same bytes, and so with the same (client,
+ * seq). The slot's sessions move with it, so the rule above holds across groups. {@link Waiting}
+ * decides what happens between two attempts.
+ *
+ * <p>Each event (reply, timer, leader found) belongs to a step. The first event to end a step
+ * continues the request; others of that step are ignored. The monitor guards the fields and is
+ * never held during calls to other objects.
+ */
+final class RouteCall<A extends GroupAnswer> {
+  /** A request without an answer for this long triggers a search for a newer leader. */
+  private static final Duration SUSPECT_AFTER = Duration.ofMillis(250);
+
+  /** Interval of further searches for this request. */
+  private static final Duration SUSPECT_EVERY = Duration.ofMillis(50);
+
+  /** Replaces both intervals above for a long poll, which is expected to wait. */
+  private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
+
+  private final Router router;
+  private final GroupRequest<A> request;
+
+  /** Only that of a read ever changes. */
+  private volatile ByteString body;
+
+  /** The session that numbered the command; null = the caller did, or it is a query. */
+  private final @Nullable ClientSession session;
+
+  private final long ownSeq;
+  private final long startNanos;
+  private final long deadlineNanos;
+  private final CompletableFuture<A> answer = new CompletableFuture<>();
+
+  /** The group that counts this request. Written under the monitor, and never once it is done. */
+  private volatile GroupRoute group;
+
+  // Guarded by this.
+  private int step;
+  private boolean done;
+  private boolean inFlight;
+  private boolean maybeApplied;
+  private @Nullable Leader target;
+  private long lastTerm = -1;
+  private Waiting waiting = Waiting.NOT_YET;
+  private RouterEnvironment.@Nullable Cancellable timer;
+
+  /**
+   * @param identity of the command, null for a query
+   * @param own whether the identity belongs to the group's session, which must be notified at the
+   *     end
+   */
+  RouteCall(
+      Router router,
+      GroupRoute group,
+      GroupRequest<A> request,
+      @Nullable CallerIdentity identity,
+      boolean own,
+      long timeoutNanos) {
+    this.router = router;
+    this.group = group;
+    this.request = request;
+    this.body = request.encode(identity);
+    this.session = own ? group.session : null;
+    this.ownSeq = own && identity != null ? identity.seq() : 0;
+    this.startNanos = router.now();
+    this.deadlineNanos = startNanos + timeoutNanos;
+  }
+
+  /**
+   * Sends the request. The future completes by the deadline or shortly after, never exceptionally.
+   */
+  CompletableFuture<A> start() {
+    retries().deposit();
+    armTimer(checkDelayNanos(SUSPECT_AFTER));
+    proceed(0, true);
+    return answer;
+  }
+
+  private RetryPolicy retries() {
+    return request.largeAnswer() ? group.largeRetries : group.retries;
+  }
+
+  // ---- choosing a group ----
+
+  /** Whether the layout sends the request to another group now, or to none. */
+  private boolean hasMoved() {
+    return router.table.route(request) != group;
+  }
+
+  /**
+   * Changes to the group that serves the request now, if that is another one.
+   *
+   * @return false when the request cannot go on from this step
+   */
+  private boolean followSlot(int atStep) {
+    GroupRoute from = group;
+    GroupRoute to = router.table.route(request);
+    if (to == from) {
+      return true;
+    }
+    if (to == null) {
+      fail(atStep, FailureCode.UNAVAILABLE, "the group was removed");
+      return false;
+    }
+    GroupRoute.Refusal refusal = to.admit(request.bytes());
+    if (refusal != null) {
+      fail(atStep, refusal.code(), refusal.message());
+      return false;
+    }
+    boolean current;
+    synchronized (this) {
+      current = !done && step == atStep;
+      if (current) {
+        group = to;
+        lastTerm = -1;
+        waiting = waiting.atAnotherGroup();
+      }
+    }
+    (current ? from : to).withdraw(request.bytes());
+    return current;
+  }
+
+  // ---- choosing a node ----
+
+  private void proceed(int atStep, boolean first) {
+    if (!first && !followSlot(atStep)) {
+      return;
+    }
+    GroupRoute group = this.group;
+    Leader leader = router.leaders.get(group.id);
+    if (leader != null && group.members.has(leader.node())) {
+      if (first) {
+        router.events.leaderCacheHit(group.id);
+      }
+      send(atStep, group, leader);
+    } else if (isStaleRead()) {
+      send(atStep, group, new Leader(group.anyMember(request.minIndex()), 0));
+    } else {
+      if (first) {
+        router.events.leaderCacheMiss(group.id);
+      }
+      group.finder.find(() -> {
+        if (isAt(atStep)) {
+          proceed(atStep, false);
+        }
+      });
+    }
+  }
+
+  private boolean isStaleRead() {
+    return request.consistency() == Consistency.STALE;
+  }
+
+  private synchronized boolean isAt(int someStep) {
+    return !done && step == someStep;
+  }
+
+  // ---- sending ----
+
+  private void send(int atStep, GroupRoute group, Leader leader) {
+    long leftNanos = deadlineNanos - router.now();
+    if (leftNanos <= 0) {
+      expire();
+      return;
+    }
+    // Only a retry to the same or an older term costs budget. The number of newer leaders is
+    // limited by the number of elections.
+    boolean repeat;
+    synchronized (this) {
+      repeat = lastTerm >= 0 && leader.term() <= lastTerm;
+    }
+    if (repeat && !retries().spend()) {
+      giveUp(atStep);
+      return;
+    }
+    int sent;
+    synchronized (this) {
+      if (done || step != atStep) {
+        return;
+      }
+      sent = ++step;
+      inFlight = true;
+      target = leader;
+      lastTerm = leader.term();
+    }
+    int timeoutMillis = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(leftNanos));
+    NodeChannel channel =
+        request.largeAnswer()
+            ? router.nodes.forLargeAnswers(leader.node())
+            : router.nodes.to(leader.node());
+    Consumer<Reply> onReply = reply -> onReply(sent, group, leader, reply);
+    if (request.command()) {
+      channel.command(group.id, body, timeoutMillis, onReply);
+    } else {
+      channel.query(group.id, body, consistency(), request.minIndex(), timeoutMillis, onReply);
+    }
+  }
+
+  private ReadConsistency consistency() {
+    return switch (request.consistency()) {
+      case LINEARIZABLE -> ReadConsistency.READ_CONSISTENCY_LINEARIZABLE;
+      case LEASE -> ReadConsistency.READ_CONSISTENCY_LEASE;
+      case STALE -> ReadConsistency.READ_CONSISTENCY_STALE;
+    };
+  }
+
+  private void onReply(int sent, GroupRoute group, Leader from, Reply reply) {
+    switch (reply.getOutcome()) {
+      case OUTCOME_APPLIED -> onApplied(sent, group, from, reply);
+      case OUTCOME_NOT_APPLIED -> onRefused(sent, group, from, reply);
+      default -> onUnknown(sent, group, from, reply);
+    }
+  }
+
+  private void onApplied(int sent, GroupRoute group, Leader from, Reply reply) {
+    if (isStaleRead()) {
+      group.answeredStale(from.node(), reply.getIndex());
+    } else if (reply.getTerm() > from.term()) {
+      router.leaders.learn(group.id, new Leader(from.node(), reply.getTerm()));
+    }
+    A result = decode(group, reply);
+    RetryReason toWait = Waiting.reasonIn(result);
+    if (toWait == RetryReason.WRONG_SHARD) {
+      router.events.redirected(group.id);
+    }
+    if (toWait == RetryReason.KEY_LOCKED) {
+      body = request.afterLock(body, reply);
+    }
+    if (toWait != null) {
+      awaitHandover(sent, toWait);
+    } else if (certainlyExpiredUnapplied(result)) {
+      fail(sent, FailureCode.OVERLOADED, "too many newer commands overtook this one");
+    } else {
+      answer(result);
+    }
+  }
+
+  private A decode(GroupRoute group, Reply reply) {
+    try {
+      return request.decode(group.id, reply);
+    } catch (IOException e) {
+      String message = "the group's answer could not be read";
+      return request.failed(
+          KvAnswer.Failed.unanswered(
+              group.id, reply.getTerm(), FailureCode.INTERNAL, request.command(), message));
+    }
+  }
+
+  /**
+   * SESSION_EXPIRED means that this attempt had no effect and that earlier ones are forgotten. With
+   * the router's own identity all earlier attempts are known: if none is unknown, the command had
+   * no effect.
+   */
+  private synchronized boolean certainlyExpiredUnapplied(A answer) {
+    return session != null
+        && !maybeApplied
+        && answer instanceof KvAnswer.Failed failed
+        && failed.code() == FailureCode.SESSION_EXPIRED;
+  }
+
+  private void onRefused(int sent, GroupRoute group, Leader from, Reply reply) {
+    switch (reply.getError()) {
+      case ERROR_CODE_NOT_LEADER -> {
+        router.events.redirected(group.id);
+        if (!router.leaders.learnHint(group.id, group.members, reply)) {
+          router.leaders.forget(group.id, from);
+        }
+        retry(sent, false, RetryReason.REDIRECTED, "");
+      }
+      case ERROR_CODE_OVERLOADED -> retry(sent, false, RetryReason.OVERLOADED, reply.getMessage());
+      case ERROR_CODE_TIMEOUT ->
+          fail(sent, FailureCode.TIMEOUT, "the node had no time left for the request");
+      case ERROR_CODE_TOO_LARGE -> fail(sent, FailureCode.TOO_LARGE, reply.getMessage());
+      case ERROR_CODE_MALFORMED -> fail(sent, FailureCode.INTERNAL, reply.getMessage());
+      case ERROR_CODE_DISK_FULL -> fail(sent, FailureCode.UNAVAILABLE, "the leader's disk is full");
+      case ERROR_CODE_UNKNOWN_GROUP, ERROR_CODE_REPLICA_FAILED -> {
+        router.leaders.forget(group.id, from);
+        retry(sent, false, RetryReason.REPLICA_UNFIT, reply.getMessage());
+      }
+      default -> {
+        router.leaders.forget(group.id, from);
+        retry(sent, false, RetryReason.NODE_LOST, reply.getMessage());
+      }
+    }
+  }
+
+  private void onUnknown(int sent, GroupRoute group, Leader from, Reply reply) {
+    if (reply.getError() == ErrorCode.ERROR_CODE_TIMEOUT) {
+      // The attempt had all the remaining time. A slow leader is still the leader, so it stays
+      // cached.
+      expire();
+      return;
+    }
+    router.leaders.forget(group.id, from);
+    retry(sent, true, RetryReason.NODE_LOST, reply.getMessage());
+  }
+
+  // ---- retrying ----
+
+  /** Tries until the key or the leadership has changed hands, or until the deadline. */
+  private void awaitHandover(int sent, RetryReason reason) {
+    int now;
+    boolean waits;
+    synchronized (this) {
+      if (done || step != sent) {
+        return;
+      }
+      now = beginWait(waiting.forHandover(reason));
+      waits = maybeApplied || request.waitsForMove() || !waiting.isForKey();
+      lastTerm = -1;
+    }
+    if (!waits) {
+      fail(now, reason.code(), reason.message());
+      return;
+    }
+    router.events.retried(group.id, reason);
+    if (hasMoved()) {
+      proceed(now, false);
+    } else {
+      Waiting.pause(router, startNanos, deadlineNanos, () -> proceed(now, false));
+    }
+  }
+
+  /**
+   * @param unknown whether the failed attempt may still take effect
+   */
+  private void retry(int sent, boolean unknown, RetryReason reason, String detail) {
+    Waiting wait;
+    int now;
+    long termTried;
+    synchronized (this) {
+      if (done || step != sent) {
+        // The attempt was abandoned before and already counted as unknown.
+        return;
+      }
+      wait = waiting.afterFault(reason, detail, retries());
+      now = beginWait(wait);
+      maybeApplied |= unknown && request.command();
+      termTried = lastTerm;
+    }
+    if (hasMoved()) {
+      router.events.retried(group.id, reason);
+      proceed(now, false);
+    } else if (!wait.backOff(
+        router, group.id, termTried, !isStaleRead(), () -> proceed(now, false))) {
+      giveUp(now);
+    }
+  }
+
+  /** Ends the attempt, and returns the step of the wait. */
+  private synchronized int beginWait(Waiting wait) {
+    waiting = wait;
+    inFlight = false;
+    target = null;
+    return ++step;
+  }
+
+  // ---- timer ----
+
+  /** The time without an answer until the leader is checked. */
+  private long checkDelayNanos(Duration usual) {
+    return (request.op() == Op.MVCC_WATCH ? CHECK_EVERY : usual).toNanos();
+  }
+
+  private void armTimer(long delayNanos) {
+    long untilDeadline = deadlineNanos - router.now();
+    RouterEnvironment.Cancellable armed =
+        router.timer.after(Math.max(0, Math.min(delayNanos, untilDeadline)), this::onTimer);
+    synchronized (this) {
+      if (!done) {
+        timer = armed;
+        return;
+      }
+    }
+    armed.cancel();
+  }
+
+  private void onTimer() {
+    if (deadlineNanos - router.now() <= 0) {
+      expire();
+      return;
+    }
+    int suspected;
+    boolean unanswered;
+    boolean suspicious;
+    synchronized (this) {
+      if (done) {
+        return;
+      }
+      suspected = step;
+      unanswered = inFlight;
+      suspicious = inFlight && target != null && target.term() > 0;
+    }
+    // Armed first, so that the deadline holds even if the search for a leader fails.
+    armTimer(checkDelayNanos(suspicious ? SUSPECT_EVERY : SUSPECT_AFTER));
+    if (unanswered && hasMoved()) {
+      // The group may be gone, and then no leader of a newer term would ever end this attempt.
+      retry(suspected, true, RetryReason.WRONG_SHARD, "");
+    } else if (suspicious) {
+      // The leader may be frozen, or partitioned from its group but not from this client. The
+      // attempt is abandoned only if there is a leader of a newer term: a slow disk is no reason to
+      // send everything twice.
+      group.finder.find(() -> onSuspicionChecked(suspected));
+    }
+  }
+
+  private void onSuspicionChecked(int suspected) {
+    Leader known = router.leaders.get(group.id);
+    if (known == null) {
+      return;
+    }
+    synchronized (this) {
+      if (done || step != suspected || known.term() <= lastTerm) {
+        return;
+      }
+    }
+    retry(suspected, true, RetryReason.NODE_LOST, "the leader was deposed");
+  }
+
+  // ---- completing ----
+
+  private void answer(A result) {
+    if (!end()) {
+      return;
+    }
+    long took = router.now() - startNanos;
+    if (result instanceof KvAnswer.Failed) {
+      group.breaker.inconclusive();
+    } else {
+      group.breaker.succeeded(took);
+    }
+    // The request has ended, so no copy follows those that are counted here.
+    deliver(maybeApplied ? request.afterDoubt(result) : result, took);
+  }
+
+  /** Fails the request. The outcome is unknown if an earlier attempt may have been applied. */
+  private void fail(int sent, FailureCode code, String message) {
+    synchronized (this) {
+      if (done || step != sent) {
+        return;
+      }
+      inFlight = false;
+    }
+    finish(code, message);
+  }
+
+  /** No attempts or no retry budget left. */
+  private void giveUp(int atStep) {
+    Waiting wait;
+    synchronized (this) {
+      if (done || step != atStep) {
+        return;
+      }
+      wait = waiting;
+    }
+    RetryReason last = wait.reasonToGiveUp();
+    if (last == RetryReason.REDIRECTED) {
+      awaitHandover(atStep, last); // a leader refuses writes while its successor catches up
+      return;
+    }
+    if (last == RetryReason.NODE_LOST) {
+      router.unreachable(); // stale reads, such as those of watches, never ask the finder
+    }
+    finish(last.code(), wait.messageToGiveUp());
+  }
+
+  private void expire() {
+    boolean unanswered;
+    RetryReason last;
+    synchronized (this) {
+      unanswered = inFlight;
+      last = waiting.reasonAtDeadline();
+      maybeApplied |= inFlight && request.command();
+    }
+    if (unanswered) {
+      finish(FailureCode.TIMEOUT, "the group gave no answer in time");
+    } else {
+      finish(last.code(), last.message());
+    }
+  }
+
+  private void finish(FailureCode code, String message) {
+    boolean unknown;
+    boolean forKey;
+    synchronized (this) {
+      forKey = waiting.isForKey();
+      // Another attempt may have been sent since the caller checked.
+      maybeApplied |= inFlight && request.command();
+      unknown = maybeApplied;
+      if (!end()) {
+        return;
+      }
+    }
+    long took = router.now() - startNanos;
+    FailureCode finalCode = unknown ? FailureCode.TIMEOUT : code;
+    boolean noAnswer =
+        switch (finalCode) {
+          case NO_LEADER, TIMEOUT, UNAVAILABLE -> true;
+          default -> false;
+        };
+    // A large answer or a long poll may outlast its deadline in a healthy group.
+    if (noAnswer && !forKey && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
+      group.breaker.failed(took);
+    } else {
+      group.breaker.inconclusive();
+    }
+    deliver(
+        request.failed(
+            new KvAnswer.Failed(
+                group.id,
+                router.leaders.term(group.id),
+                finalCode,
+                unknown ? OutcomeCode.UNKNOWN : OutcomeCode.NOT_APPLIED,
+                unknown
+                    ? "the command was sent but no answer came in time; it may or may not take"
+                        + " effect"
+                    : router.withCause(group, code, message))),
+        took);
+  }
+
+  private boolean end() {
+    RouterEnvironment.Cancellable armed;
+    synchronized (this) {
+      if (done) {
+        return false;
+      }
+      done = true;
+      armed = timer;
+    }
+    if (armed != null) {
+      armed.cancel();
+    }
+    return true;
+  }
+
+  private void deliver(A result, long tookNanos) {
+    try {
+      router.events.finished(request.op(), result, tookNanos);
+    } finally {
+      if (session != null) {
+        session.end(ownSeq);
+      }
+      group.leave(request.bytes());
+      answer.complete(result);
+    }
+  }
+}

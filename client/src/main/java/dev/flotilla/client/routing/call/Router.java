@@ -1,0 +1,319 @@
+package dev.flotilla.client.routing.call;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.LiveLayout;
+import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.leader.LeaderCache;
+import dev.flotilla.client.routing.request.BytesRequest;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.GroupRequest;
+import dev.flotilla.client.routing.request.KeyspaceRequest;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.request.LevelCheck;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.client.routing.request.RawAnswer;
+import dev.flotilla.client.routing.request.RawRequest;
+import dev.flotilla.client.routing.request.SlotRequest;
+import dev.flotilla.client.routing.request.TxnService;
+import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.Tick;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends each request to the leader of the group that owns its key's slot. It is told of new layouts
+ * by {@link #learn(Layout)}, and requests in flight follow their slots.
+ */
+public final class Router implements KvService, MvccService, LiveLayout {
+  final RouteTable table;
+  final LeaderCache leaders = new LeaderCache();
+  final NodeConnections nodes;
+  final RouterEnvironment.Timer timer;
+  final RouterEvents events;
+  private final RouterEnvironment.Ticker ticker;
+  private final long defaultTimeoutNanos;
+  private final TxnService transactions;
+  private volatile Runnable onUnreachable = () -> {};
+  private volatile String explanation = "";
+
+  /**
+   * @param first its addresses take precedence over those that the cluster reports later
+   * @param coordinator makes what executes its transactions: {@code Coordinator::new}
+   * @throws IllegalArgumentException when the table assigns slots to a group that is not in the
+   *     layout
+   */
+  public Router(
+      Layout first,
+      NodeConnections nodes,
+      RouterEnvironment environment,
+      RouterOptions options,
+      RouterEvents events,
+      Function<StepRouter, TxnService> coordinator) {
+    this.nodes = nodes;
+    this.timer = environment.timer();
+    this.ticker = environment.ticker();
+    this.events = events;
+    this.defaultTimeoutNanos = options.defaultTimeout().toNanos();
+    this.table =
+        new RouteTable(
+            first,
+            nodes,
+            (group, members) ->
+                new GroupRoute(
+                    group, members, leaders, nodes, environment, options, this::unreachable));
+    this.transactions =
+        coordinator.apply(
+            new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
+  }
+
+  /** A router that refuses transactions. */
+  public Router(
+      Layout first,
+      NodeConnections nodes,
+      RouterEnvironment environment,
+      RouterOptions options,
+      RouterEvents events) {
+    this(first, nodes, environment, options, events, unused -> TxnService.NONE);
+  }
+
+  /** A router that refuses transactions, and whose layout has no cluster id. */
+  public Router(
+      SlotTable slots,
+      List<GroupView> groups,
+      NodeConnections nodes,
+      RouterEnvironment environment,
+      RouterOptions options,
+      RouterEvents events) {
+    this(new Layout("", slots, groups), nodes, environment, options, events);
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions call) {
+    Layout layout = layout();
+    if (!LevelCheck.allows(layout, request)) {
+      // Worth a retry: a router that has just started may not know the level yet.
+      KvAnswer.Failed refusal =
+          KvAnswer.Failed.notApplied(
+              0, 0, FailureCode.UNAVAILABLE, LevelCheck.refusal(layout, request));
+      events.refused(request.op(), refusal);
+      return CompletableFuture.completedFuture(refusal);
+    }
+    if (request instanceof KvRequest.Txn txn) {
+      return transactions.execute(txn, call.identity(), timeoutNanos(call));
+    }
+    SlotRequest toSlot = new SlotRequest(request);
+    GroupRoute route = table.route(toSlot);
+    return request instanceof KvRequest.Probe && route != null && route.kind == GroupKind.MVCC
+        ? probeKeyspace(route, call)
+        : execute(route, toSlot, call);
+  }
+
+  /**
+   * Combines the writes to a group into few commands, if the cluster's level allows it. Writes that
+   * the caller has numbered stay apart, because a retry may bring them in other company.
+   */
+  @Override
+  public List<CompletableFuture<KvAnswer>> executeAll(
+      List<? extends KvRequest> requests, CallOptions call) {
+    return combinesWrites(call)
+        ? new BatchCall(this, timeoutNanos(call)).start(requests)
+        : KvService.super.executeAll(requests, call);
+  }
+
+  /** For a batch, or the step of a transaction. */
+  CompletableFuture<GroupAnswer> execute(GroupRequest<GroupAnswer> request, CallOptions call) {
+    return execute(table.route(request), request, call);
+  }
+
+  /**
+   * Refuses further transactions and attempts. Completes when those under way have ended their
+   * locks, which they do after their answer. If the connections are closed before, those keys stay
+   * locked until the resolver finds them.
+   */
+  public CompletableFuture<Void> closeTransactions() {
+    return transactions.close();
+  }
+
+  private CompletableFuture<KvAnswer> probeKeyspace(GroupRoute route, CallOptions call) {
+    Command tick = Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
+    return execute(new MvccRequest.Execute(route.id, tick), call)
+        .thenApply(answer ->
+            answer instanceof KvAnswer.Failed failed
+                ? failed
+                : new KvAnswer.Written(route.id, answer.term(), 0, false));
+  }
+
+  @Override
+  public CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions call) {
+    return execute(
+        table.route(request.group()), new KeyspaceRequest(request, layout().level()), call);
+  }
+
+  /** The future always completes normally, by the deadline or shortly after. */
+  public CompletableFuture<RawAnswer> execute(RawRequest request, CallOptions call) {
+    return execute(table.route(request.group()), new BytesRequest(request), call);
+  }
+
+  private <A extends GroupAnswer> CompletableFuture<A> execute(
+      @Nullable GroupRoute route, GroupRequest<A> request, CallOptions call) {
+    if (route == null) {
+      return refused(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
+    }
+    GroupRoute.Refusal refusal = route.admit(request.bytes());
+    if (refusal != null) {
+      return refused(
+          request, route.id, refusal.code(), withCause(route, refusal.code(), refusal.message()));
+    }
+    CallerIdentity identity = call.identity();
+    boolean own = request.needsNumber() && identity == null;
+    if (own) {
+      identity = route.session.begin();
+      if (identity == null) {
+        route.withdraw(request.bytes());
+        return refused(
+            request,
+            route.id,
+            FailureCode.OVERLOADED,
+            "too many commands to the group are in flight");
+      }
+    }
+    return new RouteCall<>(this, route, request, identity, own, timeoutNanos(call)).start();
+  }
+
+  private long timeoutNanos(CallOptions call) {
+    return call.timeoutNanos() > 0
+        ? Math.min(call.timeoutNanos(), defaultTimeoutNanos)
+        : defaultTimeoutNanos;
+  }
+
+  private <A extends GroupAnswer> CompletableFuture<A> refused(
+      GroupRequest<A> request, int group, FailureCode code, String message) {
+    KvAnswer.Failed answer = KvAnswer.Failed.notApplied(group, leaders.term(group), code, message);
+    events.refused(request.op(), answer);
+    return CompletableFuture.completedFuture(request.failed(answer));
+  }
+
+  /**
+   * Adopts the groups, slots and level of a layout, unless its epoch is older. Groups that are
+   * known keep their members: see {@link #learn(int, Members)}.
+   *
+   * @throws IllegalArgumentException when it assigns slots to an unknown group
+   */
+  public void learn(Layout layout) {
+    table.learn(layout);
+  }
+
+  /**
+   * Adopts a slot table of the same or a newer epoch.
+   *
+   * @throws IllegalArgumentException when it assigns slots to an unknown group
+   */
+  public void learn(SlotTable slots) {
+    learn(new Layout(layout().clusterId(), slots, List.of()));
+  }
+
+  /**
+   * Adopts a group's members if they are newer than those known. Without this the router discovers
+   * only new members that become leaders.
+   */
+  public void learn(int group, Members members) {
+    GroupRoute route = table.route(group);
+    if (route != null) {
+      route.members.learn(members);
+    }
+  }
+
+  /**
+   * Replaces the configured addresses by those of a layout, and adopts it if its epoch is newer.
+   */
+  public void rediscovered(Layout layout) {
+    table.rediscovered(layout);
+  }
+
+  /** Runs the action again and again while requests cannot reach some group. It must not block. */
+  public void whileUnreachable(Runnable action) {
+    onUnreachable = action;
+  }
+
+  void unreachable() {
+    onUnreachable.run();
+  }
+
+  /** Sets the cause that requests name when they find no leader; empty = none is known. */
+  public void explainFailures(String cause) {
+    explanation = cause;
+  }
+
+  /** A group that cannot be reached looks like one without a leader, so the message says why. */
+  String withCause(GroupRoute route, FailureCode code, String message) {
+    String cause = explanation.isEmpty() ? route.finder.trouble() : explanation;
+    return code != FailureCode.NO_LEADER || cause.isEmpty() || message.contains(cause)
+        ? message
+        : message + ": " + cause;
+  }
+
+  /** Starts leader discovery for all groups, without waiting. */
+  public void warmUp() {
+    table.routes().forEach(route -> route.finder.find(() -> {}));
+  }
+
+  @Override
+  public Layout layout() {
+    return table.layout();
+  }
+
+  @Override
+  public RouterEnvironment.Cancellable onChange(Consumer<Layout> listener) {
+    return table.onChange(listener);
+  }
+
+  @Override
+  public List<GroupView> groups() {
+    return layout().groups().stream().map(this::withLeader).toList();
+  }
+
+  private GroupView withLeader(GroupView group) {
+    return new GroupView(
+        group.id(),
+        group.name(),
+        group.kind(),
+        leaders.get(group.id()),
+        leaders.term(group.id()),
+        group.slots(),
+        group.members());
+  }
+
+  /** The circuit breakers of the current groups. Each has its group's name. */
+  public List<CircuitBreaker> breakers() {
+    return table.routes().stream().map(route -> route.breaker.breaker()).toList();
+  }
+
+  /** Requests in flight, excluding the long polls to the control plane. */
+  public int inFlight() {
+    return table.routes().stream()
+        .filter(route -> !GroupView.isMeta(route.name, route.kind))
+        .mapToInt(GroupRoute::inFlight)
+        .sum();
+  }
+
+  long now() {
+    return ticker.nanoTime();
+  }
+}

@@ -1,0 +1,135 @@
+package dev.flotilla.client.routing.call;
+
+import dev.flotilla.client.routing.GroupView.Leader;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.RetryReason;
+import io.github.resilience4j.retry.Retry;
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why a request waits between two attempts, for how long, and what it reports if the wait never
+ * ends. Immutable, so a {@link RouteCall} reads it under its monitor and uses it outside.
+ *
+ * <p>A request waits in one of two ways. After a <i>fault</i> it backs off, and has a limited
+ * number of attempts. For a <i>handover</i> of its slot, of a locked key or of the leadership it
+ * waits until the deadline, and uses up no attempts.
+ */
+final class Waiting {
+  /** Of a request whose first attempt has not ended. */
+  static final Waiting NOT_YET = new Waiting(null, "", null);
+
+  /**
+   * The reasons that a healthy group gives when it cannot serve a key at present. Each is found by
+   * its failure code, is waited for like a handover, and does not count against a circuit breaker.
+   */
+  private static final Set<RetryReason> OF_A_KEY =
+      EnumSet.of(RetryReason.WRONG_SHARD, RetryReason.SLOT_MOVING, RetryReason.KEY_LOCKED);
+
+  private static final long MIN_HANDOVER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long MAX_HANDOVER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private final @Nullable RetryReason reason;
+  private final String detail;
+
+  /** Counts the faults at the present group; null before the first. */
+  private final Retry.@Nullable AsyncContext<RetryReason> faults;
+
+  private Waiting(
+      @Nullable RetryReason reason,
+      String detail,
+      Retry.@Nullable AsyncContext<RetryReason> faults) {
+    this.reason = reason;
+    this.detail = detail;
+    this.faults = faults;
+  }
+
+  /** The reason to wait that a state machine's answer gives; null = the answer is final. */
+  static @Nullable RetryReason reasonIn(GroupAnswer answer) {
+    if (answer instanceof KvAnswer.Failed failed) {
+      for (RetryReason reason : OF_A_KEY) {
+        if (reason.code() == failed.code()) {
+          return reason;
+        }
+      }
+    }
+    return null;
+  }
+
+  Waiting forHandover(RetryReason next) {
+    return new Waiting(next, "", faults);
+  }
+
+  Waiting afterFault(RetryReason next, String nextDetail, RetryPolicy retries) {
+    return new Waiting(next, nextDetail, faults == null ? retries.begin() : faults);
+  }
+
+  /** Each group grants its own attempts. */
+  Waiting atAnotherGroup() {
+    return new Waiting(reason, detail, null);
+  }
+
+  /** Whether the request waits for its key, which says nothing about the group's health. */
+  boolean isForKey() {
+    return OF_A_KEY.contains(reason);
+  }
+
+  /**
+   * Resumes the request after a pause for a handover, or leaves it to its deadline. The pause grows
+   * with the wait so far: a short handover adds little, and a stuck one causes little load.
+   */
+  static void pause(Router router, long startNanos, long deadlineNanos, Runnable resume) {
+    long pauseNanos =
+        Math.clamp(
+            (router.now() - startNanos) / 8, MIN_HANDOVER_PAUSE_NANOS, MAX_HANDOVER_PAUSE_NANOS);
+    // An attempt just before the deadline would only turn a certain outcome into an unknown one.
+    if (deadlineNanos - router.now() > 2 * pauseNanos) {
+      router.timer.after(pauseNanos, resume);
+    }
+  }
+
+  /**
+   * Counts the fault of {@link #afterFault}, and resumes the request at once or after a back-off.
+   *
+   * @param termTried of the leader that the failed attempt went to
+   * @param needsLeader false when any replica may answer
+   * @return false when no attempt is left, and the request is not resumed
+   */
+  boolean backOff(Router router, int group, long termTried, boolean needsLeader, Runnable resume) {
+    RetryReason fault = Objects.requireNonNull(reason);
+    long delayMillis = Objects.requireNonNull(faults).onResult(fault);
+    if (delayMillis == RetryPolicy.NONE_LEFT) {
+      return false;
+    }
+    router.events.retried(group, fault);
+    Leader known = router.leaders.get(group);
+    boolean newer = known != null && known.term() > termTried;
+    // Without a known leader no back-off is needed: the finder pauses between its rounds.
+    boolean finderWaits = known == null && needsLeader;
+    if (newer || finderWaits) {
+      resume.run();
+    } else {
+      router.timer.after(TimeUnit.MILLISECONDS.toNanos(delayMillis), resume);
+    }
+    return true;
+  }
+
+  /** What to report at the deadline. Before its first attempt a request waits for a leader. */
+  RetryReason reasonAtDeadline() {
+    return reason == null ? RetryReason.REDIRECTED : reason;
+  }
+
+  /** What to report when no attempts or no retry budget are left. */
+  RetryReason reasonToGiveUp() {
+    return reason == null ? RetryReason.OVERLOADED : reason;
+  }
+
+  String messageToGiveUp() {
+    String message = reasonToGiveUp().message();
+    return detail.isEmpty() ? message : message + ": " + detail;
+  }
+}

@@ -1,0 +1,189 @@
+package dev.flotilla.client.routing.leader;
+
+import dev.flotilla.client.routing.GroupView.Member;
+import dev.flotilla.proto.client.v1.Members;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The known members of one group: first those of the configuration, then the newest membership
+ * reported by any replica. Memberships are ordered by log position, term first. So a membership
+ * that a deposed leader proposed but never committed, even at a high index, is replaced by those of
+ * its successors. During a change replicas report old and new voters, so a majority of the group is
+ * always known.
+ *
+ * <p>A configured address takes precedence over a reported one, which may be outdated or reachable
+ * only by other members.
+ *
+ * <p>One hinted leader that is not in the known membership is kept too.
+ *
+ * <p>Thread-safe.
+ */
+public final class GroupMembership {
+  /** Larger memberships are ignored. */
+  public static final int MAX_MEMBERS = 64;
+
+  private static final Pattern ADDRESS = Pattern.compile("\\S{1,255}:[1-9][0-9]{0,4}");
+
+  private volatile List<Member> configured;
+  private final Runnable onChange;
+  private volatile State state;
+
+  private record State(
+      List<Member> members, long term, long index, @Nullable Member hintedLeader) {}
+
+  /**
+   * @param onChange called after every change of {@link #allKnown}, on the thread that caused it
+   */
+  public GroupMembership(List<Member> configured, Runnable onChange) {
+    if (configured.isEmpty()) {
+      throw new IllegalArgumentException("a group has members");
+    }
+    this.configured = List.copyOf(configured);
+    this.onChange = onChange;
+    this.state = new State(this.configured, 0, -1, null);
+  }
+
+  /** Of a group that was created after the configuration was read. Its addresses may change. */
+  public static GroupMembership reported(List<Member> first, Runnable onChange) {
+    GroupMembership membership = new GroupMembership(first, onChange);
+    membership.configured = List.of();
+    return membership;
+  }
+
+  /**
+   * Adopts a new configuration. The membership stays, because the configuration may be older, and
+   * takes the new addresses. Does not call {@code onChange}.
+   */
+  public synchronized void reconfigure(List<Member> members) {
+    configured = List.copyOf(members);
+    State now = state;
+    List<Member> moved =
+        now.members.stream()
+            .map(old -> new Member(old.node(), addressOf(old.node(), old.address()), old.voter()))
+            .toList();
+    state = new State(moved, now.term, now.index, now.hintedLeader);
+  }
+
+  /** The members and the hinted leader, ascending by id. */
+  public List<Member> members() {
+    State now = state;
+    if (now.hintedLeader == null) {
+      return now.members;
+    }
+    List<Member> all = new ArrayList<>(now.members);
+    all.add(now.hintedLeader);
+    all.sort(Comparator.comparingInt(Member::node));
+    return all;
+  }
+
+  /**
+   * The members and those of the configuration, which may be former members. Used when no member
+   * answers: a former member knows at least the change that removed it.
+   */
+  public List<Member> allKnown() {
+    Map<Integer, Member> all = new TreeMap<>();
+    configured.forEach(member -> all.put(member.node(), member));
+    members().forEach(member -> all.put(member.node(), member));
+    return List.copyOf(all.values());
+  }
+
+  /** Whether requests for the group may be sent to the node. */
+  public boolean has(int node) {
+    State now = state;
+    for (Member member : now.members) {
+      if (member.node() == node) {
+        return true;
+      }
+    }
+    return now.hintedLeader != null && now.hintedLeader.node() == node;
+  }
+
+  /** Adopts a membership unless it is older. An equal version may carry new addresses. */
+  public void learn(Members reported) {
+    synchronized (this) {
+      State now = state;
+      if (isOlder(reported, now)) {
+        return;
+      }
+      List<Member> members = members(reported);
+      boolean known =
+          reported.getTerm() == now.term
+              && reported.getIndex() == now.index
+              && members.equals(now.members);
+      if (members.isEmpty() || known) {
+        return;
+      }
+      // Drops the hinted leader: it is a member now, or the hint was wrong.
+      state = new State(members, reported.getTerm(), reported.getIndex(), null);
+      if (members.equals(now.members) && now.hintedLeader == null) {
+        return;
+      }
+    }
+    onChange.run();
+  }
+
+  private static boolean isOlder(Members reported, State now) {
+    return reported.getTerm() < now.term
+        || (reported.getTerm() == now.term && reported.getIndex() < now.index);
+  }
+
+  /** Empty when the list is invalid. Members without a known address are left out. */
+  private List<Member> members(Members reported) {
+    if (reported.getMembersCount() > MAX_MEMBERS) {
+      return List.of();
+    }
+    Map<Integer, Member> members = new TreeMap<>();
+    for (dev.flotilla.proto.client.v1.Member member : reported.getMembersList()) {
+      String address = addressOf(member.getNode(), member.getAddress());
+      if (member.getNode() > 0 && !address.isEmpty()) {
+        members.put(member.getNode(), new Member(member.getNode(), address, member.getVoter()));
+      }
+    }
+    return List.copyOf(members.values());
+  }
+
+  private String addressOf(int node, String reported) {
+    String kept = addressIn(configured, node);
+    if (!kept.isEmpty()) {
+      return kept;
+    }
+    return isAddress(reported) ? reported : addressIn(members(), node);
+  }
+
+  private static String addressIn(List<Member> members, int node) {
+    for (Member member : members) {
+      if (member.node() == node) {
+        return member.address();
+      }
+    }
+    return "";
+  }
+
+  /** A rough check; connecting does the full one. */
+  private static boolean isAddress(String text) {
+    return ADDRESS.matcher(text).matches();
+  }
+
+  /**
+   * Records a hinted leader that is not a known member, replacing the previous one.
+   *
+   * @param address empty when unknown
+   */
+  public void admit(int node, String address) {
+    synchronized (this) {
+      State now = state;
+      String where = addressOf(node, address);
+      if (has(node) || node < 1 || where.isEmpty()) {
+        return;
+      }
+      state = new State(now.members, now.term, now.index, new Member(node, where, true));
+    }
+    onChange.run();
+  }
+}

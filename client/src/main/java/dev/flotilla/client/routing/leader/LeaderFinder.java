@@ -1,0 +1,199 @@
+package dev.flotilla.client.routing.leader;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.GroupView.Leader;
+import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.Query;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a group's leader by sending a linearizable read to all members at once. Only a leader with
+ * a quorum can answer it, so an answer is proof, while a hint may be outdated. After a round
+ * without a result, former members are queried too.
+ *
+ * <p>At most one round per group runs at a time, however many requests wait for it. The pause
+ * between rounds grows while they find no leader. Rounds run only on demand.
+ */
+public final class LeaderFinder {
+  /** Any key works: an answer proves leadership even if the group does not own the key's slot. */
+  private static final ByteString PROBE =
+      Query.newBuilder()
+          .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8("?")))
+          .build()
+          .toByteString();
+
+  private static final long MIN_SPACING_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long MAX_SPACING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long ROUND_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int REPLY_TIMEOUT_MILLIS = 1_000;
+
+  /** After this many rounds without a leader, the group counts as unreachable. */
+  private static final int UNREACHABLE_ROUNDS = 4;
+
+  private final int group;
+  private final GroupMembership members;
+  private final LeaderCache leaders;
+  private final NodeConnections nodes;
+  private final RouterEnvironment environment;
+  private final Runnable onUnreachable;
+
+  /** Why the last round found no leader; empty = nothing unusual, such as an election. */
+  private volatile String trouble = "";
+
+  private volatile boolean wentBack;
+
+  // Guarded by this.
+  private @Nullable Round round;
+  private long lastStartNanos;
+  private int failedRounds;
+
+  public LeaderFinder(
+      int group,
+      GroupMembership members,
+      LeaderCache leaders,
+      NodeConnections nodes,
+      RouterEnvironment environment,
+      Runnable onUnreachable) {
+    this.group = group;
+    this.members = members;
+    this.leaders = leaders;
+    this.nodes = nodes;
+    this.environment = environment;
+    this.onUnreachable = onUnreachable;
+    this.lastStartNanos = environment.ticker().nanoTime() - MAX_SPACING_NANOS;
+  }
+
+  /**
+   * Calls back when the current round ends, or a new one if none runs; a leader that answered is
+   * then in the cache. That happens within two pauses and one round timeout, on any thread,
+   * possibly the calling one.
+   */
+  public void find(Runnable onEnd) {
+    Round newRound;
+    long delayNanos;
+    synchronized (this) {
+      if (round != null) {
+        round.waiting.add(onEnd);
+        return;
+      }
+      newRound = new Round();
+      newRound.waiting.add(onEnd);
+      round = newRound;
+      delayNanos = Math.max(0, lastStartNanos + pause() - environment.ticker().nanoTime());
+    }
+    if (delayNanos == 0) {
+      newRound.start();
+    } else {
+      environment.timer().after(delayNanos, newRound::start);
+    }
+  }
+
+  public String trouble() {
+    return trouble;
+  }
+
+  /** With jitter, so that balancers that lost the same leader do not query in step. */
+  private long pause() {
+    long full = Math.min(MAX_SPACING_NANOS, MIN_SPACING_NANOS << Math.min(failedRounds, 8));
+    return full / 2 + environment.random().nextLong(full / 2 + 1);
+  }
+
+  private final class Round {
+    // Guarded by the finder.
+    final List<Runnable> waiting = new ArrayList<>();
+    private int unanswered;
+    private boolean anyReached;
+    private volatile long termAtStart;
+
+    void start() {
+      termAtStart = leaders.term(group);
+      List<GroupView.Member> targets;
+      synchronized (LeaderFinder.this) {
+        lastStartNanos = environment.ticker().nanoTime();
+        targets = failedRounds == 0 ? members.members() : members.allKnown();
+        unanswered = targets.size();
+      }
+      environment.timer().after(ROUND_TIMEOUT_NANOS, () -> end(false));
+      // Replies are accepted after the end of their round too: under load even the leader may
+      // answer later than that, and would otherwise never be found.
+      for (GroupView.Member member : targets) {
+        nodes
+            .to(member.node())
+            .query(
+                group,
+                PROBE,
+                ReadConsistency.READ_CONSISTENCY_LINEARIZABLE,
+                0,
+                REPLY_TIMEOUT_MILLIS,
+                reply -> onReply(member, reply));
+      }
+    }
+
+    private void onReply(GroupView.Member member, Reply reply) {
+      if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
+        if (reply.getTerm() < termAtStart) {
+          // No quorum confirms an old leader after a newer one was elected, within one history.
+          trouble =
+              ("its term went back from %d to %d, so the cluster was created anew or restored from"
+                      + " a copy; connect again, or restart the balancer")
+                  .formatted(termAtStart, reply.getTerm());
+          wentBack = true;
+          end(false);
+          return;
+        }
+        trouble = "";
+        wentBack = false;
+        Leader leader = new Leader(member.node(), reply.getTerm());
+        // The leader may be missing in the known membership.
+        members.admit(member.node(), member.address());
+        leaders.learn(group, leader);
+        if (leader.equals(leaders.get(group))) {
+          end(true);
+          return;
+        }
+      } else {
+        // A hint of a newer term directs requests to that node, but is no proof and does not end
+        // the round.
+        leaders.learnHint(group, members, reply);
+      }
+      boolean last;
+      synchronized (LeaderFinder.this) {
+        last = --unanswered == 0;
+        anyReached |= reply.getError() != ErrorCode.ERROR_CODE_UNAVAILABLE;
+        if (last && !wentBack) {
+          trouble = anyReached ? "" : reply.getMessage();
+        }
+      }
+      if (last) {
+        end(false);
+      }
+    }
+
+    private void end(boolean found) {
+      boolean unreachable;
+      synchronized (LeaderFinder.this) {
+        if (round != this) {
+          return;
+        }
+        round = null;
+        failedRounds = found ? 0 : failedRounds + 1;
+        unreachable = failedRounds >= UNREACHABLE_ROUNDS;
+      }
+      if (unreachable) {
+        onUnreachable.run();
+      }
+      // The list no longer changes: the finder has dropped this round.
+      waiting.forEach(Runnable::run);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package dev.flotilla.client.routing.request;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.kv.v1.Batch;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Status;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes that travel as one command, {@code Batch} of kv.proto. The answer is {@link Results}, or a
+ * failure that holds for all of them.
+ *
+ * @param sessionSlot holds the session that makes the command exactly-once, so a retry follows it
+ */
+public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int bytes)
+    implements GroupRequest<GroupAnswer> {
+
+  /**
+   * @param results one for each write
+   */
+  public record Results(int group, long term, List<CommandResult> results) implements GroupAnswer {}
+
+  @Override
+  public int group(SlotTable slots) {
+    return slots.groupOf(sessionSlot);
+  }
+
+  @Override
+  public Op op() {
+    return Op.BATCH;
+  }
+
+  @Override
+  public boolean largeAnswer() {
+    return false;
+  }
+
+  @Override
+  public KvRequest.Consistency consistency() {
+    return KvRequest.Consistency.LINEARIZABLE;
+  }
+
+  /** One slot that moves must not hold up the writes to all others. */
+  @Override
+  public boolean waitsForMove() {
+    return false;
+  }
+
+  @Override
+  public ByteString encode(@Nullable CallerIdentity identity) {
+    Batch.Builder batch = Batch.newBuilder().setSessionSlot(sessionSlot);
+    for (KvRequest.Write write : writes) {
+      batch.addCommands(write.message());
+    }
+    return SlotRequest.numbered(Command.newBuilder().setBatch(batch), identity);
+  }
+
+  @Override
+  public GroupAnswer decode(int group, Reply reply) throws IOException {
+    CommandResult result = CommandResult.parseFrom(reply.getResult());
+    if (result.getStatus() == Status.STATUS_OK && result.getResultsCount() == writes.size()) {
+      return new Results(group, reply.getTerm(), result.getResultsList());
+    }
+    // A batch as a whole is refused with the same statuses as a single write.
+    if (SlotRequest.decodeCommand(group, reply.getTerm(), result)
+        instanceof KvAnswer.Failed failed) {
+      return failed;
+    }
+    throw new IOException("the answer does not fit the batch");
+  }
+
+  @Override
+  public GroupAnswer failed(KvAnswer.Failed failure) {
+    return failure;
+  }
+}

@@ -1,0 +1,355 @@
+package dev.flotilla.client.routing.request;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.proto.kv.v1.Claim;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.KeyUse;
+import dev.flotilla.proto.operation.Operation;
+import dev.flotilla.proto.operation.QueryOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.range.KeyInterval;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request to the sharded store. Its kinds differ in how they are routed. An operation on a key is
+ * a message of kv.proto that passes through unchanged; its {@link Operation} describes it.
+ */
+public sealed interface KvRequest {
+  /** Every read may ask for a value of this size without reserving memory for it. */
+  int INLINE_BYTES = 16 << 10;
+
+  Op op();
+
+  /** The keys that the caller needs rights for. */
+  List<KeyUse> uses();
+
+  /** Whether the operation may change state. */
+  default boolean command() {
+    return op().command();
+  }
+
+  /** Whether the answer may have more than {@link #INLINE_BYTES}. */
+  default boolean largeAnswer() {
+    return false;
+  }
+
+  /** Whether it is a write whose answer has no value, so that many can share a command. */
+  default boolean combinable() {
+    return false;
+  }
+
+  /** An operation on one key. It is routed by that key, and follows it to another group. */
+  sealed interface OnKey extends KvRequest {
+    ByteString key();
+
+    /** The size of the value that it carries. */
+    default int valueBytes() {
+      return 0;
+    }
+  }
+
+  /**
+   * A command on one key.
+   *
+   * @param message without an identity: the router or the {@code CallOptions} supply one
+   */
+  record Write(Command message) implements OnKey {
+    public Write {
+      requireOnKey(CommandOperation.of(message));
+    }
+
+    public Write(Command.Builder message) {
+      this(message.build());
+    }
+
+    public CommandOperation operation() {
+      return CommandOperation.of(message);
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(operation());
+    }
+
+    @Override
+    public ByteString key() {
+      return operation().key(message);
+    }
+
+    @Override
+    public int valueBytes() {
+      return operation().valueBytes(message);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return operation().uses(message);
+    }
+
+    @Override
+    public boolean combinable() {
+      return operation().fitsBatch(message);
+    }
+  }
+
+  /** A query on one key. */
+  record Read(Query message, Consistency consistency) implements OnKey {
+    public Read {
+      requireOnKey(QueryOperation.of(message));
+    }
+
+    /**
+     * Reads a key's value. The array is not copied and must not be changed afterwards.
+     *
+     * @param maxValueBytes see {@link #maxValueBytes}
+     */
+    public static Read ofValue(byte[] key, int maxValueBytes, Consistency consistency) {
+      if (maxValueBytes < 0) {
+        throw new IllegalArgumentException("maxValueBytes is negative: " + maxValueBytes);
+      }
+      Get.Builder get =
+          Get.newBuilder()
+              .setKey(UnsafeByteOperations.unsafeWrap(key))
+              .setMaxValueBytes(maxValueBytes);
+      return new Read(Query.newBuilder().setGet(get).build(), consistency);
+    }
+
+    /** Reads the revisions and the expiry of a key of any type. */
+    public static Read withoutValue(ByteString key, Consistency consistency) {
+      Query.Builder get = Query.newBuilder().setGet(Get.newBuilder().setKey(key));
+      return new Read(get.setKnowsTypes(true).build(), consistency);
+    }
+
+    public QueryOperation operation() {
+      return QueryOperation.of(message);
+    }
+
+    /** A larger value is left out of the answer, which then gives its size. 0 = no value. */
+    public int maxValueBytes() {
+      return operation().maxValueBytes(message);
+    }
+
+    Read withMaxValueBytes(int bytes) {
+      return new Read(operation().withMaxValueBytes(message, bytes), consistency);
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(operation());
+    }
+
+    @Override
+    public ByteString key() {
+      return operation().key(message);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return operation().uses(message);
+    }
+
+    @Override
+    public boolean largeAnswer() {
+      return maxValueBytes() > INLINE_BYTES;
+    }
+  }
+
+  /** Without a key, a message would have no slot, and would pass the check of rights unseen. */
+  private static void requireOnKey(Operation<?> operation) {
+    if (!operation.isOnKey()) {
+      throw new IllegalArgumentException("not an operation on one key: " + operation.text());
+    }
+  }
+
+  /**
+   * Operations on any keys that take effect at one instant, or not at all. One without writes is a
+   * <i>snapshot</i>. The answer is {@link KvAnswer.Committed}, {@link KvAnswer.OpFailed} or {@link
+   * KvAnswer.Failed}.
+   *
+   * @param ops without identities: one number covers the whole transaction
+   * @param maxValueBytes of all values that a snapshot returns; see {@link #needsMoreRoom}
+   * @param outcomeOnly the session keeps no results, so a repeated request gets none. In return the
+   *     transaction may have {@link TxnLimits#MAX_OPS} operations
+   * @param claim without writes, it claims its keys. With writes, it gives way to older claims: the
+   *     answer may be {@link KvAnswer.Claimed}
+   */
+  record Txn(
+      List<Command> ops, int maxValueBytes, boolean outcomeOnly, Mode mode, @Nullable Claim claim)
+      implements KvRequest {
+    public enum Mode {
+      /** It waits for the router's other transactions on its keys. */
+      QUEUED,
+      /** Its caller orders the transactions that share keys. */
+      ORDERED,
+      /** See {@link #looseRead}. */
+      LOOSE,
+      /** See {@link #endClaims}. */
+      END_CLAIMS
+    }
+
+    public Txn {
+      if (maxValueBytes < 1 || maxValueBytes > TxnLimits.MAX_BYTES) {
+        throw new IllegalArgumentException("maxValueBytes is out of range: " + maxValueBytes);
+      }
+      ops = List.copyOf(ops);
+    }
+
+    public Txn(List<Command> ops, int maxValueBytes, boolean outcomeOnly) {
+      this(ops, maxValueBytes, outcomeOnly, Mode.QUEUED, null);
+    }
+
+    public Txn(List<Command> ops) {
+      this(ops, TxnLimits.MAX_BYTES, false);
+    }
+
+    /** A transaction or snapshot of the largest size, which does not wait for others' turns. */
+    public static Txn ordered(List<Command> ops, @Nullable Claim claim) {
+      return new Txn(ops, TxnLimits.MAX_BYTES, true, Mode.ORDERED, claim);
+    }
+
+    /**
+     * Reads each group at an instant of its own, in one round. Where a group's answer is full, a
+     * result has fewer parts than were asked for, or the status VALUE_TOO_LARGE.
+     */
+    public static Txn looseRead(List<Command> reads, @Nullable Claim claim) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.LOOSE, claim);
+    }
+
+    /** Ends a batch's claims in the groups of these reads. The answer has no results. */
+    public static Txn endClaims(List<Command> reads, Claim claim) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.END_CLAIMS, claim);
+    }
+
+    public Txn withMaxValueBytes(int bytes) {
+      return new Txn(ops, bytes, outcomeOnly, mode, claim);
+    }
+
+    public boolean writes() {
+      for (Command op : ops) {
+        if (!CommandOperation.of(op).onlyReads()) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    /** The size of its keys and values. */
+    public int bytes() {
+      return CommandOperation.bytesOfAll(ops);
+    }
+
+    /** Why no cluster would execute it; null = it may be sent. */
+    public KvAnswer.@Nullable OpFailed refusal() {
+      return TxnValidation.refusal(this);
+    }
+
+    /** Whether the answer says that a larger {@link #maxValueBytes} would help. */
+    public boolean needsMoreRoom(KvAnswer answer) {
+      return maxValueBytes < TxnLimits.MAX_BYTES
+          && answer instanceof KvAnswer.OpFailed failed
+          && failed.cause() instanceof KvAnswer.Failed cause
+          && cause.code() == KvAnswer.FailureCode.TOO_LARGE
+          && !writes()
+          && refusal() == null;
+    }
+
+    /** The limit of the values in its answer. */
+    public int valueLimit() {
+      if (!writes()) {
+        return maxValueBytes;
+      }
+      return outcomeOnly ? TxnLimits.MAX_BYTES : TxnLimits.MAX_KEPT_VALUE_BYTES;
+    }
+
+    @Override
+    public Op op() {
+      return writes() ? Op.TXN : Op.SNAPSHOT;
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return CommandOperation.usesOfAll(ops);
+    }
+
+    @Override
+    public boolean largeAnswer() {
+      return valueLimit() > INLINE_BYTES
+          && ops.stream().anyMatch(op -> CommandOperation.of(op).returnsValue(op));
+    }
+  }
+
+  /**
+   * Commits an entry that changes no key, which proves that the group accepts writes. Like any
+   * entry it advances the group's clock.
+   */
+  record Probe(int group) implements KvRequest {
+    @Override
+    public Op op() {
+      return Op.of(CommandOperation.TICK);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return List.of();
+    }
+  }
+
+  /**
+   * Lists keys of one group in ascending order. {@code MergingScan} merges the lists of all groups.
+   *
+   * @param maxBytes of keys and values together; the first key is always listed
+   * @param maxValueBytes larger values are left out; 0 = no values
+   * @param namesOnly all but the name of a listed key may be missing, which spares its read
+   */
+  record Scan(
+      int group, KeyInterval range, int limit, int maxBytes, int maxValueBytes, boolean namesOnly)
+      implements KvRequest {
+    /** For {@code MergingScan}. */
+    public static final int ALL_GROUPS = 0;
+
+    /** Approximate size limit of the keys and values in a page. */
+    public static final int MAX_PAGE_BYTES = 1 << 20;
+
+    /** Larger values are left out of lists. */
+    public static final int MAX_VALUE_BYTES = 64 << 10;
+
+    /** A page of the keys of all groups. */
+    public Scan(KeyInterval range, int limit, boolean withValues) {
+      this(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, withValues ? MAX_VALUE_BYTES : 0, false);
+    }
+
+    /** A page of the names of the keys of all groups. */
+    public static Scan names(KeyInterval range, int limit) {
+      return new Scan(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, 0, true);
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(QueryOperation.LIST);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return List.of(new KeyUse(range, true, false));
+    }
+
+    @Override
+    public boolean largeAnswer() {
+      return true;
+    }
+  }
+
+  enum Consistency {
+    /** Sees every write that was answered before the read began. */
+    LINEARIZABLE,
+    /** Linearizable under the leader's lease, if leases are enabled. */
+    LEASE,
+    /** Sees the state that some replica has applied. */
+    STALE
+  }
+}

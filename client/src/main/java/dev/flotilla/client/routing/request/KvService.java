@@ -1,0 +1,49 @@
+package dev.flotilla.client.routing.request;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The database as seen by the balancer's APIs. Thread-safe and never blocks. Futures always
+ * complete normally.
+ */
+public interface KvService {
+  /** Completes by the deadline or shortly after. */
+  CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options);
+
+  /**
+   * Starts independent requests together. Each has its own answer, as from {@link #execute}.
+   *
+   * @param options with an identity, the requests take its number and the following ones
+   * @return in the order of the requests
+   */
+  default List<CompletableFuture<KvAnswer>> executeAll(
+      List<? extends KvRequest> requests, CallOptions options) {
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
+    for (KvRequest request : requests) {
+      answers.add(execute(request, options.numbered(answers.size())));
+    }
+    return answers;
+  }
+
+  /** Whether {@link #executeAll} may put several writes with these options into one command. */
+  default boolean combinesWrites(CallOptions options) {
+    return options.identity() == null && layout().level() >= CommandOperation.BATCH.level();
+  }
+
+  /** The newest known layout. Sends no requests. */
+  Layout layout();
+
+  /** The groups of the layout, with their leaders as far as they are known. */
+  List<GroupView> groups();
+
+  default SlotTable slots() {
+    return layout().slots();
+  }
+}

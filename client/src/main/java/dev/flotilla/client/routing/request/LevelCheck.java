@@ -1,0 +1,45 @@
+package dev.flotilla.client.routing.request;
+
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.CommandOperation;
+
+/**
+ * Keeps a request from a cluster that has not reached its level. An older replica would skip the
+ * operation, or a field of it, and diverge.
+ */
+public final class LevelCheck {
+  private LevelCheck() {}
+
+  public static boolean allows(Layout layout, KvRequest request) {
+    return layout.level() >= Levels.NEWEST || layout.level() >= neededBy(request);
+  }
+
+  private static int neededBy(KvRequest request) {
+    return switch (request) {
+      case KvRequest.Write write -> write.operation().level(write.message());
+      case KvRequest.Read read -> read.operation().level(read.message());
+      case KvRequest.Txn txn ->
+          txn.ops().stream()
+              .filter(op -> CommandOperation.of(op).fitsTransaction())
+              .mapToInt(op -> CommandOperation.of(op).level(op))
+              .reduce(CommandOperation.COMMIT.level(), Math::max);
+      case KvRequest.Scan unused -> Levels.V0_1;
+      case KvRequest.Probe unused -> Levels.V0_1;
+    };
+  }
+
+  /** Why a request is not allowed, and what to do. */
+  public static String refusal(Layout layout, KvRequest request) {
+    int needed = neededBy(request);
+    return ("%s needs level %d, and the cluster is at level %d; once all processes run release %s,"
+            + " run `flotilla upgrade finalize`")
+        .formatted(
+            request instanceof KvRequest.Txn
+                ? "a transaction"
+                : "an option of this " + request.op().text(),
+            needed,
+            layout.level(),
+            Levels.release(needed));
+  }
+}

@@ -1,0 +1,81 @@
+package dev.flotilla.client.routing.request;
+
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.QueryOperation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * What a request does, for metrics and the audit log. There is one instance for each operation on
+ * sharded keys, and one for each other kind of request.
+ */
+public final class Op {
+  public static final Op MVCC_COMMAND = new Op("mvcc_command", true);
+  public static final Op MVCC_QUERY = new Op("mvcc_query", false);
+
+  /** A long poll for changes. */
+  public static final Op MVCC_WATCH = new Op("mvcc_watch", false);
+
+  /** A transaction that writes. It is measured, its steps are not. */
+  public static final Op TXN = new Op("txn", true);
+
+  /** A transaction without writes. */
+  public static final Op SNAPSHOT = new Op("snapshot", false);
+
+  // Sent only by the control plane.
+  static final Op RAW_COMMAND = new Op("raw_command", true);
+  static final Op RAW_QUERY = new Op("raw_query", false);
+
+  private static final List<Op> COMMANDS =
+      Stream.of(CommandOperation.values()).map(command -> new Op(command.text(), true)).toList();
+  private static final List<Op> QUERIES =
+      Stream.of(QueryOperation.values()).map(query -> new Op(query.text(), false)).toList();
+
+  /** Several writes in one command. Each of them is measured, the command is not. */
+  public static final Op BATCH = of(CommandOperation.BATCH);
+
+  private final String text;
+  private final boolean command;
+
+  private Op(String text, boolean command) {
+    this.text = text;
+    this.command = command;
+  }
+
+  public static Op of(CommandOperation operation) {
+    return COMMANDS.get(operation.ordinal());
+  }
+
+  public static Op of(QueryOperation operation) {
+    return QUERIES.get(operation.ordinal());
+  }
+
+  /** The operations that users' requests cause, which have metrics. */
+  public static List<Op> measured() {
+    List<Op> measured = new ArrayList<>();
+    Stream.of(CommandOperation.values())
+        .filter(command -> command.isOnKey() || command == CommandOperation.TICK)
+        .forEach(command -> measured.add(of(command)));
+    Stream.of(QueryOperation.values())
+        .filter(query -> query.isOnKey() || query == QueryOperation.LIST)
+        .forEach(query -> measured.add(of(query)));
+    measured.addAll(List.of(TXN, SNAPSHOT, MVCC_COMMAND, MVCC_QUERY, MVCC_WATCH));
+    return measured;
+  }
+
+  /** Whether it may change state. */
+  boolean command() {
+    return command;
+  }
+
+  /** The tag value in metrics, and the name in the audit log. */
+  public String text() {
+    return text;
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}

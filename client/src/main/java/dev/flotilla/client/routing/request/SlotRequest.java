@@ -1,0 +1,283 @@
+package dev.flotilla.client.routing.request;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.WireFormat;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.KeyInfo;
+import dev.flotilla.proto.kv.v1.List;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.slot.Slots;
+import java.io.IOException;
+import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
+
+/** A request to a group with slots, and its conversion to and from the state machine's bytes. */
+public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
+  @Override
+  public int group(SlotTable slots) {
+    return switch (request) {
+      case KvRequest.OnKey one -> slots.groupOf(Slots.of(one.key()));
+      case KvRequest.Scan scan -> scan.group();
+      case KvRequest.Probe probe -> probe.group();
+      case KvRequest.Txn unused -> throw notOneRequest();
+    };
+  }
+
+  @Override
+  public Op op() {
+    return request.op();
+  }
+
+  @Override
+  public boolean largeAnswer() {
+    return request.largeAnswer();
+  }
+
+  @Override
+  public int bytes() {
+    return request instanceof KvRequest.Write write
+        ? write.operation().budgetBytes(write.message())
+        : 0;
+  }
+
+  @Override
+  public Consistency consistency() {
+    return request instanceof KvRequest.Read read ? read.consistency() : Consistency.LINEARIZABLE;
+  }
+
+  @Override
+  public ByteString encode(@Nullable CallerIdentity identity) {
+    return switch (request) {
+      case KvRequest.Write write -> numbered(write.message().toBuilder(), identity);
+      case KvRequest.Read read when read.consistency() == Consistency.STALE ->
+          read.message().toBuilder().setIgnoresLocks(true).build().toByteString();
+      case KvRequest.Read read -> read.message().toByteString();
+      case KvRequest.Scan scan ->
+          Query.newBuilder()
+              .setList(
+                  List.newBuilder()
+                      .setFrom(scan.range().start())
+                      .setTo(scan.range().end() == null ? ByteString.EMPTY : scan.range().end())
+                      .setLimit(scan.limit())
+                      .setMaxBytes(scan.maxBytes())
+                      .setMaxValueBytes(scan.maxValueBytes())
+                      .setNamesOnly(scan.namesOnly())
+                      .setFollowsMoves(true))
+              .setKnowsTypes(true)
+              .build()
+              .toByteString();
+      case KvRequest.Probe unused ->
+          numbered(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
+      case KvRequest.Txn unused -> throw notOneRequest();
+    };
+  }
+
+  private static IllegalArgumentException notOneRequest() {
+    return new IllegalArgumentException("a transaction travels in steps");
+  }
+
+  /** The bytes of a command with its identity. */
+  static ByteString numbered(Command.Builder command, @Nullable CallerIdentity identity) {
+    if (identity == null) {
+      throw new IllegalArgumentException("a command without an identity could not be retried");
+    }
+    return identity.number(command).build().toByteString();
+  }
+
+  /**
+   * A read names the first lock that it has met in a slot. It then passes later ones, and so cannot
+   * starve: their transactions had not taken effect when it began.
+   */
+  @Override
+  public ByteString afterLock(ByteString sent, Reply reply) {
+    if (command()) {
+      return sent;
+    }
+    try {
+      Query query = Query.parseFrom(sent);
+      SlotLock met = QueryResult.parseFrom(reply.getResult()).getLocked().getLock();
+      return query.hasMetLock() && query.getMetLock().getSlot() == met.getSlot()
+          ? sent
+          : query.toBuilder().setMetLock(met).build().toByteString();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("both were written or read before", e);
+    }
+  }
+
+  /**
+   * {@link FailureCode#WRONG_SHARD} and {@link FailureCode#SLOT_MOVING} mean that the group does
+   * not serve the slot, and {@link FailureCode#KEY_LOCKED} that a transaction has the key: this
+   * attempt had no effect and may be sent again.
+   */
+  @Override
+  public KvAnswer decode(int group, Reply reply) throws IOException {
+    long term = reply.getTerm();
+    ByteString bytes = reply.getResult();
+    if (command()) {
+      return decodeCommand(group, term, CommandResult.parseFrom(bytes));
+    }
+    KvAnswer.Found found = request instanceof KvRequest.Read ? found(group, term, bytes) : null;
+    return found == null ? decodeQuery(group, term, QueryResult.parseFrom(bytes)) : found;
+  }
+
+  /**
+   * Parses the answer to a successful read field by field, which saves a message, its builder and a
+   * copy of the value. Null when the status is not OK.
+   */
+  private static KvAnswer.@Nullable Found found(int group, long term, ByteString bytes)
+      throws IOException {
+    CodedInputStream in = bytes.newCodedInput();
+    in.enableAliasing(true);
+    int status = 0;
+    ByteString value = ByteString.EMPTY;
+    int leftOutBytes = 0;
+    long revision = 0;
+    long expiresAtMillis = 0;
+    long clockMillis = 0;
+    long changeRevision = 0;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      switch (WireFormat.getTagFieldNumber(tag)) {
+        case QueryResult.STATUS_FIELD_NUMBER -> status = in.readEnum();
+        case QueryResult.VALUE_FIELD_NUMBER -> value = in.readBytes();
+        case QueryResult.VALUE_BYTES_FIELD_NUMBER -> leftOutBytes = in.readUInt32();
+        case QueryResult.REVISION_FIELD_NUMBER -> revision = in.readUInt64();
+        case QueryResult.EXPIRES_AT_MILLIS_FIELD_NUMBER -> expiresAtMillis = in.readUInt64();
+        case QueryResult.CLOCK_MILLIS_FIELD_NUMBER -> clockMillis = in.readUInt64();
+        case QueryResult.CHANGE_REVISION_FIELD_NUMBER -> changeRevision = in.readUInt64();
+        default -> in.skipField(tag);
+      }
+    }
+    return status == Status.STATUS_OK_VALUE
+        ? new KvAnswer.Found(
+            group,
+            term,
+            revision,
+            value,
+            Math.max(value.size(), leftOutBytes),
+            expiresAtMillis,
+            clockMillis,
+            changeRevision)
+        : null;
+  }
+
+  public static KvAnswer decodeCommand(int group, long term, CommandResult result) {
+    return switch (result.getStatus()) {
+      case STATUS_OK ->
+          result.hasValue()
+              ? new KvAnswer.Returned(group, term, result.getRevision(), result.getValue())
+              : new KvAnswer.Written(group, term, result);
+      case STATUS_CONDITION_FAILED ->
+          new KvAnswer.ConditionFailed(group, term, result.getRevision());
+      case STATUS_OUT_OF_BOUNDS ->
+          new KvAnswer.OutOfBounds(group, term, result.getRevision(), result.getNumber());
+      case STATUS_NOT_A_NUMBER ->
+          Failed.notApplied(
+              group,
+              term,
+              FailureCode.NOT_A_NUMBER,
+              "the key's value is not a decimal 64-bit integer");
+      case STATUS_VALUE_TOO_LARGE ->
+          Failed.notApplied(
+              group,
+              term,
+              FailureCode.TOO_LARGE,
+              "the value has "
+                  + result.getNumber()
+                  + " bytes, more than a write returns; read it first");
+      case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
+      case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
+      case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
+      case STATUS_INVALID -> invalid(group, term, result.getType(), result.getMessage());
+      default -> unknownStatus(group, term, true);
+    };
+  }
+
+  private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
+    return switch (result.getStatus()) {
+      case STATUS_OK ->
+          // A scan: found() has already read the answer to a successful read of a key.
+          keys(group, term, result);
+      case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
+      case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
+      case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
+      case STATUS_INVALID -> invalid(group, term, result.getType(), result.getMessage());
+      default -> unknownStatus(group, term, false);
+    };
+  }
+
+  private static KvAnswer keys(int group, long term, QueryResult result) {
+    java.util.List<KvAnswer.Key> keys = new ArrayList<>(result.getKeysCount());
+    for (KeyInfo key : result.getKeysList()) {
+      keys.add(
+          new KvAnswer.Key(
+              key.getKey(),
+              key.getRevision(),
+              key.getSizeBytes(),
+              key.getExpiresAtMillis(),
+              key.hasValue() ? key.getValue() : null,
+              key.getType()));
+    }
+    return new KvAnswer.Keys(
+        group,
+        term,
+        keys,
+        result.getNextKey().isEmpty() ? null : result.getNextKey(),
+        Math.max(1, result.getEpoch()), // release 0.1 may report none
+        result.getFrozen());
+  }
+
+  static Failed sessionExpired(int group, long term) {
+    return new Failed(
+        group,
+        term,
+        FailureCode.SESSION_EXPIRED,
+        OutcomeCode.UNKNOWN,
+        "the group no longer knows whether this client's command with this number took effect");
+  }
+
+  private static KvAnswer wrongShard(int group, long term, long epoch) {
+    return Failed.notApplied(group, term, FailureCode.WRONG_SHARD, "it knows epoch " + epoch);
+  }
+
+  /** A lock has the status of a move, for which the clients of earlier releases wait too. */
+  private static KvAnswer paused(int group, long term, boolean locked) {
+    RetryReason reason = locked ? RetryReason.KEY_LOCKED : RetryReason.SLOT_MOVING;
+    return Failed.notApplied(group, term, reason.code(), reason.message());
+  }
+
+  private static KvAnswer invalid(int group, long term, ValueType type, String message) {
+    if (type != ValueType.VALUE_TYPE_STRING) {
+      return Failed.wrongType(group, term, type);
+    }
+    return Failed.notApplied(
+        group,
+        term,
+        FailureCode.BAD_REQUEST,
+        message.isEmpty() ? "the group refused the request as invalid" : message);
+  }
+
+  private static KvAnswer unknownStatus(int group, long term, boolean command) {
+    return Failed.unanswered(
+        group, term, FailureCode.INTERNAL, command, "the group's answer has an unknown status");
+  }
+
+  @Override
+  public KvAnswer failed(Failed failure) {
+    return failure;
+  }
+}

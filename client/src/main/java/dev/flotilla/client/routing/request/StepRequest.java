@@ -1,0 +1,101 @@
+package dev.flotilla.client.routing.request;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Snapshot;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.QueryOperation;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One step of a transaction. The answer is a {@link StepAnswer} or {@link KvAnswer.Failed}. It does
+ * not wait for a lock or a move, because only its sender knows whether it may keep other locks
+ * meanwhile, and whether its slots still belong together.
+ *
+ * @param slot one of its slots, which it follows
+ */
+public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
+    implements GroupRequest<GroupAnswer> {
+
+  /**
+   * @param command with its identity, if it needs one
+   */
+  public static StepRequest of(Command.Builder command, int slot, boolean largeAnswer) {
+    Command built = command.build();
+    return new StepRequest(
+        Op.of(CommandOperation.of(built)), slot, built.toByteString(), largeAnswer);
+  }
+
+  public static StepRequest of(Snapshot.Builder snapshot, int slot, boolean largeAnswer) {
+    ByteString body = Query.newBuilder().setSnapshot(snapshot).build().toByteString();
+    return new StepRequest(Op.of(QueryOperation.SNAPSHOT), slot, body, largeAnswer);
+  }
+
+  @Override
+  public int group(SlotTable slots) {
+    return slots.groupOf(slot);
+  }
+
+  @Override
+  public boolean needsNumber() {
+    return false;
+  }
+
+  @Override
+  public int bytes() {
+    return body.size();
+  }
+
+  @Override
+  public KvRequest.Consistency consistency() {
+    return KvRequest.Consistency.LINEARIZABLE;
+  }
+
+  @Override
+  public ByteString encode(@Nullable CallerIdentity identity) {
+    return body;
+  }
+
+  @Override
+  public GroupAnswer decode(int group, Reply reply) throws IOException {
+    if (command()) {
+      CommandResult result = CommandResult.parseFrom(reply.getResult());
+      return new StepAnswer(group, reply.getTerm(), result, List.of(), false);
+    }
+    QueryResult read = QueryResult.parseFrom(reply.getResult());
+    CommandResult result =
+        read.getStatus() == Status.STATUS_OK && read.hasEvaluated()
+            ? read.getEvaluated()
+            : statusOf(read);
+    return new StepAnswer(group, reply.getTerm(), result, read.getStampsList(), false);
+  }
+
+  private static CommandResult statusOf(QueryResult read) {
+    CommandResult.Builder result =
+        CommandResult.newBuilder()
+            .setStatusValue(read.getStatusValue())
+            .setMessage(read.getMessage());
+    return (read.hasLocked() ? result.setLocked(read.getLocked()) : result).build();
+  }
+
+  @Override
+  public GroupAnswer afterDoubt(GroupAnswer answer) {
+    return answer instanceof StepAnswer step
+        ? new StepAnswer(step.group(), step.term(), step.result(), step.stamps(), true)
+        : answer;
+  }
+
+  @Override
+  public GroupAnswer failed(KvAnswer.Failed failure) {
+    return failure;
+  }
+}

@@ -1,0 +1,143 @@
+package dev.flotilla.client.routing.request;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.Found;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads values of any size. The first read returns a small value, or only the size of a large one.
+ * A large value is read again after memory has been reserved for it.
+ */
+public final class ValueReader {
+  private final KvService service;
+  private final RouterEnvironment.Ticker ticker;
+
+  /** The memory that one call may use for values. Its owner releases what was reserved. */
+  @FunctionalInterface
+  public interface MemoryQuota {
+    MemoryQuota UNLIMITED = (bytes, timeoutNanos) -> CompletableFuture.completedFuture(true);
+
+    /**
+     * Reserves memory in addition to what the call already has.
+     *
+     * @return completes normally, within the timeout: whether the memory is reserved
+     */
+    CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos);
+  }
+
+  public ValueReader(KvService service, RouterEnvironment.Ticker ticker) {
+    this.service = service;
+    this.ticker = ticker;
+  }
+
+  /**
+   * Reads a value that may be larger than the request allows. A {@link Found} answer is always
+   * {@linkplain Found#complete complete}.
+   *
+   * @param get its {@code maxValueBytes} is the size that needs no reservation
+   */
+  public CompletableFuture<KvAnswer> read(
+      KvRequest.Read get, CallOptions options, MemoryQuota quota) {
+    long startNanos = ticker.nanoTime();
+    return service
+        .execute(get, options)
+        .thenCompose(answer ->
+            answer instanceof Found found && !found.complete()
+                ? new LargeRead(get, options, quota, startNanos).enlarge(found)
+                : CompletableFuture.completedFuture(answer));
+  }
+
+  /**
+   * Reads a value that an earlier read has found too large.
+   *
+   * @param seen the answer of that read
+   */
+  public CompletableFuture<KvAnswer> readLarge(
+      KvRequest.Read get, Found seen, CallOptions options, MemoryQuota quota) {
+    return new LargeRead(get, options, quota, ticker.nanoTime()).enlarge(seen);
+  }
+
+  /**
+   * Executes a transaction. A snapshot whose values turn out to be large is read again, after
+   * memory for the largest possible answer has been reserved.
+   */
+  public CompletableFuture<KvAnswer> transact(
+      KvRequest.Txn txn, CallOptions options, MemoryQuota quota) {
+    if (txn.maxValueBytes() <= KvRequest.INLINE_BYTES) {
+      return service.execute(txn, options);
+    }
+    long startNanos = ticker.nanoTime();
+    KvRequest.Txn small = txn.withMaxValueBytes(KvRequest.INLINE_BYTES);
+    return service
+        .execute(small, options)
+        .thenCompose(answer -> {
+          if (!small.needsMoreRoom(answer)) {
+            return CompletableFuture.completedFuture(answer);
+          }
+          long leftNanos = options.after(ticker.nanoTime() - startNanos).timeoutNanos();
+          return quota
+              .reserve(txn.maxValueBytes(), leftNanos)
+              .thenCompose(reserved ->
+                  reserved
+                      ? service.execute(txn, options.after(ticker.nanoTime() - startNanos))
+                      : CompletableFuture.completedFuture(
+                          KvAnswer.Failed.notApplied(
+                              answer.group(),
+                              answer.term(),
+                              FailureCode.OVERLOADED,
+                              "there is no memory for the values of the snapshot")));
+        });
+  }
+
+  private final class LargeRead {
+    private final KvRequest.Read get;
+    private final CallOptions options;
+    private final MemoryQuota quota;
+    private final long startNanos;
+    private int reservedBytes;
+
+    LargeRead(KvRequest.Read get, CallOptions options, MemoryQuota quota, long startNanos) {
+      this.get = get;
+      this.options = options;
+      this.quota = quota;
+      this.startNanos = startNanos;
+    }
+
+    /** Repeats until the value fits: it may have grown since its size was read. */
+    CompletableFuture<KvAnswer> enlarge(Found seen) {
+      long leftNanos = options.after(ticker.nanoTime() - startNanos).timeoutNanos();
+      return quota
+          .reserve(seen.valueBytes() - reservedBytes, leftNanos)
+          .thenCompose(reserved -> {
+            if (!reserved) {
+              return failed(
+                  seen,
+                  FailureCode.OVERLOADED,
+                  "there is no memory for the value of " + seen.valueBytes() + " bytes");
+            }
+            reservedBytes = seen.valueBytes();
+            CallOptions left = options.after(ticker.nanoTime() - startNanos);
+            if (left.timeoutNanos() <= 1) {
+              return failed(
+                  seen,
+                  FailureCode.TIMEOUT,
+                  "no time was left to read the value of " + seen.valueBytes() + " bytes");
+            }
+            return service
+                .execute(get.withMaxValueBytes(reservedBytes), left)
+                .thenCompose(answer ->
+                    answer instanceof Found found && !found.complete()
+                        ? enlarge(found)
+                        : CompletableFuture.completedFuture(answer));
+          });
+    }
+
+    private static CompletableFuture<KvAnswer> failed(
+        Found seen, FailureCode code, String message) {
+      return CompletableFuture.completedFuture(
+          KvAnswer.Failed.notApplied(seen.group(), seen.term(), code, message));
+    }
+  }
+}

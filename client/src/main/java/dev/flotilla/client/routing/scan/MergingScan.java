@@ -1,0 +1,231 @@
+package dev.flotilla.client.routing.scan;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.Key;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.range.RangeOrder;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges the sorted keys of all groups, page by page. A page ends at the lowest position up to
+ * which all groups have been read.
+ *
+ * <p>A key that exists during the whole scan is listed exactly once, because every page begins
+ * where the previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
+ * Each round is an {@link EpochRound}, so a key whose slot moves is in exactly one of its answers.
+ */
+public final class MergingScan implements PagedScan {
+  /** Limits the rounds per page, because a round can find no keys. */
+  private static final int MAX_ROUNDS = 64;
+
+  private static final int SPARE_KEYS = 8;
+
+  private final KvService service;
+  private final RouterEnvironment.Ticker ticker;
+  private final RouterEnvironment.Timer timer;
+
+  public MergingScan(
+      KvService service, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
+    this.service = service;
+    this.ticker = ticker;
+    this.timer = timer;
+  }
+
+  /**
+   * The next page: {@link KvAnswer.Keys}, or the failure of a group. It may hold fewer keys than
+   * asked for.
+   *
+   * @param scan of all groups
+   */
+  @Override
+  public CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options) {
+    if (scan.range().isEmpty()) {
+      return CompletableFuture.completedFuture(new KvAnswer.Keys(0, 0, List.of(), null));
+    }
+    int groups = groupsOf(scan.range(), service.slots()).size();
+    int keysEach = withSpare(scan.limit() / groups, scan.limit());
+    return new Page(scan, options, groups).round(scan.range(), keysEach, MAX_ROUNDS);
+  }
+
+  /**
+   * Keys are spread unevenly, so three standard deviations more avoid most second rounds. What the
+   * page has no room for is read again for the next one.
+   */
+  private static int withSpare(int expected, int limit) {
+    return Math.min(limit, expected + 3 * (int) Math.sqrt(expected) + SPARE_KEYS);
+  }
+
+  /** The groups that may hold keys of the range: only one if all keys share a hash tag. */
+  private static List<Integer> groupsOf(KeyInterval range, SlotTable slots) {
+    ByteString start = range.start();
+    int open = indexOf(start, '{', 0);
+    int close = open < 0 ? -1 : indexOf(start, '}', open + 1);
+    if (close > open + 1 && range.end() != null) {
+      ByteString tagged = start.substring(0, close + 1);
+      if (RangeOrder.BYTES.compare(range.end(), KeyInterval.afterPrefix(tagged)) <= 0) {
+        return List.of(slots.groupOf(Slots.of(tagged.toByteArray())));
+      }
+    }
+    return slots.groups();
+  }
+
+  private static int indexOf(ByteString bytes, char wanted, int from) {
+    for (int i = from; i < bytes.size(); i++) {
+      if (bytes.byteAt(i) == wanted) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  private final class Page {
+    private final KvRequest.Scan scan;
+    private final CallOptions options;
+    private final int groups;
+    private final long startNanos = ticker.nanoTime();
+    private final List<Key> keys = new ArrayList<>();
+    private long bytes;
+
+    Page(KvRequest.Scan scan, CallOptions options, int groups) {
+      this.scan = scan;
+      this.options = options;
+      this.groups = groups;
+    }
+
+    /** Asks all groups at once for the keys from the range's start on. */
+    CompletableFuture<KvAnswer> round(KeyInterval range, int keysEach, int roundsLeft) {
+      int bytesEach = (int) Math.max(1, (scan.maxBytes() - bytes) / groups);
+      return EpochRound.start(service::layout, timer, new Lists(range, keysEach, bytesEach))
+          .result()
+          .thenCompose(result -> {
+            if (result.failure() != null) {
+              return CompletableFuture.completedFuture(cutShort(result.failure(), range));
+            }
+            int before = keys.size();
+            ByteString next =
+                merge(result.answers().values().stream().map(KvAnswer.Keys.class::cast).toList());
+            boolean full = keys.size() == scan.limit() || bytes >= scan.maxBytes() / 2;
+            return next == null || full || roundsLeft == 1
+                ? CompletableFuture.completedFuture(
+                    new KvAnswer.Keys(0, 0, keys, next == null ? null : shortened(next)))
+                : round(
+                    range.startingAt(next),
+                    keysEachAfter(keysEach, keys.size() - before),
+                    roundsLeft - 1);
+          });
+    }
+
+    /** Goes by what the last round has brought, because one group may have most of the keys. */
+    private int keysEachAfter(int asked, int found) {
+      int missing = scan.limit() - keys.size();
+      int expected = found == 0 ? 4 * asked : Math.min(4 * asked, asked * missing / found);
+      return withSpare(expected, scan.limit());
+    }
+
+    /** The keys before a lock that has not ended in time make a page. The next begins there. */
+    private KvAnswer cutShort(KvAnswer failure, KeyInterval unread) {
+      return failure instanceof KvAnswer.Failed failed
+              && failed.code() == FailureCode.KEY_LOCKED
+              && !keys.isEmpty()
+          ? new KvAnswer.Keys(0, 0, keys, shortened(unread.start()))
+          : failure;
+    }
+
+    private final class Lists implements EpochRound.Question<KvAnswer> {
+      private final KeyInterval range;
+      private final int keysEach;
+      private final int bytesEach;
+      private final Set<Integer> asked = ConcurrentHashMap.newKeySet();
+
+      Lists(KeyInterval range, int keysEach, int bytesEach) {
+        this.range = range;
+        this.keysEach = keysEach;
+        this.bytesEach = bytesEach;
+      }
+
+      @Override
+      public List<Integer> groups(Layout layout) {
+        return groupsOf(scan.range(), layout.slots());
+      }
+
+      @Override
+      public CompletableFuture<KvAnswer> ask(int group) {
+        CallOptions left = options.after(ticker.nanoTime() - startNanos);
+        if (!asked.add(group) && left.timeoutNanos() <= 1) {
+          return CompletableFuture.completedFuture(
+              KvAnswer.Failed.notApplied(
+                  group, 0, FailureCode.SLOT_MOVING, "slots of the range are moving"));
+        }
+        return service.execute(
+            new KvRequest.Scan(
+                group, range, keysEach, bytesEach, scan.maxValueBytes(), scan.namesOnly()),
+            left);
+      }
+
+      @Override
+      public boolean counts(KvAnswer answer, long epoch) {
+        return answer instanceof KvAnswer.Keys page && page.epoch() == epoch && !page.frozen();
+      }
+
+      @Override
+      public boolean isFailure(KvAnswer answer) {
+        return !(answer instanceof KvAnswer.Keys);
+      }
+    }
+
+    /** Adds the keys up to which all groups were read. Returns the next start key; null = done. */
+    private @Nullable ByteString merge(List<KvAnswer.Keys> lists) {
+      ByteString reached =
+          lists.stream()
+              .flatMap(list -> Stream.ofNullable(list.next()))
+              .min(RangeOrder.BYTES)
+              .orElse(null);
+      List<Key> merged =
+          lists.stream()
+              .flatMap(list -> list.keys().stream())
+              .filter(key -> reached == null || RangeOrder.BYTES.compare(key.name(), reached) < 0)
+              .sorted(Comparator.comparing(Key::name, RangeOrder.BYTES))
+              .toList();
+      for (Key key : merged) {
+        if (keys.size() == scan.limit()) {
+          return key.name();
+        }
+        keys.add(key);
+        bytes += key.name().size() + (key.value() == null ? 0 : key.value().size());
+      }
+      return reached;
+    }
+
+    /**
+     * Shortens the cursor, which callers send in URLs: returns the shortest prefix of {@code next}
+     * that sorts after the last listed key.
+     */
+    private ByteString shortened(ByteString next) {
+      if (keys.isEmpty()) {
+        return next;
+      }
+      ByteString last = keys.getLast().name();
+      int same = 0;
+      while (same < last.size() && same < next.size() && last.byteAt(same) == next.byteAt(same)) {
+        same++;
+      }
+      return next.substring(0, Math.min(next.size(), same + 1));
+    }
+  }
+}

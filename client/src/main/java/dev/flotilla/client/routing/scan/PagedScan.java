@@ -1,0 +1,13 @@
+package dev.flotilla.client.routing.scan;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import java.util.concurrent.CompletableFuture;
+
+/** Lists the sharded keys of all groups, page by page. */
+@FunctionalInterface
+public interface PagedScan {
+  /** The next page: {@link KvAnswer.Keys}, or a failure. The future always completes normally. */
+  CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options);
+}
