@@ -120,7 +120,7 @@ public final class AnswerFormat {
               .setRevision(key.revision())
               .setSizeBytes(key.sizeBytes())
               .setExpiresAtMillis(key.expiresAtMillis())
-              .setType(key.type());
+              .setTypeValue(ValueTypes.number(key.type()));
       ByteString value = key.value();
       list.addKeys(value == null ? info : info.setValue(value));
     }

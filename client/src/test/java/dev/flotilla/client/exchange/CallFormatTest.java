@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.exchange.v1.Call;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
@@ -159,6 +160,15 @@ final class CallFormatTest {
         KvAnswer.Failed.unanswered(1, 1, KvAnswer.FailureCode.KEY_LOCKED, false, "locked");
 
     assertThat(AnswerFormat.ofKeys(locked).getFailure().getCode()).isEqualTo("SLOT_MOVING");
+  }
+
+  @Test
+  void aKeyOfALaterReleasesTypeIsListedAsUnknown() {
+    KvAnswer.Key key = new KvAnswer.Key(ByteString.EMPTY, 1, 0, 0, null, ValueType.UNRECOGNIZED);
+    KvAnswer page = new KvAnswer.Keys(1, 1, List.of(key), null);
+
+    assertThat(AnswerFormat.ofKeys(page).getKeys().getKeys(0).getType())
+        .isEqualTo(ValueType.UNRECOGNIZED);
   }
 
   /** Sessions hold fingerprints of the commands that a balancer of 0.3.0 made of these calls. */

@@ -8,7 +8,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
 import java.io.IOException;
 import java.util.List;
@@ -62,9 +62,9 @@ record CollectionExport(
       if (reader.type() == KeyType.STRING) {
         byte[] value = ((Element.Value) elements.getFirst()).value().toByteArray();
         out.add(new ExportedKey(key.toByteArray(), value, reader.revision(), expiry));
-      } else if (!elements.isEmpty() || reader.type() == KeyType.STREAM) {
+      } else if (!elements.isEmpty() || reader.type().hasHeader()) {
         boolean more = reader.hasMore();
-        StreamHeader header = more ? null : reader.header();
+        CollectionHeader header = more ? null : reader.header();
         out.add(
             new ExportedPiece(
                 key, reader.type(), offset, more, elements, header, reader.revision(), expiry));

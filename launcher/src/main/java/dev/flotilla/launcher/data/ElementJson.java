@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.syntax.Floats;
 import dev.flotilla.redis.tree.TreeStream.Id;
-import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyType.Elements;
 import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,15 +63,15 @@ final class ElementJson {
   /**
    * @param name of the line's field
    */
-  static List<Element> parse(KeyType type, String name, JsonNode json) {
+  static List<Element> parse(Elements kind, String name, JsonNode json) {
     List<Element> elements = new ArrayList<>();
-    if (type == KeyType.HASH && json.isObject()) {
+    if (kind == Elements.FIELDS && json.isObject()) {
       for (Map.Entry<String, JsonNode> field : json.properties()) {
         ObjectNode pair = Json.MAPPER.createObjectNode().put("field", field.getKey());
-        elements.add(parse(type, name, elements.size(), pair.set("value", field.getValue())));
+        elements.add(parse(kind, name, elements.size(), pair.set("value", field.getValue())));
       }
     } else if (json.isArray()) {
-      json.forEach(element -> elements.add(parse(type, name, elements.size(), element)));
+      json.forEach(element -> elements.add(parse(kind, name, elements.size(), element)));
     } else {
       throw new IllegalArgumentException(
           json.isMissingNode()
@@ -81,23 +81,23 @@ final class ElementJson {
     return elements;
   }
 
-  private static Element parse(KeyType type, String name, int index, JsonNode json) {
+  private static Element parse(Elements kind, String name, int index, JsonNode json) {
     try {
-      return switch (type) {
-        case STRING, LIST, SET -> {
+      return switch (kind) {
+        case VALUES -> {
           JsonNode object =
               json.isObject() ? json : Json.MAPPER.createObjectNode().set("value", json);
           yield new Element.Value(bytes(LineFields.known(object, OF_VALUE), "value"));
         }
-        case HASH -> {
+        case FIELDS -> {
           ObjectNode field = LineFields.known(json, OF_FIELD);
           yield new Element.Field(bytes(field, "field"), bytes(field, "value"));
         }
-        case ZSET -> {
+        case SCORED -> {
           ObjectNode scored = LineFields.known(json, OF_SCORED);
           yield new Element.Scored(bytes(scored, "member"), score(scored.path("score")));
         }
-        case STREAM -> entry(LineFields.known(json, OF_ENTRY));
+        case ENTRIES -> entry(LineFields.known(json, OF_ENTRY));
       };
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("%s[%d]: %s".formatted(name, index, e.getMessage()), e);
@@ -120,7 +120,7 @@ final class ElementJson {
   }
 
   private static Element entry(ObjectNode entry) {
-    List<Element> fields = parse(KeyType.HASH, "fields", entry.path("fields"));
+    List<Element> fields = parse(Elements.FIELDS, "fields", entry.path("fields"));
     if (fields.isEmpty()) {
       throw new IllegalArgumentException("an entry needs a field");
     }

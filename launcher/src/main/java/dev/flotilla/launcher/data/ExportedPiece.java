@@ -2,13 +2,12 @@ package dev.flotilla.launcher.data;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.stream.StreamHeader;
-import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.server.json.Json;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * @param offset the number of elements in the key's earlier lines
  * @param more whether the key has another line
- * @param header of a stream, on its last line
+ * @param header on its last line
  */
 record ExportedPiece(
     ByteString key,
@@ -29,13 +28,11 @@ record ExportedPiece(
     long offset,
     boolean more,
     List<Element> elements,
-    @Nullable StreamHeader header,
+    @Nullable CollectionHeader header,
     long revision,
     OptionalLong expiresAtMillis) {
   static final String MORE = "more";
 
-  private static final List<String> OF_STREAM =
-      List.of("last_id", "entries_added", "max_deleted_id");
   private static final List<String> FIELDS =
       Stream.concat(
               Stream.of(
@@ -50,7 +47,7 @@ record ExportedPiece(
                   "ttl",
                   ExportMarks.MARK,
                   ExportMarks.TOTAL),
-              OF_STREAM.stream())
+              HeaderJson.FIELDS.stream())
           .toList();
 
   /** Whether a line is meant as one, and not as a string. */
@@ -71,11 +68,7 @@ record ExportedPiece(
       line.put(MORE, true);
     }
     ElementJson.addAll(line.putArray("elements"), elements);
-    if (header != null) {
-      line.put("last_id", header.lastId().toString());
-      line.put("entries_added", header.entriesAdded());
-      line.put("max_deleted_id", header.maxDeletedId().toString());
-    }
+    HeaderJson.put(line, header);
     line.put("revision", revision);
     expiresAtMillis.ifPresent(time -> line.put("expires_at_millis", time));
     return line;
@@ -93,8 +86,8 @@ record ExportedPiece(
               .formatted(type.redisName()));
     }
     ObjectNode line = LineFields.known(json, FIELDS);
-    List<Element> elements = ElementJson.parse(type, "elements", line.path("elements"));
-    if (elements.isEmpty() && type != KeyType.STREAM) {
+    List<Element> elements = ElementJson.parse(type.elements(), "elements", line.path("elements"));
+    if (elements.isEmpty() && !type.hasHeader()) {
       throw new IllegalArgumentException("a " + type.redisName() + " needs at least one element");
     }
     if (line.has(MORE) && !line.path(MORE).isBoolean()) {
@@ -106,32 +99,21 @@ record ExportedPiece(
         LineFields.number(line, "offset").orElse(0),
         line.path(MORE).asBoolean(false),
         elements,
-        header(type, line),
+        HeaderJson.parse(type, line),
         LineFields.number(line, "revision").orElse(0),
         LineFields.expiry(line, nowMillis));
   }
 
   private static KeyType type(JsonNode name) {
-    for (KeyType type : KeyType.values()) {
-      if (type != KeyType.STRING && type.redisName().equalsIgnoreCase(name.asString(""))) {
+    List<String> names = new ArrayList<>();
+    for (KeyType type : KeyType.collections()) {
+      if (type.redisName().equalsIgnoreCase(name.asString(""))) {
         return type;
       }
+      names.add(type.redisName());
     }
+    String last = names.removeLast();
     throw new IllegalArgumentException(
-        "the type of elements must be hash, list, set, zset or stream");
-  }
-
-  private static @Nullable StreamHeader header(KeyType type, ObjectNode line) {
-    Optional<String> given = OF_STREAM.stream().filter(line::has).findFirst();
-    if (given.isEmpty()) {
-      return null;
-    }
-    if (type != KeyType.STREAM) {
-      throw new IllegalArgumentException("only a stream has " + given.get());
-    }
-    return new StreamHeader(
-        ElementJson.id(line, "last_id"),
-        LineFields.number(line, "entries_added").orElse(0),
-        line.has("max_deleted_id") ? ElementJson.id(line, "max_deleted_id") : Id.MIN);
+        "the type of elements must be " + String.join(", ", names) + " or " + last);
   }
 }

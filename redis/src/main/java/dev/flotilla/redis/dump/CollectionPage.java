@@ -4,11 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.redis.tree.StoredCollection;
-import dev.flotilla.redis.tree.TreeHash;
-import dev.flotilla.redis.tree.TreeList;
-import dev.flotilla.redis.tree.TreeMembers;
-import dev.flotilla.redis.tree.TreeStream;
-import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import java.util.List;
@@ -47,38 +42,14 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
-    Ranks ranks = new Ranks(item.type(), from, from + count);
-    return Optional.of(view.run(() -> page(view, key, item, ranks)));
+    Transfer transfer = Transfer.of(item.type(), view, key);
+    return Optional.of(view.run(() -> transfer.page(from, from + count)));
   }
 
-  private static CollectionPage page(RemoteKey view, ByteString key, Item item, Ranks ranks) {
-    return switch (item.type()) {
-      case STRING ->
-          new CollectionPage(
-              KeyType.STRING,
-              1,
-              ranks.from == 0 ? List.of(new Element.Value(item.value())) : List.of());
-      case LIST -> ranks.of(TreeList.open(view, key), Element.Value::new);
-      case SET -> ranks.of(TreeMembers.open(view, key), Element.Value::new);
-      case HASH ->
-          ranks.of(
-              TreeHash.open(view, key), field -> new Element.Field(field.name(), field.value()));
-      case ZSET ->
-          ranks.of(
-              TreeZSet.open(view, key),
-              scored -> new Element.Scored(scored.member(), scored.score()));
-      case STREAM ->
-          ranks.of(
-              TreeStream.open(view, key),
-              entry -> new Element.Entry(entry.id(), CollectionReader.fields(entry.payload())));
-    };
-  }
-
-  private record Ranks(KeyType type, long from, long to) {
-    <T> CollectionPage of(StoredCollection<T> collection, Function<T, Element> element) {
-      long size = collection.size();
-      List<T> piece = from < size ? collection.piece(from, Math.min(to, size)) : List.of();
-      return new CollectionPage(type, size, piece.stream().map(element).toList());
-    }
+  static <T> CollectionPage of(
+      StoredCollection<T> collection, long from, long to, Function<T, Element> element) {
+    long size = collection.size();
+    List<T> piece = from < size ? collection.piece(from, Math.min(to, size)) : List.of();
+    return new CollectionPage(collection.type(), size, piece.stream().map(element).toList());
   }
 }

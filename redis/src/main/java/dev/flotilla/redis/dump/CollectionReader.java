@@ -4,22 +4,16 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.redis.stream.StreamHeader;
-import dev.flotilla.redis.syntax.PackedStrings;
-import dev.flotilla.redis.tree.Slice;
-import dev.flotilla.redis.tree.TreeHash;
-import dev.flotilla.redis.tree.TreeList;
-import dev.flotilla.redis.tree.TreeMembers;
-import dev.flotilla.redis.tree.TreeStream;
-import dev.flotilla.redis.tree.TreeStream.Id;
-import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.dump.Transfer.Step;
+import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.TreeForm.Order;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,27 +21,18 @@ import org.jspecify.annotations.Nullable;
  * a list that {@linkplain #hasShifted shifts}. All methods may throw {@link DumpException}.
  */
 public final class CollectionReader {
-  /** Some elements, and where the next ones begin. */
-  private record Step(List<? extends Element> elements, long cursor, boolean more) {}
-
-  private final ByteString key;
   private final Item first;
   private final long revision;
   private final RemoteKey view;
   private final List<Element> unread = new ArrayList<>();
+  private final @Nullable CollectionHeader header;
 
-  // A list and a stream end where they did at first, so that no writer can keep the reader busy.
-  private final long firstSize;
-  private final @Nullable StreamHeader header;
-
-  private long cursor;
-  private Id lastId = Id.MIN;
-  private boolean more = true;
+  private @Nullable Supplier<Step> rest;
+  private boolean begun;
   private boolean shifted;
 
   private CollectionReader(
       Function<KvRequest, KvAnswer> cluster, ByteString key, Item first, long revision) {
-    this.key = key;
     this.first = first;
     this.revision = revision;
     this.view =
@@ -58,11 +43,9 @@ public final class CollectionReader {
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
-    this.firstSize = type() == KeyType.LIST ? view.run(() -> TreeList.open(view, key).size()) : 0;
-    this.header =
-        type() == KeyType.STREAM
-            ? view.run(() -> StreamHeader.decode(TreeStream.open(view, key).header()))
-            : null;
+    Transfer transfer = Transfer.of(first.type(), view, key);
+    this.header = view.run(transfer::header);
+    this.rest = view.run(transfer::begin);
   }
 
   /** The first request for a key. Those of many keys may be under way together. */
@@ -94,8 +77,8 @@ public final class CollectionReader {
     return first.expiresAtMillis();
   }
 
-  /** Null unless it is a stream. */
-  public @Nullable StreamHeader header() {
+  /** Null unless the type has one. */
+  public @Nullable CollectionHeader header() {
     return header;
   }
 
@@ -106,16 +89,13 @@ public final class CollectionReader {
 
   /** The next piece; empty after the last. A string is one piece with its value. */
   public List<Element> next() {
-    while (more && Element.firstPiece(unread) == unread.size()) {
+    while (rest != null && Element.firstPiece(unread) == unread.size()) {
       int rootsBefore = view.newRoots();
-      Step step = view.run(this::step);
-      shifted |= type() == KeyType.LIST && cursor > 0 && view.newRoots() > rootsBefore;
-      unread.addAll(step.elements);
-      if (!unread.isEmpty() && unread.getLast() instanceof Element.Entry entry) {
-        lastId = entry.id();
-      }
-      cursor = step.cursor;
-      more = step.more;
+      Step step = view.run(rest);
+      shifted |= begun && view.newRoots() > rootsBefore && isByPosition();
+      begun = true;
+      unread.addAll(step.elements());
+      rest = step.rest();
     }
     List<Element> piece = unread.subList(0, Element.firstPiece(unread));
     List<Element> taken = List.copyOf(piece);
@@ -128,57 +108,7 @@ public final class CollectionReader {
     return !unread.isEmpty();
   }
 
-  private Step step() {
-    int count = Element.MAX_IN_PIECE;
-    return switch (type()) {
-      case STRING -> new Step(List.of(new Element.Value(first.value())), 0, false);
-      case LIST -> ofList();
-      case STREAM -> ofStream(Objects.requireNonNull(header).lastId());
-      case SET -> of(TreeMembers.open(view, key).scan(cursor, count), Element.Value::new);
-      case HASH ->
-          of(
-              TreeHash.open(view, key).scan(cursor, count),
-              field -> new Element.Field(field.name(), field.value()));
-      case ZSET ->
-          of(
-              TreeZSet.open(view, key).scan(cursor, count),
-              scored -> new Element.Scored(scored.member(), scored.score()));
-    };
-  }
-
-  private static <T> Step of(Slice<T> slice, Function<T, Element> element) {
-    return new Step(
-        slice.items().stream().map(element).toList(), slice.cursor(), slice.cursor() != 0);
-  }
-
-  private Step ofList() {
-    TreeList list = TreeList.open(view, key);
-    long end = Math.min(firstSize, list.size());
-    List<ByteString> values = list.piece(cursor, Math.min(end, cursor + Element.MAX_IN_PIECE));
-    long next = cursor + values.size();
-    return new Step(values.stream().map(Element.Value::new).toList(), next, next < end);
-  }
-
-  private Step ofStream(Id endId) {
-    TreeStream stream = TreeStream.open(view, key);
-    long from = lastId.equals(Id.MIN) ? 0 : stream.countBelow(lastId, true);
-    List<TreeStream.Item> items =
-        stream.incomplete() ? List.of() : stream.piece(from, from + Element.MAX_IN_PIECE);
-    List<Element.Entry> entries =
-        items.stream()
-            .filter(item -> item.id().compareTo(endId) <= 0)
-            .map(item -> new Element.Entry(item.id(), fields(item.payload())))
-            .toList();
-    return new Step(
-        entries, 0, entries.size() == items.size() && from + items.size() < stream.size());
-  }
-
-  static List<Element.Field> fields(ByteString payload) {
-    List<ByteString> words = PackedStrings.unpack(payload);
-    List<Element.Field> fields = new ArrayList<>();
-    for (int i = 0; i + 1 < words.size(); i += 2) {
-      fields.add(new Element.Field(words.get(i), words.get(i + 1)));
-    }
-    return fields;
+  private boolean isByPosition() {
+    return type().trees().getFirst().order() == Order.POSITION;
   }
 }

@@ -9,22 +9,13 @@ import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.stream.StreamHeader;
-import dev.flotilla.redis.syntax.PackedStrings;
-import dev.flotilla.redis.tree.TreeHash;
-import dev.flotilla.redis.tree.TreeList;
-import dev.flotilla.redis.tree.TreeMembers;
-import dev.flotilla.redis.tree.TreeStream;
-import dev.flotilla.redis.tree.TreeStream.Id;
-import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +57,7 @@ public final class CollectionWriter {
    * @return empty if the elements need {@link #append}
    */
   public Optional<KvRequest> whole(
-      List<Element> elements, @Nullable StreamHeader header, long revision) {
+      List<Element> elements, @Nullable CollectionHeader header, long revision) {
     if (Element.firstPiece(elements) < elements.size()) {
       return Optional.empty();
     }
@@ -78,10 +69,10 @@ public final class CollectionWriter {
   }
 
   /**
-   * @param header of a stream, after these elements; null = it follows from them
+   * @param header after these elements; null = it follows from them
    * @return false if the key exists although it should not, or has changed or expired meanwhile
    */
-  public boolean append(List<Element> elements, @Nullable StreamHeader header) {
+  public boolean append(List<Element> elements, @Nullable CollectionHeader header) {
     List<Element> rest = elements;
     do {
       int count = Element.firstPiece(rest);
@@ -128,7 +119,8 @@ public final class CollectionWriter {
     throw new DumpException(DumpException.reason(answer));
   }
 
-  private KvRequest.Txn transaction(List<Element> rest, int count, @Nullable StreamHeader header) {
+  private KvRequest.Txn transaction(
+      List<Element> rest, int count, @Nullable CollectionHeader header) {
     return transaction(put(rest.subList(0, count), count == rest.size() ? header : null));
   }
 
@@ -136,80 +128,20 @@ public final class CollectionWriter {
     return new KvRequest.Txn(List.of(Command.newBuilder().setPut(put).build()));
   }
 
-  private Put.Builder put(List<Element> elements, @Nullable StreamHeader header) {
+  private Put.Builder put(List<Element> elements, @Nullable CollectionHeader header) {
     return view.run(
             () -> {
               // A piece that only repeats elements changes nothing, and then this root is written.
               Item before = view.get(key);
               if (before != null) {
                 view.update(key, type, before.value());
+              } else if (elements.isEmpty() && !type.hasHeader()) {
+                throw new DumpException("it has no elements");
               }
-              add(elements, header, before == null);
+              Transfer.of(type, view, key).add(elements, header);
               return view.written();
             })
         .setExpiresAtMillis(expiresAtMillis)
         .setCondition(condition);
-  }
-
-  private void add(List<Element> elements, @Nullable StreamHeader header, boolean isNew) {
-    switch (type) {
-      case STRING -> view.put(key, type, ((Element.Value) elements.getFirst()).value(), 0);
-      case LIST -> {
-        TreeList list = isNew ? TreeList.replacing(view, key) : TreeList.open(view, key);
-        each(elements, Element.Value.class, element -> list.addLast(element.value()));
-        list.save();
-      }
-      case SET -> {
-        TreeMembers set = isNew ? TreeMembers.replacing(view, key) : TreeMembers.open(view, key);
-        each(elements, Element.Value.class, element -> set.add(element.value()));
-        set.save();
-      }
-      case HASH -> {
-        TreeHash hash = isNew ? TreeHash.replacing(view, key) : TreeHash.open(view, key);
-        each(elements, Element.Field.class, field -> hash.put(field.name(), field.value()));
-        hash.save();
-      }
-      case ZSET -> {
-        TreeZSet set = isNew ? TreeZSet.replacing(view, key) : TreeZSet.open(view, key);
-        each(elements, Element.Scored.class, scored -> set.put(scored.member(), scored.score()));
-        set.save();
-      }
-      case STREAM ->
-          addEntries(
-              isNew ? TreeStream.replacing(view, key) : TreeStream.open(view, key),
-              elements,
-              header);
-    }
-  }
-
-  private static <T> void each(List<Element> elements, Class<T> kind, Consumer<T> action) {
-    elements.forEach(element -> action.accept(kind.cast(element)));
-  }
-
-  private static void addEntries(
-      TreeStream stream, List<Element> elements, @Nullable StreamHeader given) {
-    StreamHeader before = StreamHeader.decode(stream.header());
-    Id last = before.lastId();
-    for (Element element : elements) {
-      Element.Entry entry = (Element.Entry) element;
-      if (entry.id().compareTo(last) <= 0) {
-        throw new DumpException("the id " + entry.id() + " is not above " + last);
-      }
-      last = entry.id();
-      List<ByteString> words =
-          entry.fields().stream().flatMap(field -> Stream.of(field.name(), field.value())).toList();
-      stream.append(last, PackedStrings.pack(words));
-    }
-    if (given != null && given.lastId().compareTo(last) < 0) {
-      throw new DumpException("its last id " + given.lastId() + " is below the entry " + last);
-    }
-    long added = before.entriesAdded() + elements.size();
-    StreamHeader after =
-        given == null
-            ? new StreamHeader(last, added, before.maxDeletedId())
-            : new StreamHeader(
-                given.lastId(), Math.max(added, given.entriesAdded()), given.maxDeletedId());
-    stream.header(after.encode());
-    stream.save();
   }
 }

@@ -10,7 +10,6 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
-import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.tree.PageDiff;
 import dev.flotilla.redis.view.CommandError;
@@ -86,16 +85,7 @@ final class RemoteKey implements KeyView {
     if (read.getStatus() == Status.STATUS_NOT_FOUND) {
       return null;
     }
-    for (KeyType type : KeyType.values()) {
-      if (valueType(type) == read.getType()) {
-        return new Item(type, read.getValue(), read.getExpiresAtMillis());
-      }
-    }
-    throw new DumpException("it has a type that this release does not know");
-  }
-
-  private static ValueType valueType(KeyType type) {
-    return ValueType.valueOf("VALUE_TYPE_" + type.name());
+    return new Item(KeyType.of(read.getType()), read.getValue(), read.getExpiresAtMillis());
   }
 
   /** How often the collection was found changed. */
@@ -104,7 +94,7 @@ final class RemoteKey implements KeyView {
   }
 
   /** Runs a step until it has had all its pages. */
-  <T> T run(Supplier<T> step) {
+  <T extends @Nullable Object> T run(Supplier<T> step) {
     fetched.clear();
     int rootsBefore = newRoots;
     while (newRoots - rootsBefore < MAX_NEW_ROOTS_IN_STEP) {
@@ -112,7 +102,7 @@ final class RemoteKey implements KeyView {
       used.clear();
       ahead.clear();
       writtenParts.clear();
-      write = Put.newBuilder().setKey(key).setKeepParts(true);
+      write = Put.newBuilder().setKey(key).setKeepParts(item != null);
       T result;
       try {
         result = step.get();
@@ -204,7 +194,7 @@ final class RemoteKey implements KeyView {
 
   @Override
   public void update(ByteString key, KeyType type, ByteString value) {
-    write.setType(valueType(type)).setValue(value);
+    write.setType(type.stored()).setValue(value);
   }
 
   @Override

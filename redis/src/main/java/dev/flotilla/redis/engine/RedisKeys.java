@@ -44,7 +44,7 @@ public final class RedisKeys {
       case VALUE_TYPE_SET -> KeyType.SET;
       case VALUE_TYPE_ZSET -> KeyType.ZSET;
       case VALUE_TYPE_STREAM -> KeyType.STREAM;
-      case UNRECOGNIZED -> throw new IllegalArgumentException("a key has an unknown type");
+      case UNRECOGNIZED -> KeyType.UNKNOWN;
     };
   }
 
@@ -56,6 +56,7 @@ public final class RedisKeys {
       case SET -> ValueType.VALUE_TYPE_SET;
       case ZSET -> ValueType.VALUE_TYPE_ZSET;
       case STREAM -> ValueType.VALUE_TYPE_STREAM;
+      case UNKNOWN -> ValueType.UNRECOGNIZED;
     };
   }
 }

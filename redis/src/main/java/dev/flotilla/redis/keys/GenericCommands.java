@@ -132,7 +132,7 @@ public final class GenericCommands {
 
   private static Reply type(CommandContext context, List<ByteString> arguments) {
     Item item = context.get(arguments.get(1));
-    return item == null ? NONE : Reply.status(item.type().redisName());
+    return item == null ? NONE : Reply.status(item.knownType().redisName());
   }
 
   /** A root knows the bytes below it, so nothing has to be sampled. */

@@ -1,7 +1,9 @@
 package dev.flotilla.redis.stream;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.CommandError;
 import java.nio.ByteBuffer;
 
 /**
@@ -11,21 +13,27 @@ import java.nio.ByteBuffer;
  * @param entriesAdded in the stream's life
  * @param maxDeletedId the highest that XDEL has removed
  */
-public record StreamHeader(Id lastId, long entriesAdded, Id maxDeletedId) {
+public record StreamHeader(Id lastId, long entriesAdded, Id maxDeletedId)
+    implements CollectionHeader {
   private static final int BYTES = 5 * Long.BYTES;
 
   /**
    * @param stored empty for a new stream
+   * @throws CommandError if it has another length, because a write would drop the further bytes
    */
   public static StreamHeader decode(ByteString stored) {
     if (stored.isEmpty()) {
       return new StreamHeader(Id.MIN, 0, Id.MIN);
+    }
+    if (stored.size() != BYTES) {
+      throw CommandError.unreadable();
     }
     ByteBuffer in = stored.asReadOnlyByteBuffer();
     return new StreamHeader(
         new Id(in.getLong(), in.getLong()), in.getLong(), new Id(in.getLong(), in.getLong()));
   }
 
+  @Override
   public ByteString encode() {
     return ByteString.copyFrom(
         ByteBuffer.allocate(BYTES)

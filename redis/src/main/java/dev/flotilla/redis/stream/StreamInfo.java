@@ -8,7 +8,6 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
@@ -100,8 +99,7 @@ final class StreamInfo {
   private static Reply entryOrNull(List<TreeStream.Item> items) {
     return items.isEmpty()
         ? Reply.NULL
-        : StreamReads.entry(
-            items.getFirst().id(), PackedStrings.unpack(items.getFirst().payload()));
+        : StreamReads.entry(items.getFirst().id(), items.getFirst().fields());
   }
 
   private static void put(List<Reply> info, String name, Reply value) {

@@ -13,7 +13,6 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
@@ -210,7 +209,7 @@ final class StreamReads {
     List<Reply> entries = new ArrayList<>(items.size());
     long strings = 0;
     for (TreeStream.Item item : items) {
-      List<ByteString> fields = PackedStrings.unpack(item.payload());
+      List<ByteString> fields = item.fields();
       strings += fields.size();
       ReplyLimit.require(strings / 2, 0);
       entries.add(entry(item.id(), fields));

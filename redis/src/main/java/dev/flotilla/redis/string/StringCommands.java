@@ -271,7 +271,9 @@ public final class StringCommands {
     for (int i = 1; i < arguments.size(); i++) {
       Item item = context.get(arguments.get(i));
       values.add(
-          item != null && item.type() == KeyType.STRING ? Reply.bulk(item.value()) : Reply.NULL);
+          item != null && item.knownType() == KeyType.STRING
+              ? Reply.bulk(item.value())
+              : Reply.NULL);
     }
     return Reply.array(values);
   }

@@ -2,6 +2,8 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.TreeForm;
 import java.util.Arrays;
 
 /**
@@ -54,13 +56,13 @@ final class Page {
     this.starts = new int[Math.clamp(data.length / NUMBER, 16, 128)];
   }
 
-  static Page ofEntries(int height, ByteString entries) {
-    return ofEntries(height, entries, PageBytes.NONE);
+  static Page ofEntries(TreeForm form, int height, ByteString entries) {
+    return ofEntries(form, height, entries, PageBytes.NONE);
   }
 
-  private static Page ofEntries(int height, ByteString entries, byte[] buffer) {
+  private static Page ofEntries(TreeForm form, int height, ByteString entries, byte[] buffer) {
     if (height < 0 || height > MAX_HEIGHT) {
-      throw PageBytes.unreadable();
+      throw CommandError.unreadable();
     }
     int length = entries.size();
     boolean fits = height == 0 && length < buffer.length;
@@ -68,10 +70,11 @@ final class Page {
     entries.copyTo(page.data, 0);
     for (int at = 0; at < length; ) {
       int keyEnd = PageBytes.endOf(page.data, at, length);
-      at = PageBytes.endOf(page.data, keyEnd, length);
-      if (at < 0 || (height > 0 && at - keyEnd != NUMBER + 1)) {
-        throw PageBytes.unreadable();
+      int end = PageBytes.endOf(page.data, keyEnd, length);
+      if (end < 0 || !page.isEntry(form, at, keyEnd, end)) {
+        throw CommandError.unreadable();
       }
+      at = end;
       page.reserveEntry();
       page.starts[++page.count] = at;
       page.sum(page.count - 1, 1);
@@ -79,18 +82,22 @@ final class Page {
     return page;
   }
 
-  static Page ofPart(long number, long stamp, ByteString part) {
-    return ofPart(number, stamp, part, PageBytes.NONE);
+  private boolean isEntry(TreeForm form, int start, int keyEnd, int end) {
+    return isLeaf()
+        ? form.key().allows(keyEnd - PageBytes.contentOf(data, start))
+            && form.value().allows(end - PageBytes.contentOf(data, keyEnd))
+        : end - keyEnd == NUMBER + 1;
   }
 
   /**
    * @param buffer holds a leaf that fits into it, which is then valid until the buffer's next use
    */
-  static Page ofPart(long number, long stamp, ByteString part, byte[] buffer) {
+  static Page ofPart(TreeForm form, long number, long stamp, ByteString part, byte[] buffer) {
     if (part.size() <= HEADER_BYTES || part.byteAt(0) != PageBytes.FORMAT) {
-      throw PageBytes.unreadable();
+      throw CommandError.unreadable();
     }
-    Page page = ofEntries(part.byteAt(HEADER_BYTES - 1), part.substring(HEADER_BYTES), buffer);
+    Page page =
+        ofEntries(form, part.byteAt(HEADER_BYTES - 1), part.substring(HEADER_BYTES), buffer);
     page.number = number;
     page.stamp = stamp;
     page.stored = part;
@@ -175,9 +182,6 @@ final class Page {
   }
 
   long keyNumber(int index, int offset, int width) {
-    if (offset + width > keyLength(index)) {
-      throw PageBytes.unreadable();
-    }
     return PageBytes.fixed(data, keyStart(index) + offset, width);
   }
 
@@ -221,9 +225,6 @@ final class Page {
   }
 
   long valueNumber(int index) {
-    if (valueLength(index) != Long.BYTES) {
-      throw PageBytes.unreadable();
-    }
     return field(index, Long.BYTES, 0);
   }
 

@@ -1,6 +1,5 @@
 package dev.flotilla.redis.tree;
 
-import dev.flotilla.redis.view.CommandError;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -82,9 +81,5 @@ final class PageBytes {
       }
     }
     return -1;
-  }
-
-  static CommandError unreadable() {
-    return new CommandError("ERR the collection is damaged, or a later release has written it");
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.tree;
 
+import dev.flotilla.redis.view.TreeForm.Order;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

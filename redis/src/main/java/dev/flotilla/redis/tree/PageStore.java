@@ -3,10 +3,12 @@ package dev.flotilla.redis.tree;
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.TreeForm;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,12 +27,12 @@ final class PageStore {
 
   private static final int LEAST_PAGE_BYTES = 512;
 
+  final KeyType type;
   final PageSizes sizes;
   final RootRecord root;
 
   private final KeyView view;
   private final ByteString key;
-  private final KeyType type;
   private final @Nullable Item item;
   private final Map<Long, Page> held = new LinkedHashMap<>();
   private final List<Long> removed = new ArrayList<>();
@@ -79,21 +81,20 @@ final class PageStore {
   }
 
   /** A child that may be changed. Null if it is not read yet. */
-  @Nullable Page child(Page parent, int index) {
-    Page child = peek(parent, index);
+  @Nullable Page child(TreeForm form, Page parent, int index) {
+    Page child = peek(form, parent, index, PageBytes.NONE);
     if (child != null) {
       held.put(child.number, child);
     }
     return child;
   }
 
-  /** A child that is only read, and so need not stay in memory. Null if it is not read yet. */
-  @Nullable Page peek(Page parent, int index) {
-    return peek(parent, index, PageBytes.NONE);
-  }
-
-  /** The same, but a leaf may lie in the buffer, and is valid only until that is used again. */
-  @Nullable Page peek(Page parent, int index, byte[] buffer) {
+  /**
+   * A child that is only read, and so need not stay in memory. Null if it is not read yet.
+   *
+   * @param buffer may hold a leaf, which is then valid only until the buffer is used again
+   */
+  @Nullable Page peek(TreeForm form, Page parent, int index, byte[] buffer) {
     long number = parent.childNumber(index);
     Page child = held.get(number);
     if (child == null) {
@@ -104,12 +105,12 @@ final class PageStore {
         incomplete = true;
         return null;
       }
-      child = Page.ofPart(number, stamp, part, buffer);
+      child = Page.ofPart(form, number, stamp, part, buffer);
     }
     if (child.height != parent.height - 1
         || child.elements() != parent.childElements(index)
         || child.leafBytes() != parent.childBytes(index)) {
-      throw PageBytes.unreadable();
+      throw CommandError.unreadable();
     }
     return child;
   }
@@ -173,7 +174,7 @@ final class PageStore {
     if (incomplete || !changed) {
       return;
     }
-    if (root.tops[0].count() == 0 && type != KeyType.STREAM) {
+    if (root.tops[0].count() == 0 && !type.hasHeader()) {
       view.delete(key);
       clear();
     } else {

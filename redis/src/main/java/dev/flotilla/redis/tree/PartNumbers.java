@@ -2,6 +2,7 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import dev.flotilla.redis.view.CommandError;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.Map;
@@ -51,7 +52,7 @@ final class PartNumbers {
 
   void release(long number) {
     if (isFree(number)) {
-      throw PageBytes.unreadable();
+      throw CommandError.unreadable();
     }
     Map.Entry<Long, Long> below = ranges.lowerEntry(number);
     long first = below != null && below.getValue() == number ? below.getKey() : number;
@@ -81,13 +82,13 @@ final class PartNumbers {
     lastTaken = Math.clamp(in.readUInt64(), 0, MAX_NUMBER);
     int count = in.readUInt32();
     if (next < 1 || next > MAX_NUMBER || count < 0 || count > STORED_RANGES) {
-      throw PageBytes.unreadable();
+      throw CommandError.unreadable();
     }
     for (int i = 0; i < count; i++) {
       long first = in.readUInt64();
       long end = first + in.readUInt64();
       if (first < 1 || end <= first || end >= next) {
-        throw PageBytes.unreadable();
+        throw CommandError.unreadable();
       }
       ranges.put(first, end);
     }

@@ -4,9 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 
 /** The value of a collection's key: the top page of each of its trees, and what they share. */
 final class RootRecord {
@@ -21,7 +23,8 @@ final class RootRecord {
   long seed;
 
   RootRecord(KeyType type) {
-    tops = type == KeyType.ZSET ? new Page[] {new Page(0), new Page(0)} : new Page[] {new Page(0)};
+    tops = new Page[type.trees().size()];
+    Arrays.setAll(tops, _ -> new Page(0));
   }
 
   static RootRecord decode(KeyType type, ByteString value) {
@@ -30,25 +33,32 @@ final class RootRecord {
     in.enableAliasing(true);
     try {
       if (in.readRawByte() != PageBytes.FORMAT) {
-        throw PageBytes.unreadable();
+        throw CommandError.unreadable();
       }
       root.header = in.readBytes();
       byte[] seed = in.readByteArray();
+      if (!isNoneOr(type.headerBytes(), root.header.size()) || !isNoneOr(Long.BYTES, seed.length)) {
+        throw CommandError.unreadable();
+      }
       root.seed = PageBytes.fixed(seed, 0, seed.length);
       root.numbers.readFrom(in);
       for (int i = 0; i < root.tops.length; i++) {
-        root.tops[i] = Page.ofEntries(in.readRawByte(), in.readBytes());
+        root.tops[i] = Page.ofEntries(type.trees().get(i), in.readRawByte(), in.readBytes());
         if (!root.tops[i].isLeaf() && root.tops[i].count() == 0) {
-          throw PageBytes.unreadable();
+          throw CommandError.unreadable();
         }
       }
       if (!in.isAtEnd()) {
-        throw PageBytes.unreadable();
+        throw CommandError.unreadable();
       }
     } catch (IOException cutOff) {
-      throw PageBytes.unreadable();
+      throw CommandError.unreadable();
     }
     return root;
+  }
+
+  private static boolean isNoneOr(int bytes, int found) {
+    return found == 0 || found == bytes;
   }
 
   ByteString encode() {

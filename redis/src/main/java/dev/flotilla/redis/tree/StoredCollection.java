@@ -3,6 +3,7 @@ package dev.flotilla.redis.tree;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,10 +67,14 @@ public abstract sealed class StoredCollection<T>
   /** The bytes of a collection's root and of its leaves. The pages between them add little. */
   public static long storedBytes(Item item) {
     long bytes = item.value().size();
-    for (Page top : RootRecord.decode(item.type(), item.value()).tops) {
+    for (Page top : RootRecord.decode(item.knownType(), item.value()).tops) {
       bytes += top.isLeaf() ? 0 : top.leafBytes();
     }
     return bytes;
+  }
+
+  public final KeyType type() {
+    return store.type;
   }
 
   /** Whether the key was present when it was opened. */
@@ -131,7 +136,8 @@ public abstract sealed class StoredCollection<T>
   }
 
   /**
-   * Writes the changes, if there are any. The key of an empty collection goes, except a stream's.
+   * Writes the changes, if there are any. The key of an empty collection goes, unless it has a
+   * header.
    */
   public final void save() {
     store.save();
@@ -146,7 +152,7 @@ public abstract sealed class StoredCollection<T>
   }
 
   /** Adds an element, at the end if the collection has an order. */
-  abstract void restore(T element);
+  public abstract void restore(T element);
 
   /**
    * Removes a range by writing the rest anew, if that is cheaper. So trimming a collection of any

@@ -3,33 +3,45 @@ package dev.flotilla.redis.tree;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.tree.PageSplit.Growth;
 import dev.flotilla.redis.tree.PageSplit.Piece;
+import dev.flotilla.redis.view.TreeForm;
+import dev.flotilla.redis.view.TreeForm.Order;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Finds and changes the elements of one B+tree. A change whose leaf is not read is skipped. */
 final class Tree {
   final PageStore store;
+  final TreeForm form;
 
   private final int slot;
-  private final Order order;
   private final int loneRootBytes;
 
   /**
    * @param slot which of the root's trees this is
    */
-  Tree(PageStore store, int slot, Order order, int loneRootBytes) {
+  Tree(PageStore store, int slot, int loneRootBytes) {
     this.store = store;
     this.slot = slot;
-    this.order = order;
+    this.form = store.type.trees().get(slot);
     this.loneRootBytes = loneRootBytes;
   }
 
-  Tree(PageStore store, int slot, Order order) {
-    this(store, slot, order, store.sizes.pageBytes());
+  Tree(PageStore store, int slot) {
+    this(store, slot, store.sizes.pageBytes());
   }
 
   Page top() {
     return store.root.tops[slot];
+  }
+
+  /** A child that may be changed. Null if it is not read yet. */
+  @Nullable Page child(Page parent, int index) {
+    return store.child(form, parent, index);
+  }
+
+  /** A child that is only read. Null if it is not read yet. */
+  @Nullable Page peek(Page parent, int index) {
+    return store.peek(form, parent, index, PageBytes.NONE);
   }
 
   long size() {
@@ -53,7 +65,7 @@ final class Tree {
         rest -= page.childElements(index);
       }
       path.add(page, index);
-      Page child = store.child(page, index);
+      Page child = child(page, index);
       if (child == null) {
         ahead.around(store, page, index);
         return path;
@@ -67,7 +79,7 @@ final class Tree {
 
   /** The place of a key in a tree by hash or by key. */
   TreePath find(byte[] key) {
-    boolean hashed = order == Order.HASH;
+    boolean hashed = form.order() == Order.HASH;
     TreePath path =
         hashed && !top().isLeaf() ? leafOfHash(store.hash(key, 0, key.length)) : descend(key);
     if (path.reachesLeaf()) {
@@ -132,7 +144,7 @@ final class Tree {
         removeSubtree(page, index);
         page.remove(index, index + 1);
       } else if (start < to) {
-        Page child = store.child(page, index);
+        Page child = child(page, index);
         if (child == null) {
           PagePrefetch.POP.around(store, page, index);
         } else {
@@ -146,7 +158,7 @@ final class Tree {
   }
 
   private void removeSubtree(Page parent, int index) {
-    Page inner = parent.height > 1 ? store.peek(parent, index) : null;
+    Page inner = parent.height > 1 ? peek(parent, index) : null;
     for (int i = 0; inner != null && i < inner.count(); i++) {
       removeSubtree(inner, i);
     }
@@ -168,7 +180,7 @@ final class Tree {
         }
       }
       path.add(page, low);
-      Page child = store.child(page, low);
+      Page child = child(page, low);
       if (child == null) {
         return path;
       }
@@ -192,7 +204,7 @@ final class Tree {
   }
 
   private @Nullable Page firstLeaf(Page parent, int index) {
-    Page page = store.child(parent, index);
+    Page page = child(parent, index);
     return page == null || page.isLeaf() ? page : firstLeaf(page, 0);
   }
 
@@ -240,7 +252,7 @@ final class Tree {
   }
 
   private void split(Page parent, int index, Page page, Growth growth) {
-    List<Piece> pieces = PageSplit.of(store, order, page, growth);
+    List<Piece> pieces = PageSplit.of(store, form.order(), page, growth);
     // The largest piece stays in the stored part, so that its bytes are not sent again.
     Page largest = pieces.getFirst().page;
     for (Piece piece : pieces) {
@@ -276,7 +288,7 @@ final class Tree {
     // A large element stays in its part, because each change sends the whole root.
     while (top.count() == 1
         && (top.height > 1 || (top.height == 1 && top.childBytes(0) <= loneRootBytes))) {
-      Page child = store.peek(top, 0);
+      Page child = peek(top, 0);
       if (child == null) {
         break;
       }

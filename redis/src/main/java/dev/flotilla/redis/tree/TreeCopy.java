@@ -31,8 +31,8 @@ public final class TreeCopy {
         bytes += top.leafBytes();
       }
       StoredCollection.requireWritable(bytes);
-      for (Page top : store.root.tops) {
-        collect(store, top, pages);
+      for (int slot = 0; slot < store.root.tops.length; slot++) {
+        collect(new Tree(store, slot), store.root.tops[slot], pages);
       }
       if (store.incomplete()) {
         return false;
@@ -45,12 +45,12 @@ public final class TreeCopy {
     return true;
   }
 
-  private static void collect(PageStore store, Page parent, List<Page> pages) {
+  private static void collect(Tree tree, Page parent, List<Page> pages) {
     for (int i = 0; !parent.isLeaf() && i < parent.count(); i++) {
-      Page child = store.peek(parent, i);
+      Page child = tree.peek(parent, i);
       if (child != null) {
         pages.add(child);
-        collect(store, child, pages);
+        collect(tree, child, pages);
       }
     }
   }

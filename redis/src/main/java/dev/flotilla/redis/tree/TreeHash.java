@@ -11,7 +11,7 @@ public final class TreeHash extends StoredCollection<TreeHash.Field> {
 
   TreeHash(PageStore store) {
     super(
-        new Tree(store, 0, Order.HASH, store.sizes.hashRootBytes()),
+        new Tree(store, 0, store.sizes.hashRootBytes()),
         (leaf, index) -> new Field(leaf.key(index), leaf.value(index)));
   }
 
@@ -49,7 +49,7 @@ public final class TreeHash extends StoredCollection<TreeHash.Field> {
   }
 
   @Override
-  void restore(Field field) {
+  public void restore(Field field) {
     put(field.name(), field.value());
   }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** A list. */
 public final class TreeList extends StoredCollection<ByteString> {
   TreeList(PageStore store) {
-    super(new Tree(store, 0, Order.POSITION), Page::value);
+    super(new Tree(store, 0), Page::value);
   }
 
   public static TreeList open(KeyView view, ByteString key) {
@@ -90,7 +90,7 @@ public final class TreeList extends StoredCollection<ByteString> {
   }
 
   @Override
-  void restore(ByteString element) {
+  public void restore(ByteString element) {
     addLast(element);
   }
 }

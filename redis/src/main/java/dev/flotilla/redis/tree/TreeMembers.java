@@ -7,7 +7,7 @@ import dev.flotilla.redis.view.KeyView;
 /** A set. While it fits its root, its members keep the order of insertion. */
 public final class TreeMembers extends StoredCollection<ByteString> {
   TreeMembers(PageStore store) {
-    super(new Tree(store, 0, Order.HASH), Page::key);
+    super(new Tree(store, 0), Page::key);
   }
 
   public static TreeMembers open(KeyView view, ByteString key) {
@@ -51,7 +51,7 @@ public final class TreeMembers extends StoredCollection<ByteString> {
   }
 
   @Override
-  void restore(ByteString member) {
+  public void restore(ByteString member) {
     add(member);
   }
 }

@@ -102,7 +102,7 @@ final class TreeReader<T> {
       if (start >= from && end <= to) {
         bytes += page.childBytes(index);
       } else if (end > from && page.height > 1) {
-        Page child = tree.store.child(page, index);
+        Page child = tree.child(page, index);
         bytes += child == null ? 0 : bytesWithin(child, from - start, to - start);
       }
       start = end;

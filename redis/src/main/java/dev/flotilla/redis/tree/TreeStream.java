@@ -1,8 +1,11 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.syntax.PackedStrings;
+import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
+import java.util.List;
 
 /** A stream: payloads by id, and a small header. Both mean nothing to the tree. */
 public final class TreeStream extends StoredCollection<TreeStream.Item> {
@@ -23,10 +26,28 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     }
   }
 
-  public record Item(Id id, ByteString payload) {}
+  public record Item(Id id, ByteString payload) {
+    /**
+     * The payload as fields, each followed by its value.
+     *
+     * @throws CommandError if it is anything else
+     */
+    public List<ByteString> fields() {
+      List<ByteString> fields;
+      try {
+        fields = PackedStrings.unpack(payload);
+      } catch (IllegalArgumentException notStrings) {
+        throw CommandError.unreadable();
+      }
+      if (fields.isEmpty() || fields.size() % 2 != 0) {
+        throw CommandError.unreadable();
+      }
+      return fields;
+    }
+  }
 
   TreeStream(PageStore store) {
-    super(new Tree(store, 0, Order.KEY), TreeStream::item);
+    super(new Tree(store, 0), TreeStream::item);
   }
 
   public static TreeStream open(KeyView view, ByteString key) {
@@ -74,7 +95,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   }
 
   @Override
-  void restore(Item item) {
+  public void restore(Item item) {
     append(item.id(), item.payload());
   }
 

@@ -86,7 +86,7 @@ final class TreeWalk {
       if (passedBytes >= maxBytes) {
         return false;
       }
-      Page child = tree.store.peek(page, index, buffer);
+      Page child = tree.store.peek(tree.form, page, index, buffer);
       if (child == null) {
         miss(page, index, start);
       } else if (!walk(child, start)) {

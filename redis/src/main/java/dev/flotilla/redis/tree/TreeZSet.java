@@ -1,6 +1,7 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import java.util.List;
@@ -18,8 +19,8 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   private final Tree members;
 
   TreeZSet(PageStore store) {
-    super(new Tree(store, 1, Order.KEY), TreeZSet::scored);
-    members = new Tree(store, 0, Order.HASH);
+    super(new Tree(store, 1), TreeZSet::scored);
+    members = new Tree(store, 0);
   }
 
   public static TreeZSet open(KeyView view, ByteString key) {
@@ -116,7 +117,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   }
 
   @Override
-  void restore(Scored scored) {
+  public void restore(Scored scored) {
     put(scored.member(), scored.score());
   }
 
@@ -157,12 +158,24 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   }
 
   private static double storedScore(Page leaf, int index) {
-    return Double.longBitsToDouble(leaf.valueNumber(index));
+    return scoreOf(leaf.valueNumber(index));
   }
 
   private static Scored scored(Page leaf, int index) {
     long sortable = leaf.keyNumber(index, 0, Long.BYTES);
-    double score = Double.longBitsToDouble(sortable < 0 ? sortable ^ Long.MIN_VALUE : ~sortable);
-    return new Scored(leaf.keyFrom(index, Long.BYTES), leaf.valueLength(index) > 0 ? -0.0 : score);
+    double score = scoreOf(sortable < 0 ? sortable ^ Long.MIN_VALUE : ~sortable);
+    boolean marked = leaf.valueLength(index) > 0;
+    if (marked && (score != 0 || !leaf.value(index).equals(NEGATIVE_ZERO))) {
+      throw CommandError.unreadable();
+    }
+    return new Scored(leaf.keyFrom(index, Long.BYTES), marked ? -0.0 : score);
+  }
+
+  private static double scoreOf(long bits) {
+    double score = Double.longBitsToDouble(bits);
+    if (Double.isNaN(score)) {
+      throw CommandError.unreadable();
+    }
+    return score;
   }
 }

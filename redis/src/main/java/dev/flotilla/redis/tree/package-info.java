@@ -23,7 +23,8 @@
  * </pre>
  *
  * All numbers from {@code next} on are free, and {@code last} is the one that was last given out.
- * The header belongs to a stream. The seed has 8 bytes, or none until a hash is first needed.
+ * {@link dev.flotilla.redis.view.KeyType} gives a type's trees, and the length of its header. The
+ * seed has 8 bytes, or none until a hash is first needed.
  *
  * <p>An entry of an inner page names a child. Its value is {@code number(6) elements(5) bytes(6)
  * stamp(8)}, where the bytes are those of all leaves below. The child repeats the stamp, which is
@@ -39,7 +40,7 @@
  *   <tr><td>set<td>member<td>none<td>hash
  *   <tr><td>sorted set, first<td>member<td>score(8), in IEEE 754<td>hash
  *   <tr><td>sorted set, second<td>score(8) member<td>0x01 for the score -0, else none<td>key
- *   <tr><td>stream<td>milliseconds(8) sequence(8)<td>payload<td>key
+ *   <tr><td>stream<td>milliseconds(8) sequence(8)<td>(length field  length value)...<td>key
  * </table>
  *
  * <p>The hash is the upper 53 bits of the key's XXH3-64 with the seed, and a separator is such a
@@ -49,6 +50,29 @@
  * is negative. A separator is the shortest prefix that tells two neighbours apart, but has at most
  * 128 bytes. A key that begins with a separator of that length is compared with the child's first
  * element instead.
+ *
+ * <h2>Later forms</h2>
+ *
+ * Whatever the format above does not describe is refused with an error, and the command changes
+ * nothing: another first byte, further bytes anywhere, and a type that is not known. The root is
+ * checked by every command that opens the collection, a page when it is read, and an element's
+ * content when it is returned. Such a key can still be listed, given an expiry, deleted and
+ * replaced.
+ *
+ * <p>A balancer of 0.4.0 checks less, and may run beside later ones. It is <b>sure to refuse</b>
+ * only these two forms, in every command, view and export that opens the collection:
+ *
+ * <ul>
+ *   <li>a root whose first byte is not 0x01;
+ *   <li>a root with bytes after the last tree that 0.4.0 knows for the type, such as a further
+ *       tree.
+ * </ul>
+ *
+ * New content must come with one of them, and with a level. The other forms are not safe. 0.4.0
+ * ignores a header's bytes beyond the 40th, and its next write drops them. It takes a header in any
+ * type, a seed of any length, and entries with further bytes. It refuses a part with another first
+ * byte only if it reads that part, which a trim does not. And a type that it does not know fails
+ * all commands of the batch, also those of other clients, and even DEL.
  */
 @NullMarked
 package dev.flotilla.redis.tree;

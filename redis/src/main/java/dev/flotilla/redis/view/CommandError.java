@@ -28,6 +28,11 @@ public final class CommandError extends RuntimeException {
     return new CommandError("WRONGTYPE Operation against a key holding the wrong kind of value");
   }
 
+  /** For stored bytes that this release cannot read whole. */
+  public static CommandError unreadable() {
+    return new CommandError("ERR the collection is damaged, or a later release has written it");
+  }
+
   public Reply reply() {
     return reply;
   }

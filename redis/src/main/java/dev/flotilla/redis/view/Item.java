@@ -8,4 +8,16 @@ import com.google.protobuf.ByteString;
  * @param value a string, or the root of a collection
  * @param expiresAtMillis in the time of {@link KeyView#now}; 0 = never
  */
-public record Item(KeyType type, ByteString value, long expiresAtMillis) {}
+public record Item(KeyType type, ByteString value, long expiresAtMillis) {
+  /**
+   * The type, for a command whose answer depends on it.
+   *
+   * @throws CommandError if it is {@link KeyType#UNKNOWN}
+   */
+  public KeyType knownType() {
+    if (type == KeyType.UNKNOWN) {
+      throw new CommandError("ERR the key has a type that only a later release knows");
+    }
+    return type;
+  }
+}

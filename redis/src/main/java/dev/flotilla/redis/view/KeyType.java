@@ -1,20 +1,137 @@
 package dev.flotilla.redis.view;
 
-import java.util.Locale;
+import static dev.flotilla.redis.view.TreeForm.Length.ANY;
+import static dev.flotilla.redis.view.TreeForm.Length.NONE;
+import static dev.flotilla.redis.view.TreeForm.Length.atLeast;
+import static dev.flotilla.redis.view.TreeForm.Length.exactly;
 
-/** What a key holds. */
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.ValueTypes;
+import dev.flotilla.redis.view.TreeForm.Length;
+import dev.flotilla.redis.view.TreeForm.Order;
+import java.util.List;
+
+/**
+ * What a key holds. Each constant is the one description of its type: its stored number, whom a
+ * write wakes, the elements of its export, the bytes of its header, and its trees. Storage, waiting
+ * and export follow from it, so only a type's own family names a collection's constant.
+ */
 public enum KeyType {
-  STRING,
-  LIST,
-  SET,
-  ZSET,
-  HASH,
-  STREAM;
+  STRING(ValueType.VALUE_TYPE_STRING, Wakes.NOBODY, Elements.VALUES, 0),
+  HASH(
+      ValueType.VALUE_TYPE_HASH,
+      Wakes.NOBODY,
+      Elements.FIELDS,
+      0,
+      new TreeForm(Order.HASH, ANY, ANY)),
+  LIST(
+      ValueType.VALUE_TYPE_LIST,
+      Wakes.TAKERS,
+      Elements.VALUES,
+      0,
+      new TreeForm(Order.POSITION, NONE, ANY)),
+  SET(
+      ValueType.VALUE_TYPE_SET,
+      Wakes.NOBODY,
+      Elements.VALUES,
+      0,
+      new TreeForm(Order.HASH, ANY, NONE)),
+  ZSET(
+      ValueType.VALUE_TYPE_ZSET,
+      Wakes.TAKERS,
+      Elements.SCORED,
+      0,
+      new TreeForm(Order.HASH, ANY, exactly(Double.BYTES)),
+      new TreeForm(Order.KEY, atLeast(Double.BYTES), new Length(0, 1))),
+  STREAM(
+      ValueType.VALUE_TYPE_STREAM,
+      Wakes.READERS,
+      Elements.ENTRIES,
+      5 * Long.BYTES,
+      new TreeForm(Order.KEY, exactly(2 * Long.BYTES), ANY)),
 
-  private final String redisName = name().toLowerCase(Locale.ROOT);
+  /** A later release's. The key is listed, expires and can be replaced, but it cannot be read. */
+  UNKNOWN(ValueType.UNRECOGNIZED, Wakes.NOBODY, Elements.VALUES, 0);
+
+  /** The blocked commands that a write concerns. */
+  public enum Wakes {
+    NOBODY,
+    /** They remove what they find, so they take turns. */
+    TAKERS,
+    /** They take nothing away, so all run. */
+    READERS
+  }
+
+  /** What an export has. */
+  public enum Elements {
+    VALUES,
+    FIELDS,
+    SCORED,
+    ENTRIES
+  }
+
+  private static final List<KeyType> ALL = List.of(values());
+
+  private final ValueType stored;
+  private final String redisName;
+  private final Wakes wakes;
+  private final Elements elements;
+  private final int headerBytes;
+
+  @SuppressWarnings("ImmutableEnumChecker") // List.of makes it.
+  private final List<TreeForm> trees;
+
+  KeyType(ValueType stored, Wakes wakes, Elements elements, int headerBytes, TreeForm... trees) {
+    this.stored = stored;
+    this.redisName = ValueTypes.name(stored);
+    this.wakes = wakes;
+    this.elements = elements;
+    this.headerBytes = headerBytes;
+    this.trees = List.of(trees);
+  }
+
+  public static KeyType of(ValueType stored) {
+    for (KeyType type : ALL) {
+      if (type.stored == stored) {
+        return type;
+      }
+    }
+    return UNKNOWN;
+  }
+
+  /** The types that are stored as trees. */
+  public static List<KeyType> collections() {
+    return ALL.stream().filter(type -> !type.trees.isEmpty()).toList();
+  }
+
+  public ValueType stored() {
+    return stored;
+  }
 
   /** As TYPE answers it. */
   public String redisName() {
     return redisName;
+  }
+
+  public Wakes wakes() {
+    return wakes;
+  }
+
+  public Elements elements() {
+    return elements;
+  }
+
+  public int headerBytes() {
+    return headerBytes;
+  }
+
+  /** Whether it remembers something beyond its elements, so that its key stays without any. */
+  public boolean hasHeader() {
+    return headerBytes > 0;
+  }
+
+  /** In the order in which a root has them. The first has every element. */
+  public List<TreeForm> trees() {
+    return trees;
   }
 }

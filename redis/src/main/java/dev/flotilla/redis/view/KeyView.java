@@ -20,7 +20,7 @@ public interface KeyView {
    */
   default @Nullable Item get(ByteString key, KeyType type) {
     Item item = get(key);
-    if (item != null && item.type() != type) {
+    if (item != null && item.knownType() != type) {
       throw CommandError.wrongType();
     }
     return item;

@@ -8,6 +8,7 @@ import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyType.Wakes;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +43,10 @@ public final class Waiters {
     this.loop = loop;
     EventFilter collections =
         EventFilter.ofTypes(
-            ValueType.VALUE_TYPE_LIST, ValueType.VALUE_TYPE_ZSET, ValueType.VALUE_TYPE_STREAM);
+            KeyType.collections().stream()
+                .filter(type -> type.wakes() != Wakes.NOBODY)
+                .map(KeyType::stored)
+                .toArray(ValueType[]::new));
     this.watch = new StandingWatch(watches, loop, keys, collections, new Changes());
   }
 
@@ -87,7 +91,7 @@ public final class Waiters {
 
   /** A key has been written, and now has this type. */
   public void changed(ByteString key, KeyType type) {
-    if (type == KeyType.LIST || type == KeyType.ZSET || type == KeyType.STREAM) {
+    if (type.wakes() != Wakes.NOBODY) {
       recent[slot(key)] = ++changes;
       WaitingLine line = lines.isEmpty() ? null : lines.get(new WaitingLine.Key(key, type));
       if (line != null) {
@@ -130,7 +134,8 @@ public final class Waiters {
     public void changed(List<Event> events) {
       for (Event event : events) {
         if (event.getType() == Event.EventType.PUT) {
-          Waiters.this.changed(event.getKv().getKey(), typeOf(event));
+          Waiters.this.changed(
+              event.getKv().getKey(), KeyType.of(ValueTypes.of(event.getValueType())));
         }
       }
     }
@@ -140,14 +145,5 @@ public final class Waiters {
     public void stillInterrupted() {
       wakeAll();
     }
-  }
-
-  private static KeyType typeOf(Event event) {
-    return switch (ValueTypes.of(event.getValueType())) {
-      case VALUE_TYPE_LIST -> KeyType.LIST;
-      case VALUE_TYPE_ZSET -> KeyType.ZSET;
-      case VALUE_TYPE_STREAM -> KeyType.STREAM;
-      default -> KeyType.STRING;
-    };
   }
 }

@@ -10,7 +10,7 @@ import java.util.Set;
  *
  * <p>They are woken in rounds, one after the other. The commands of a round share a batch. Rounds
  * grow until a command finds nothing, so one element costs two runs however long the line is, and
- * many elements cost few commits. Readers of a stream take nothing away, so a round has them all.
+ * many elements cost few commits. Readers take nothing away, so a round has them all.
  */
 final class WaitingLine {
   /** The second command usually shows, without another read, that the first has taken all. */
@@ -42,7 +42,7 @@ final class WaitingLine {
     changedInRound = false;
     seenEmpty = false;
     Waiter[] round =
-        waiters.stream().limit(isStream() ? Long.MAX_VALUE : size).toArray(Waiter[]::new);
+        waiters.stream().limit(onlyRead() ? Long.MAX_VALUE : size).toArray(Waiter[]::new);
     running = round.length;
     for (Waiter waiter : round) {
       waiter.takeTurn(this);
@@ -54,18 +54,18 @@ final class WaitingLine {
    */
   void turnEnded(boolean foundNothing, boolean fresh) {
     seenEmpty |= foundNothing && fresh;
-    changedInRound |= foundNothing && !fresh && isStream();
+    changedInRound |= foundNothing && !fresh && onlyRead();
     if (--running > 0) {
       return;
     }
-    boolean mayHaveMore = !seenEmpty && !isStream();
+    boolean mayHaveMore = !seenEmpty && !onlyRead();
     size = mayHaveMore ? Math.min(LARGEST_ROUND, size * GROWTH) : FIRST_ROUND;
     if (mayHaveMore || changedInRound) {
       wake();
     }
   }
 
-  private boolean isStream() {
-    return key.type == KeyType.STREAM;
+  private boolean onlyRead() {
+    return key.type.wakes() == KeyType.Wakes.READERS;
   }
 }

@@ -69,7 +69,7 @@ class DumpTest {
     ByteString name = bytes("element " + number).concat(ByteString.copyFrom(new byte[] {-1}));
     ByteString padding = ByteString.copyFrom(new byte[size]);
     return switch (type) {
-      case STRING, LIST, SET -> new Element.Value(name.concat(padding));
+      case STRING, LIST, SET, UNKNOWN -> new Element.Value(name.concat(padding));
       case HASH -> new Element.Field(name, padding);
       case ZSET -> new Element.Scored(name.concat(padding), number / -3.0);
       case STREAM ->

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /** Three groups, each a real state machine without Raft. Node n leads group n. */
@@ -56,6 +57,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   /** Whether those lists are kept. */
   public boolean recording;
+
+  /** Changes the results of queries, to play the nodes of a later release. */
+  public UnaryOperator<byte[]> queryResults = UnaryOperator.identity();
 
   /** A watch's query, which waits for a log entry. */
   private record Poll(int group, long minIndex, Runnable answer) {}
@@ -235,7 +239,8 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       queries.add(Messages.parse(Query.parser(), query));
     }
     KvStateMachine machine = machines.get(group - 1);
-    return applied(group, machine.query(query, loop.millis()), machine.applied().index());
+    byte[] result = queryResults.apply(machine.query(query, loop.millis()));
+    return applied(group, result, machine.applied().index());
   }
 
   private static Reply applied(int group, byte[] result, long index) {

@@ -8,6 +8,7 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.StaleRead;
+import dev.flotilla.redis.view.TreeForm;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -79,8 +80,9 @@ final class MemoryView implements KeyView {
     RootRecord root = RootRecord.decode(item.type(), item.value());
     Map<Long, ByteString> left = new HashMap<>(parts);
     int height = 0;
-    for (Page top : root.tops) {
-      audit(root, top, left, sizes);
+    for (int slot = 0; slot < root.tops.length; slot++) {
+      Page top = root.tops[slot];
+      audit(root, item.type().trees().get(slot), top, left, sizes);
       assertThat(top.elements()).isEqualTo(root.tops[0].elements());
       height = Math.max(height, top.height);
     }
@@ -88,18 +90,19 @@ final class MemoryView implements KeyView {
     return height;
   }
 
-  private void audit(RootRecord root, Page parent, Map<Long, ByteString> left, PageSizes sizes) {
+  private void audit(
+      RootRecord root, TreeForm form, Page parent, Map<Long, ByteString> left, PageSizes sizes) {
     for (int i = 0; !parent.isLeaf() && i < parent.count(); i++) {
       long number = parent.childNumber(i);
       ByteString part = left.remove(number);
       check(part != null, "is lost or named twice", number);
       check(PageCache.hasStamp(part, parent.childStamp(i)), "has another stamp", number);
       check(!root.numbers.isFree(number), "counts as free", number);
-      Page child = Page.ofPart(number, parent.childStamp(i), part);
+      Page child = Page.ofPart(form, number, parent.childStamp(i), part, PageBytes.NONE);
       check(child.elements() == parent.childElements(i), "has another count", number);
       check(child.leafBytes() == parent.childBytes(i), "has other bytes", number);
       check(!PageSplit.isDue(child, sizes), "is too large", number);
-      audit(root, child, left, sizes);
+      audit(root, form, child, left, sizes);
     }
   }
 

@@ -62,10 +62,14 @@ class PageFormatTest {
         .containsExactly(new Scored(text("b"), -2), new Scored(text("a"), -0.0));
 
     TreeFixture<TreeStream> stream = TreeFixture.stream(1, TINY);
-    stream.change(tree -> tree.header(text("h")));
+    stream.change(tree -> tree.header(text("h".repeat(40))));
     stream.change(tree -> tree.append(new Id(1, 2), text("p")));
     assertThat(stream.view.item.value())
-        .isEqualTo(hex("01 0168 00 010000 00 13 10 0000000000000001 0000000000000002 0170"));
+        .isEqualTo(
+            hex(
+                "01 28"
+                    + "68".repeat(40)
+                    + "00 010000 00 13 10 0000000000000001 0000000000000002 0170"));
   }
 
   @Test

@@ -205,7 +205,7 @@ class TreeModelTest {
   void streamEqualsSortedList(long seed) {
     TreeFixture<TreeStream> stream = TreeFixture.stream(seed, TINY);
     List<TreeStream.Item> model = new ArrayList<>();
-    stream.change(tree -> tree.header(text("header")));
+    stream.change(tree -> tree.header(text("h".repeat(40))));
     play(
         seed,
         stream,
@@ -235,7 +235,7 @@ class TreeModelTest {
           }
           if (step % 20 == 0) {
             same(stream.ask(TreeStream::all), model);
-            same(stream.ask(TreeStream::header), text("header"));
+            same(stream.ask(TreeStream::header), text("h".repeat(40)));
           }
         });
   }

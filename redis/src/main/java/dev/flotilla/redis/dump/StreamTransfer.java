@@ -1,0 +1,85 @@
+package dev.flotilla.redis.dump;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.syntax.PackedStrings;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.KeyView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A stream ends where it did at first, so that no writer can keep the reader busy. */
+record StreamTransfer(KeyView view, ByteString key) implements Transfer {
+  @Override
+  public Supplier<Step> begin() {
+    Id end = header().lastId();
+    return () -> step(Id.MIN, end);
+  }
+
+  private Step step(Id after, Id end) {
+    TreeStream stream = TreeStream.open(view, key);
+    long from = after.equals(Id.MIN) ? 0 : stream.countBelow(after, true);
+    List<TreeStream.Item> items =
+        stream.incomplete() ? List.of() : stream.piece(from, from + Element.MAX_IN_PIECE);
+    List<Element> entries =
+        items.stream()
+            .filter(item -> item.id().compareTo(end) <= 0)
+            .map(StreamTransfer::entry)
+            .toList();
+    boolean more = entries.size() == items.size() && from + items.size() < stream.size();
+    return new Step(entries, more ? () -> step(items.getLast().id(), end) : null);
+  }
+
+  @Override
+  public StreamHeader header() {
+    return StreamHeader.decode(TreeStream.open(view, key).header());
+  }
+
+  @Override
+  public CollectionPage page(long from, long to) {
+    return CollectionPage.of(TreeStream.open(view, key), from, to, StreamTransfer::entry);
+  }
+
+  private static Element entry(TreeStream.Item item) {
+    List<ByteString> words = item.fields();
+    List<Element.Field> fields = new ArrayList<>();
+    for (int i = 0; i < words.size(); i += 2) {
+      fields.add(new Element.Field(words.get(i), words.get(i + 1)));
+    }
+    return new Element.Entry(item.id(), fields);
+  }
+
+  @Override
+  public void add(List<Element> elements, @Nullable CollectionHeader header) {
+    TreeStream stream = TreeStream.open(view, key);
+    StreamHeader before = StreamHeader.decode(stream.header());
+    Id last = before.lastId();
+    for (Element element : elements) {
+      Element.Entry entry = (Element.Entry) element;
+      if (entry.id().compareTo(last) <= 0) {
+        throw new DumpException("the id " + entry.id() + " is not above " + last);
+      }
+      last = entry.id();
+      List<ByteString> words =
+          entry.fields().stream().flatMap(field -> Stream.of(field.name(), field.value())).toList();
+      stream.append(last, PackedStrings.pack(words));
+    }
+    long added = before.entriesAdded() + elements.size();
+    StreamHeader after = new StreamHeader(last, added, before.maxDeletedId());
+    if (header instanceof StreamHeader given) {
+      if (given.lastId().compareTo(last) < 0) {
+        throw new DumpException("its last id " + given.lastId() + " is below the entry " + last);
+      }
+      after =
+          new StreamHeader(
+              given.lastId(), Math.max(added, given.entriesAdded()), given.maxDeletedId());
+    }
+    stream.header(after.encode());
+    stream.save();
+  }
+}
