@@ -18,17 +18,12 @@ lint() {
   lint_dashboard
 }
 
-# Checks the dashboard's scripts. Without ESLint it says that it is skipped.
 lint_dashboard() {
-  local eslint=(npx --yes eslint@9.39.1)
-  if ! timeout 120 "${eslint[@]}" --version >/dev/null; then
-    echo "note: no ESLint from npm; the dashboard's scripts are not checked." >&2
-    return 0
-  fi
+  provide eslint
   local browser=AbortController,CSS,Element,Event,EventSource,HTMLInputElement,ResizeObserver,TextDecoder,TextEncoder,URL
   browser+=,atob,clearTimeout,console,document,fetch,getComputedStyle,getSelection,history,localStorage,location
   browser+=,matchMedia,navigator,requestAnimationFrame,setInterval,setTimeout,window
-  "${eslint[@]}" --no-config-lookup --global "$browser" \
+  "${ESLINT[@]}" --no-config-lookup --global "$browser" \
     --rule '{no-undef: 2, no-unused-vars: [2, {ignoreRestSiblings: true}], no-unreachable: 2, no-var: 2, prefer-const: 2, eqeqeq: 2}' \
     load-balancer/src/main/resources/dev/flotilla/balancer/dashboard/*.js
 }

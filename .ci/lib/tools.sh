@@ -5,6 +5,7 @@ readonly JDK=25
 readonly CACHE="${XDG_CACHE_HOME:-$HOME/.cache}/flotilla"
 readonly RELEASES="$CACHE/releases"
 readonly NODE_PACKAGES=system-tests/src/test/resources/redis/package.json
+readonly ESLINT=(npx --yes eslint@9.39.1)
 # dockerd, haproxy, nft and tc are in sbin, and install_redis puts a link into the cache.
 export PATH="$PATH:/usr/sbin:/sbin:$CACHE/bin:$CACHE/nodejs/bin"
 
@@ -12,6 +13,7 @@ export PATH="$PATH:/usr/sbin:/sbin:$CACHE/bin:$CACHE/nodejs/bin"
 has_tool() {
   case "$1" in
   shellcheck | promtool | haproxy) on_path "$1" ;;
+  eslint) timeout 120 "${ESLINT[@]}" --version >/dev/null 2>&1 ;;
   network) on_path nft ip tc ;;
   strace) on_path strace ;;
   faketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null ;;
@@ -40,6 +42,7 @@ install_tool() {
   case "$1" in
   shellcheck | strace | haproxy) install_packages "$1" ;;
   promtool) install_packages prometheus ;;
+  eslint) provide_node && run_job 300 "${ESLINT[@]}" --version ;;
   network) install_packages nftables iproute2 ;;
   faketime) install_packages libfaketime ;;
   browser) install_packages chromium chromium-driver ;;
@@ -135,10 +138,14 @@ install_redis() {
 # redis-py, ioredis and BullMQ. Debian's Node.js is too old for ioredis.
 install_redis_libraries() {
   install_packages python3-redis || return 1
-  on_path node npm || install_from_conda nodejs 'nodejs=22' || return 1
+  provide_node || return 1
   install -D -m 644 "$NODE_PACKAGES" "$REDIS_LIBRARIES/package.json" &&
     run_job 300 npm install --prefix "$REDIS_LIBRARIES" --ignore-scripts --no-audit --no-fund --no-package-lock &&
     cp "$NODE_PACKAGES" "$REDIS_LIBRARIES/installed.json"
+}
+
+provide_node() {
+  on_path npm npx || install_from_conda nodejs 'nodejs=22'
 }
 
 # Arguments: a folder in the cache, then what to install.

@@ -49,6 +49,17 @@ final class GateTest {
   }
 
   @Test
+  void theGateFailsWithoutEslint() throws Exception {
+    SmallRepository repository = new SmallRepository(temp, CORE);
+    repository.breakProgram("npx");
+
+    Ran ran = repository.run(".ci/run lint");
+
+    assertThat(ran.exitCode()).as(ran.output()).isOne();
+    assertThat(ran.output()).contains("the tool eslint is missing", "lint FAILED");
+  }
+
+  @Test
   void theGateNamesSuitesThatWouldEndTooLateOrLackATool() throws Exception {
     SmallRepository repository =
         new SmallRepository(temp, CORE, "LongIT 1500 - a", "ShortIT 1 - a", "ToolIT 1 unknown a");

@@ -37,7 +37,7 @@ final class SmallRepository {
     }
     program("java", "[ $1 = -version ] && exec echo 'version \"25\"'; for a; do n=${a##*.}; done");
     program("mvn", "n=$1; echo \"$*\" >>$m/maven");
-    for (String quiet : List.of("javac", "shellcheck", "npx")) {
+    for (String quiet : List.of("javac", "shellcheck", "npm", "npx")) {
       program(quiet, "exit 0");
     }
     String noRelease = "echo surfaces $(git hash-object /dev/null) >.ci/proven";
@@ -49,6 +49,10 @@ final class SmallRepository {
     String text = "#!/bin/sh\nm='%s'\n%s\necho $n >>$m/calls\n[ ! -e $m/on-$n ] || . $m/on-$n\n";
     Path file = machine.resolve("bin").resolve(name);
     Files.writeString(file, text.formatted(machine, setsName)).toFile().setExecutable(true);
+  }
+
+  void breakProgram(String name) throws IOException {
+    program(name, "exit 1");
   }
 
   static String fileOf(String testClass) {

@@ -3,74 +3,129 @@ package dev.flotilla.system.build;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Only {@code .ci/suites} makes a slow test run, so a mistake there would drop it in silence. */
 final class SuitesTest {
   private static final Path ROOT = Path.of("..");
   private static final Pattern SLOW = Pattern.compile("^ *@Tag\\(\"slow\"\\)", Pattern.MULTILINE);
+  private static final String STYLESHEET =
+      "load-balancer/src/main/resources/dev/flotilla/balancer/dashboard/style.css";
 
-  /** The words of each line. */
-  private final List<List<String>> suites = new ArrayList<>();
+  private static List<Suite> suites;
+  private static Sources sources;
 
-  private final List<String> grouped = new ArrayList<>();
-
-  SuitesTest() throws IOException {
-    for (String line : Files.readAllLines(ROOT.resolve(".ci/suites"))) {
-      List<String> words = List.of(line.strip().split("\\s+"));
-      if (line.startsWith("@")) {
-        grouped.addAll(words.subList(2, words.size()));
-      } else if (!line.isBlank() && !line.startsWith("#")) {
-        suites.add(words);
-      }
-    }
+  @BeforeAll
+  static void read() throws IOException {
+    suites = Suite.readAll(ROOT);
+    sources = new Sources(ROOT);
   }
 
   @Test
-  void everySlowClassIsInASuite() throws IOException {
-    List<String> slow = new ArrayList<>();
-    for (Path file : testSources()) {
-      String name = file.getFileName().toString().replace(".java", "");
-      if (name.endsWith("IT") || SLOW.matcher(Files.readString(file)).find()) {
-        slow.add(name);
-      }
-    }
+  void everySlowClassIsInASuite() {
+    List<String> slow =
+        sources
+            .tests()
+            .filter(file -> file.endsWith("IT.java") || SLOW.matcher(sources.read(file)).find())
+            .map(SuitesTest::className)
+            .toList();
     assertThat(slow).contains("MutantIT", "DamageTest", "FaultSuiteIT").doesNotHaveDuplicates();
-    slow.removeAll(suites.stream().flatMap(SuitesTest::classes).toList());
-    assertThat(slow).as("slow classes that .ci/suites lacks").isEmpty();
+    assertThat(slow)
+        .filteredOn(name -> suites.stream().noneMatch(suite -> suite.classes().contains(name)))
+        .as("slow classes that .ci/suites lacks")
+        .isEmpty();
   }
 
   @Test
-  void everyClassOfASuiteExists() throws IOException {
-    List<String> files = testSources().stream().map(file -> file.getFileName().toString()).toList();
-    assertThat(suites.stream().flatMap(SuitesTest::classes))
-        .filteredOn(name -> !files.contains(name + ".java"))
-        .isEmpty();
-    assertThat(suites.stream().map(List::getFirst)).doesNotHaveDuplicates();
+  void everyClassOfASuiteExists() {
+    assertThat(suites.stream().flatMap(suite -> suite.classes().stream()))
+        .isSubsetOf(sources.tests().map(SuitesTest::className).toList());
+    assertThat(suites.stream().map(Suite::name)).doesNotHaveDuplicates();
   }
 
   /** A path that has moved never changes, so its suites would never be due. */
   @Test
   void everyPathExists() {
-    Stream<String> listed = suites.stream().flatMap(words -> Stream.of(words.get(3).split(",")));
-    assertThat(Stream.concat(grouped.stream(), listed))
-        .filteredOn(path -> !path.startsWith("@") && !path.startsWith("release-"))
+    assertThat(suites.stream().flatMap(Suite::namedPaths).distinct())
         .isNotEmpty()
-        .allSatisfy(path -> assertThat(ROOT.resolve(path.replace(":!", ""))).exists());
+        .allSatisfy(path -> assertThat(ROOT.resolve(path)).exists());
+  }
+
+  @Test
+  void aSuiteIsDueWhenAnythingThatItUsesChanges() {
+    StringBuilder advice = new StringBuilder();
+    StringBuilder reasons = new StringBuilder();
+    for (Suite suite : suites) {
+      Map<String, String> lacking = lackingPaths(suite);
+      if (!lacking.isEmpty()) {
+        String paths = String.join(",", lacking.keySet());
+        advice.append("  to %s add ,%s\n".formatted(suite.name(), paths));
+        lacking.values().forEach(why -> reasons.append("  %s: %s\n".formatted(suite.name(), why)));
+      }
+    }
+    assertThat(advice)
+        .withFailMessage(
+            "In the paths of .ci/suites (a group that has them will do too):\n%sbecause\n%s",
+            advice, reasons)
+        .isEmpty();
+  }
+
+  /** The paths to add, each with a reason. */
+  private static Map<String, String> lackingPaths(Suite suite) {
+    List<String> own =
+        sources.tests().filter(file -> suite.classes().contains(className(file))).toList();
+    Map<String, String> lacking = new TreeMap<>();
+    sources
+        .usedBy(own)
+        .forEach((path, user) -> {
+          if (!suite.watches(path)
+              && own.stream().noneMatch(file -> Suite.contains(folderOf(file), path))) {
+            lacking.putIfAbsent(pathToList(path), className(user) + " uses " + path);
+          }
+        });
+    for (String path : List.of("pom.xml", ".mvn", ".ci/lib")) {
+      if (!suite.watches(path)) {
+        lacking.put("@build", "every suite is built and run with " + path);
+      }
+    }
+    return lacking;
+  }
+
+  /** Programs are listed by their module, and the helpers of tests by their package. */
+  private static String pathToList(String path) {
+    if (path.contains("/src/test/java/") && path.endsWith(".java")) {
+      return folderOf(path);
+    }
+    return path.replaceFirst("(/src/(main|fixtures))/java/.*", "$1");
+  }
+
+  @Test
+  void aStylesheetMakesOnlySuitesWithABrowserDue() {
+    assertThat(ROOT.resolve(STYLESHEET)).exists();
+    assertThat(suites.stream().filter(suite -> suite.watches(STYLESHEET)).map(Suite::name))
+        .as("suites with @dashboard, or with all of load-balancer where @balancer would do")
+        .containsExactlyElementsOf(
+            suites.stream()
+                .filter(suite -> suite.tools().contains("browser"))
+                .map(Suite::name)
+                .toList());
   }
 
   @Test
   void theSharesOfTheMutantsAreComplete() {
     String option = "-Dmutants.share=";
     List<String> shares =
-        suites.stream().flatMap(List::stream).filter(word -> word.startsWith(option)).toList();
+        suites.stream()
+            .flatMap(suite -> suite.options().stream())
+            .filter(word -> word.startsWith(option))
+            .toList();
     assertThat(shares)
         .isNotEmpty()
         .containsExactlyElementsOf(
@@ -79,22 +134,11 @@ final class SuitesTest {
                 .toList());
   }
 
-  private static Stream<String> classes(List<String> suite) {
-    List<String> named = suite.stream().skip(4).filter(word -> !word.startsWith("-")).toList();
-    return named.isEmpty() ? Stream.of(suite.getFirst()) : named.stream();
+  private static String className(String file) {
+    return file.substring(file.lastIndexOf('/') + 1).replace(".java", "");
   }
 
-  private static List<Path> testSources() throws IOException {
-    List<Path> sources = new ArrayList<>();
-    String pom = Files.readString(ROOT.resolve("pom.xml"));
-    for (var module : Pattern.compile("<module>(.*)</module>").matcher(pom).results().toList()) {
-      Path tests = ROOT.resolve(module.group(1)).resolve("src/test/java");
-      if (Files.isDirectory(tests)) {
-        try (Stream<Path> files = Files.walk(tests)) {
-          files.filter(Files::isRegularFile).forEach(sources::add);
-        }
-      }
-    }
-    return sources;
+  private static String folderOf(String file) {
+    return file.substring(0, file.lastIndexOf('/'));
   }
 }
