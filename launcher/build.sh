@@ -1,10 +1,47 @@
-# shellcheck shell=bash disable=SC2154  # root, program and lib are the script's
-# The part of the flotilla script that only a checkout needs: it builds a program when its sources have changed.
+# shellcheck shell=bash disable=SC2034,SC2154  # root, command_name, main_class, lib and backup_plugins are the script's
+# The part of the flotilla script that only a checkout needs: it finds a program's jars, and builds them when their sources
+# have changed. Packages do not have this file.
+
+# Sets program, main_class, lib and backup_plugins for the script's arguments, and builds what these need.
+use_checkout() {
+  # bench and simulate have their own class paths, so that servers do not load their libraries.
+  case "${1:-}" in
+  bench) program=bench main_class=dev.flotilla.bench.BenchMain ;;
+  simulate) program=simulation main_class=dev.flotilla.simulation.SimulateCommand ;;
+  *) program=launcher ;;
+  esac
+  lib="$root/$program/target/flotilla/lib"
+  backup_plugins="$root/backup-plugins/target/flotilla/lib"
+
+  # A process that Flotilla starts is built already, and a rehearsal runs beside a cluster that uses the jars.
+  [[ -z "${FLOTILLA_PREPARED:-}" && "$command_name" != rehearse ]] || return 0
+  build_if_needed "$program" "$lib"
+  # The plugins are built at their first use, so that the first start of a cluster does not wait for them.
+  if needs_backup_plugins "$@"; then
+    build_if_needed backup-plugins "$backup_plugins"
+  fi
+}
+
+# Whether the command names S3 or a key.
+needs_backup_plugins() {
+  local words=" $* "
+  [[ "$command_name" =~ ^(backup|restore|recover)$ || ("$command_name" =~ ^(up|start)$ && "$words" == *" --restore"*) ]] &&
+    [[ "$words" =~ s3://|\ --key[\ =]|\ backup\ key\  || -n "${FLOTILLA_BACKUP_KEY:-}" ]]
+}
+
+# Arguments: the module of a program, and the folder of its jars. The functions below work on these two.
+build_if_needed() {
+  local program=$1 lib=$2
+  if needs_build; then
+    build
+  fi
+}
 
 # Whether a source of a module in the class path is newer than the program's jar.
 needs_build() {
   local jar module program_jar sources=("$root/pom.xml")
   program_jar=$(compgen -G "$lib/flotilla-$program-[0-9]*.jar") || return 0
+  [[ -f "$program_jar" ]] || return 0 # there are several: a run of Maven has added another version's jars
   for jar in "$lib"/flotilla-*.jar; do
     module=${jar##*/flotilla-}
     module=${module%-[0-9]*.jar}

@@ -132,6 +132,16 @@ final class StartScriptOptionsTest {
         .doesNotContain("[warning]");
   }
 
+  @Test
+  void aScriptWithoutItsJarsSaysSo() throws Exception {
+    Files.delete(home.resolve("lib"));
+
+    InstalledScript.Started started = script.start(Map.of(), "status");
+
+    assertThat(started.exitCode()).isEqualTo(78);
+    assertThat(started.lines()).singleElement().asString().contains("/lib is missing");
+  }
+
   /** They inherit JAVA_TOOL_OPTIONS, and a JVM with two collectors does not start. */
   @Test
   void theToolsThatTheBuildForksGetNoCollector() throws IOException {

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The start script of a checkout, with a {@code mvn} and a {@code java} that only pretend. */
@@ -71,6 +72,29 @@ final class BackupPluginBuildTest {
     assertThat(start(command))
         .containsSequence("-cp", root.toRealPath() + "/launcher/target/flotilla/lib/*");
     assertThat(root.resolve("built")).hasContent("launcher\nbackup-plugins");
+  }
+
+  @Test
+  void jarsOfTwoVersionsAreNeverRunTogether() throws Exception {
+    start("status");
+    Path lib = root.resolve("launcher/target/flotilla/lib");
+    Files.createFile(lib.resolve("flotilla-launcher-0.jar"));
+
+    start("status");
+
+    assertThat(lib.toFile().list()).containsExactly("flotilla-launcher-1.jar");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"bench, bench, BenchMain", "simulate, simulation, SimulateCommand"})
+  void aToolOfTheCheckoutHasItsOwnJarsAndDoesNotGetItsName(
+      String command, String module, String mainClass) throws Exception {
+    assertThat(start(command + " --help"))
+        .endsWith(
+            root.toRealPath() + "/" + module + "/target/flotilla/lib/*",
+            "dev.flotilla." + module + "." + mainClass,
+            "--help");
+    assertThat(root.resolve("built")).hasContent(module);
   }
 
   @Test
