@@ -6,7 +6,7 @@
 
   <groupId>dev.flotilla</groupId>
   <artifactId>flotilla</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
 
   <name>Flotilla</name>
@@ -654,6 +654,34 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-toolchains-plugin</artifactId>
+          </plugin>
+          <!-- A program's class path is its whole folder, so the jars of an earlier version must not stay there. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>other-versions</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}/flotilla/lib</directory>
+                      <includes>
+                        <include>flotilla-*.jar</include>
+                      </includes>
+                      <excludes>
+                        <exclude>*-${project.version}.jar</exclude>
+                      </excludes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>

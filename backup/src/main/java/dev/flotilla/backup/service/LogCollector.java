@@ -345,7 +345,7 @@ final class LogCollector {
     }
   }
 
-  /** The cluster may have been finalized since it was asked. Release 0.3 must refuse its log. */
+  /** The cluster may have been finalized since it was asked. Older releases must refuse its log. */
   private void raiseLevel(Entry entry) {
     if (entry.getKind() != EntryKind.ENTRY_KIND_COMMAND) {
       return;

@@ -32,6 +32,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class FinalizationTest implements StateStore {
   private static final List<RingGroup> RING =
@@ -66,7 +68,7 @@ final class FinalizationTest implements StateStore {
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(run(false)).isEqualTo(new Finalization.Done(false));
     assertThat(steps).containsExactly("n1", "n3", "n2", "meta");
-    assertThat(state.level()).isEqualTo(5);
+    assertThat(state.level()).isEqualTo(6);
     assertThat(state.movesAllowed()).isFalse();
   }
 
@@ -88,7 +90,7 @@ final class FinalizationTest implements StateStore {
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
 
     assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
-    assertThat(state.level()).isEqualTo(5);
+    assertThat(state.level()).isEqualTo(6);
     assertThat(state.movesAllowed()).isTrue();
     assertThat(state.specs()).isEqualTo(before.specs());
   }
@@ -106,28 +108,30 @@ final class FinalizationTest implements StateStore {
     assertThat(steps).isEmpty();
   }
 
-  @Test
-  void level4RisesOnlyWhenNoProcessRunsRelease03() {
-    atLevel(4);
-    nodes.get(2).setNewestLevel(4);
-    nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(4);
+  @ParameterizedTest
+  @CsvSource({"4, 0.3", "5, 0.4"})
+  void theLevelRisesOnlyWhenNoProcessRunsAnEarlierRelease(int level, String release) {
+    atLevel(level);
+    nodes.get(2).setNewestLevel(level);
+    nodes.get(3).addBalancersBuilder().setAddress("b:9").getProgramBuilder().setNewestLevel(level);
     assertThat(run(false))
         .isEqualTo(
             new Finalization.Refused(
-                List.of("n2 runs release 0.3", "the balancer at b:9 runs release 0.3")));
+                List.of(
+                    "n2 runs release " + release, "the balancer at b:9 runs release " + release)));
     assertThat(steps).isEmpty();
 
-    nodes.get(2).setNewestLevel(5);
+    nodes.get(2).setNewestLevel(6);
     nodes.get(3).clearBalancers();
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
-    assertThat(state.level()).isEqualTo(5);
+    assertThat(state.level()).isEqualTo(6);
   }
 
   @Test
   void theCommonLevelIsThatOfTheOldestNodeAndAtMostOurs() {
-    nodes.values().forEach(node -> node.setNewestLevel(6));
-    assertThat(report().commonLevel()).isEqualTo(5);
+    nodes.values().forEach(node -> node.setNewestLevel(7));
+    assertThat(report().commonLevel()).isEqualTo(6);
     nodes.get(2).setNewestLevel(4);
     assertThat(report().commonLevel()).isEqualTo(4);
   }
@@ -226,7 +230,7 @@ final class FinalizationTest implements StateStore {
             .setNode(id)
             .setName("n" + id)
             .setCluster("c")
-            .setNewestLevel(5)
+            .setNewestLevel(6)
             .setFormat(2)
             .setLevel(2);
     for (RingGroup group : RING) {

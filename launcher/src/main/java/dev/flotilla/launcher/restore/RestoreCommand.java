@@ -214,7 +214,7 @@ public final class RestoreCommand implements Callable<Integer> {
       RestoreTarget nodes)
       throws IOException, InterruptedException {
     terminal.whenInterrupted(REPEAT);
-    // Nodes of release 0.3 could not follow a meta of a higher level.
+    // Nodes of an earlier release could not follow a meta of a higher level.
     int level = new UpgradeReport(cluster.awaitNodes("restore", _ -> false)).commonLevel();
     Optional<List<Seed>> interrupted = nodes.interrupted();
     document.put("resumed", interrupted.isPresent());

@@ -18,7 +18,13 @@ public final class Levels {
   /** Release 0.4: backups know their descent, and need no object to be replaced. */
   public static final int V0_4 = 5;
 
-  public static final int NEWEST = V0_4;
+  /** Release 0.5. All of its features share this level. */
+  public static final int V0_5 = 6;
+
+  /**
+   * What this version knows. A feature compares with the level that brought it, never with this.
+   */
+  public static final int NEWEST = V0_5;
 
   private Levels() {}
 

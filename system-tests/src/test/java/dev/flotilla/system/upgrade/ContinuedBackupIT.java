@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Release 0.3.0 begins a target, and this build goes on with it through the upgrade. Until that is
- * finalized, each release reads what the other has written.
+ * An earlier release begins a target, and this build goes on with it through the upgrade. Until
+ * that is finalized, each release reads what the other has written.
  */
 final class ContinuedBackupIT {
   @TempDir Path temp;
@@ -31,6 +31,20 @@ final class ContinuedBackupIT {
   @Test
   void aTargetOfRelease03IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
     Release old = Release.ofFormat4();
+    continueAndFinalize(old);
+    assertRefuses(old);
+    restoreAndPrune(old);
+  }
+
+  @Test
+  void aTargetOfRelease04IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
+    Release old = Release.ofFormat5();
+    continueAndFinalize(old);
+    assertRestoresNothingNew(old);
+    restoreAndPrune(old);
+  }
+
+  private void continueAndFinalize(Release old) throws Exception {
     cluster = oneNode("cluster", old).processes();
     cluster.startAndAwait(cluster::awaitHealthy);
     cluster.endBootstrap();
@@ -58,7 +72,9 @@ final class ContinuedBackupIT {
     archive(Release.THIS, "archiving", "finalized");
     assertThat(backups()).hasSize(2).startsWith(ofOld.getFirst());
     run(Release.THIS, "backup verify TARGET --deep");
-    assertRefuses(old);
+  }
+
+  private void restoreAndPrune(Release old) throws Exception {
     assertThat(restored(Release.THIS, Release.THIS, " --to latest"))
         .containsExactly("back", "finalized", "first", "old", "old-nodes", "upgraded");
 
@@ -119,14 +135,25 @@ final class ContinuedBackupIT {
     }
   }
 
-  /** Such a node would not know the records of transactions. */
+  /** Such a node would not know the records of the new level. */
   private void assertNoRestoreInto(Release old) throws Exception {
     try (ProcessCluster empty = oneNode("refused", old).withoutBootstrap().processes()) {
       empty.node(1).start();
       CommandRun run = CommandRun.quick();
       assertThat(run.run(words("restore TARGET --open --timeout 2m -c " + empty.file())))
           .isEqualTo(ExitCode.BAD_CONFIGURATION);
-      assertThat(run.err()).contains("Nothing was changed", "level 5");
+      assertThat(run.err()).contains("Nothing was changed", "level 6");
+    }
+  }
+
+  /** Its replay of the log would skip what is new in a command. */
+  private void assertRestoresNothingNew(Release old) throws Exception {
+    try (ProcessCluster empty = oneNode("refused", old).withoutBootstrap().processes()) {
+      empty.node(1).start();
+      Release.Ran ran =
+          old.run(words("restore TARGET --to latest --open --timeout 2m -c " + empty.file()));
+      assertThat(ran.exitCode()).as(ran.output()).isNotZero();
+      assertThat(ran.output()).contains("level 6");
     }
   }
 

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client jars of earlier releases meet the locks and the typed keys of this one. */
 final class EarlierClientsIT {
@@ -79,9 +80,9 @@ final class EarlierClientsIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.3, direct", "0.3, balancer", "0.2, direct"})
+  @CsvSource({"0.4, direct", "0.4, balancer", "0.3, direct", "0.3, balancer", "0.2, direct"})
   void noValueIsWrongAndNoListIsShort(String version, String way) throws Exception {
-    Release release = version.equals("0.3") ? Release.ofFormat4() : Release.ofFormat3();
+    Release release = release(version);
     String balancer = cluster.config().balancer().advertise().toString();
     String address = way.equals("direct") ? node() : "http://" + balancer;
     Path output = temp.resolve(version + way + ".out");
@@ -106,7 +107,7 @@ final class EarlierClientsIT {
   @ParameterizedTest
   @CsvSource({"0.3, direct", "0.3, balancer", "0.2, direct"})
   void aTypedKeyIsAnErrorAndNeverAnEmptyString(String version, String way) throws Exception {
-    Release release = version.equals("0.3") ? Release.ofFormat4() : Release.ofFormat3();
+    Release release = release(version);
     String address = way.equals("direct") ? node() : balancerUrl();
     String prefix = "typed" + version + way + "/";
     Path output = temp.resolve("typed" + version + way + ".out");
@@ -128,8 +129,33 @@ final class EarlierClientsIT {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"direct", "balancer"})
+  void theJarOfRelease04ListsATypedKeyAndRefusesToReadIt(String way) throws Exception {
+    String address = way.equals("direct") ? node() : balancerUrl();
+    String prefix = "known" + way + "/";
+    Path output = temp.resolve("known" + way + ".out");
+    try (var program = new ClientApplication(release("0.4"), output, "AmongLocks.java", address)) {
+      client.put(prefix + "a", "plain");
+      importHash(prefix + "h");
+
+      assertThat(program.ask("get " + prefix + "h")).contains("NotAppliedException", "hash");
+      assertThat(program.ask("names " + prefix)).contains(prefix + "a", prefix + "h");
+    }
+  }
+
   @Test
-  void theExportOfTheLastReleaseFailsAtATypedKey() throws Exception {
+  void theExportOfRelease04HasTheElementsOfATypedKey() throws Exception {
+    importHash("whole/h");
+
+    Release.Ran export = release("0.4").run("export", "whole/", "--cluster", balancerUrl());
+
+    assertThat(export.exitCode()).as(export.output()).isZero();
+    assertThat(export.output()).contains("\"type\":\"hash\"", "\"f\":\"v\"");
+  }
+
+  @Test
+  void theExportOfRelease03FailsAtATypedKey() throws Exception {
     client.put("exported/a", "plain");
     importHash("exported/h");
 
@@ -139,6 +165,15 @@ final class EarlierClientsIT {
     assertThat(export.output())
         .contains("holds a Redis hash")
         .doesNotContain("export_keys", "\"value\":\"\"");
+  }
+
+  private static Release release(String version) throws IOException, InterruptedException {
+    return switch (version) {
+      case "0.2" -> Release.ofFormat3();
+      case "0.3" -> Release.ofFormat4();
+      case "0.4" -> Release.ofFormat5();
+      default -> throw new IllegalArgumentException(version);
+    };
   }
 
   private static String balancerUrl() {

@@ -33,7 +33,13 @@ final class EarlierProgramsIT {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"format-1-killed", "format-2-killed", "format-3-killed", "format-4-killed"})
+      strings = {
+        "format-1-killed",
+        "format-2-killed",
+        "format-3-killed",
+        "format-4-killed",
+        "format-5-killed"
+      })
   void upMigratesAndFinalizesADirectoryByItself(String name) throws Exception {
     assertRefusedAfterUp(RecordedData.unpack(name, temp));
   }
@@ -44,7 +50,7 @@ final class EarlierProgramsIT {
     Files.writeString(
         data.resolve("flotilla.yaml"), "bootstrap: true\n", StandardOpenOption.APPEND);
     startAndStop(up(data));
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 5 ");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 6 ");
   }
 
   @Test
@@ -76,7 +82,7 @@ final class EarlierProgramsIT {
   private void assertRefusedAfterUp(Path data) throws Exception {
     String[] up = up(data);
     startAndStop(up);
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 5 ");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 6 ");
 
     var before = RecordedData.checksums(data);
     for (Release earlier : Release.allEarlier()) {

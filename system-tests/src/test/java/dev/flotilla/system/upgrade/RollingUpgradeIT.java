@@ -3,6 +3,7 @@ package dev.flotilla.system.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.server.json.Json;
+import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowingConsumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,75 @@ import org.junit.jupiter.api.io.TempDir;
 final class RollingUpgradeIT {
   @TempDir Path temp;
   @AutoClose private UpgradedCluster cluster;
+
+  /**
+   * At level 5, transactions and Redis's commands work with a balancer of either release on nodes
+   * of either, and all that they leave can be used after going back.
+   */
+  @Test
+  void fromRelease04ForwardBackForwardAndFinalize() throws Exception {
+    Release old = Release.ofFormat5();
+    cluster = new UpgradedCluster(ClusterBuilder.in(temp).redisPort(), old);
+    cluster.found();
+    awaitBalancer("g5");
+    String token = addUser();
+    String url = "http://" + cluster.balancerAddress();
+    var redis =
+        new RedisCollections(cluster.config().balancer().redis().listen().port(), "ann", token);
+    try (ClientApplication oldDirect = everyOperation(old, cluster.grpcAddress(1));
+        ClientApplication newDirect = everyOperation(Release.THIS, cluster.grpcAddress(1));
+        ClientApplication oldWithToken = everyOperation(old, url, token);
+        ClientApplication newWithToken = everyOperation(Release.THIS, url, token);
+        NumberedRequests http = new NumberedRequests(url, token);
+        TransactionsAndLevel transactions = new TransactionsAndLevel(cluster, url, token)) {
+      RetriedRequests retries =
+          new RetriedRequests(
+              http, List.of(oldDirect, newDirect), List.of(oldWithToken, newWithToken));
+      ThrowingConsumer<String> assertAllWorks =
+          stage -> {
+            http.awaitBalancer();
+            redis.growAndCheck();
+            transactions.assertWorks();
+            retries.beginAndRepeatAll(stage);
+          };
+      assertAllWorks.accept("old");
+
+      // On Kubernetes, the balancers are upgraded before the nodes.
+      cluster.restartBalancer(Release.THIS);
+      cluster.install(Release.THIS);
+      cluster.roll("n1");
+      assertThat(cluster.run(1, "upgrade", "finalize"))
+          .contains("n2 runs release 0.4", "Nothing was changed");
+      for (int leader : List.of(1, 2)) {
+        cluster.makeLeader("g1", leader, UpgradedCluster.PATIENCE);
+        cluster.makeLeader("g5", leader, UpgradedCluster.PATIENCE);
+        assertAllWorks.accept("mixed-" + leader);
+      }
+      cluster.run(0, "verify", "--timeout", "2m");
+      cluster.roll("n2", "n3");
+      cluster.assertRunning("5");
+      assertAllWorks.accept("new");
+
+      cluster.restartBalancer(old);
+      cluster.install(old);
+      cluster.roll();
+      cluster.assertRunning("5");
+      assertAllWorks.accept("back");
+      cluster.run(0, "verify", "--timeout", "2m");
+
+      cluster.install(Release.THIS);
+      cluster.roll();
+      assertAllWorks.accept("forward");
+      assertThat(cluster.run(1, "upgrade", "finalize"))
+          .contains("the balancer at", "release 0.4", "--force");
+      cluster.restartBalancer(Release.THIS);
+      awaitOnlyTheNewBalancer();
+      finalizeUpgrade();
+      assertAllWorks.accept("finalized");
+    }
+    cluster.stopLoad();
+    assertEndsWholeAndRefuses(old);
+  }
 
   /**
    * Every operation runs while both releases serve one group together, and again after finalizing.
@@ -216,7 +287,7 @@ final class RollingUpgradeIT {
   }
 
   private void startCluster(Release old) throws Exception {
-    cluster = new UpgradedCluster(temp, old);
+    cluster = new UpgradedCluster(ClusterBuilder.in(temp), old);
     cluster.found();
   }
 
@@ -240,8 +311,8 @@ final class RollingUpgradeIT {
         Stream.concat(Stream.of("upgrade", "finalize"), Stream.of(options)).toArray(String[]::new);
     assertThat(cluster.run(0, command)).contains("Finalized");
     assertThat(cluster.run(0, command)).contains("already");
-    cluster.assertRunning("5");
-    assertThat(cluster.report().path("level").asInt()).isEqualTo(5);
+    cluster.assertRunning("6");
+    assertThat(cluster.report().path("level").asInt()).isEqualTo(6);
     cluster.assertLoadGoesOn();
   }
 

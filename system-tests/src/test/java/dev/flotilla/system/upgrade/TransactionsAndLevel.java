@@ -26,7 +26,7 @@ final class TransactionsAndLevel implements AutoCloseable {
   private final HttpApi http;
   private final List<FlotillaClient> clients;
 
-  /** The balancer must be of this release. */
+  /** The balancer must know transactions. */
   TransactionsAndLevel(UpgradedCluster cluster, String url, String token) {
     this.cluster = cluster;
     http = new HttpApi(URI.create(url), UpgradedCluster.PATIENCE, null, token);
@@ -62,11 +62,20 @@ final class TransactionsAndLevel implements AutoCloseable {
     assertThat(clients.getFirst().scan(PREFIX)).isEmpty();
   }
 
+  /** Each of the three callers adds one to every key. */
   void assertWorks() {
+    String sum =
+        Long.toString(
+            3
+                + clients
+                    .getFirst()
+                    .get(KEYS.getFirst())
+                    .map(value -> Long.parseLong(value.text()))
+                    .orElse(0L));
     HttpApi.Response answer = addOverHttp();
     assertThat(answer.status()).as(answer.detail()).isEqualTo(200);
     clients.forEach(TransactionsAndLevel::add);
-    assertThat(KEYS).map(key -> clients.getFirst().get(key).orElseThrow().text()).containsOnly("3");
+    assertThat(KEYS).map(key -> clients.getFirst().get(key).orElseThrow().text()).containsOnly(sum);
     cluster.awaitNoTransactions();
   }
 

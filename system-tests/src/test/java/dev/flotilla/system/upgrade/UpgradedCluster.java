@@ -41,9 +41,9 @@ final class UpgradedCluster extends ProcessCluster {
   /** What a node runs after its next restart. */
   private volatile Release installed;
 
-  UpgradedCluster(Path directory, Release old) throws IOException {
+  UpgradedCluster(ClusterBuilder builder, Release old) throws IOException {
     super(
-        ClusterBuilder.in(directory)
+        builder
             .named("upgraded")
             .release(old)
             .unsupervised()

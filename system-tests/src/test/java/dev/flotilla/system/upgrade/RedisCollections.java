@@ -1,0 +1,72 @@
+package dev.flotilla.system.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.testing.RespSocket;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.Socket;
+import java.util.List;
+import org.awaitility.Awaitility;
+
+/**
+ * One key of each of Redis's types, which grow while a cluster is upgraded. Balancers encode them,
+ * so each release must go on with what the other has written.
+ */
+final class RedisCollections {
+  /** So long that a few elements no longer fit into the record of their key. */
+  private static final String PADDING = "x".repeat(3_000);
+
+  private final int port;
+  private final String logIn;
+  private int size;
+
+  RedisCollections(int port, String user, String token) {
+    this.port = port;
+    logIn = "AUTH " + user + " " + token;
+  }
+
+  /** Adds an element to each key, alone, in MULTI and by a script, and reads all. */
+  void growAndCheck() throws IOException {
+    awaitPort();
+    String element = ++size + PADDING;
+    try (RespSocket redis = new RespSocket(new Socket(), port)) {
+      assertThat(redis.call(logIn)).isEqualTo("+OK");
+      assertThat(redis.call("APPEND text " + PADDING)).isEqualTo(":" + size * PADDING.length());
+      assertThat(redis.call("XADD stream %d-1 field %s".formatted(size, element)))
+          .endsWith(size + "-1");
+      assertThat(redis.call("EVAL return(redis.call('RPUSH',KEYS[1],ARGV[1])) 1 list " + element))
+          .isEqualTo(":" + size);
+      assertThat(redis.call("MULTI")).isEqualTo("+OK");
+      for (String command : List.of("HSET hash field" + size, "SADD set", "ZADD sorted " + size)) {
+        assertThat(redis.call(command + " " + element)).isEqualTo("+QUEUED");
+      }
+      assertThat(redis.call("EXEC")).isEqualTo("*3 :1 :1 :1");
+
+      for (String read :
+          List.of(
+              "XRANGE stream - +",
+              "LRANGE list 0 -1",
+              "HVALS hash",
+              "SMEMBERS set",
+              "ZRANGE sorted 0 -1")) {
+        assertThat(redis.call(read))
+            .as(read)
+            .startsWith("*" + size + " ")
+            .contains(" 1" + PADDING, " " + element);
+      }
+    }
+  }
+
+  private void awaitPort() {
+    Awaitility.await("the Redis port serves")
+        .atMost(UpgradedCluster.PATIENCE)
+        .ignoreExceptionsInstanceOf(ConnectException.class)
+        .untilAsserted(() -> {
+          try (RespSocket redis = new RespSocket(new Socket(), port)) {
+            assertThat(redis.call(logIn)).isEqualTo("+OK");
+            assertThat(redis.call("EXISTS absent")).isEqualTo(":0");
+          }
+        });
+  }
+}
