@@ -29,6 +29,10 @@ has_tool() {
     has_tool redis-libraries && on_path sidekiq && cmp -s "$RECIPE_JARS" "$REDIS_RECIPES/pom.xml" &&
       /usr/bin/python3 -c 'import celery, rq' 2>/dev/null
     ;;
+  redis-callers)
+    has_tool redis-libraries && cmp -s "$CALLER_JARS" "$REDIS_CALLERS/pom.xml" && [[ -x "$REDIS_PY_7/bin/python" ]] &&
+      /usr/bin/python3 -c 'import celery' 2>/dev/null
+    ;;
   kube-apiserver) [[ -x "$KUBE_APISERVER" ]] ;;
   s3) [[ -x "$SEAWEEDFS" ]] ;;
   java-21) [[ -x "$JAVA_21_HOME/bin/javac" ]] ;;
@@ -52,6 +56,7 @@ install_tool() {
   cc) install_packages gcc libc6-dev libcurl4-openssl-dev ;;
   zip) install_packages zip unzip curl ;;
   redis-recipes) install_redis_recipes ;;
+  redis-callers) install_redis_callers ;;
   kube-apiserver) install_from_conda kubernetes-1.34 'kubernetes-server=1.34' ;;
   s3) install_from_conda seaweedfs 'seaweedfs=4.18' ;;
   java-21) install_from_conda openjdk-21 --no-deps 'openjdk=21' ;; # the oldest Java of the client
@@ -78,6 +83,9 @@ tool_seconds() {
 
 readonly RECIPE_JARS=system-tests/src/test/resources/manual/recipes/redisson.xml
 export REDIS_RECIPES=${REDIS_RECIPES:-$CACHE/redis-recipes}
+readonly CALLER_JARS=system-tests/src/test/resources/redis/faults/jars.xml
+export REDIS_CALLERS=${REDIS_CALLERS:-$CACHE/redis-callers}
+export REDIS_PY_7=${REDIS_PY_7:-$CACHE/redis-py-7}
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
 export SEAWEEDFS=${SEAWEEDFS:-$CACHE/seaweedfs/bin/weed}
 export REDIS_LIBRARIES=${REDIS_LIBRARIES:-$CACHE/redis-libraries}
@@ -129,13 +137,23 @@ install_redis_recipes() {
     cp "$RECIPE_JARS" "$REDIS_RECIPES/pom.xml"
 }
 
+# The libraries that live through faults. Debian's redis-py repeats no command, so a newer one joins it.
+install_redis_callers() {
+  has_tool redis-libraries || install_tool redis-libraries || return 1
+  install_packages python3-celery || return 1
+  [[ -x "$REDIS_PY_7/bin/python" ]] || install_from_conda redis-py-7 'redis-py=7.4' 'python=3.13' || return 1
+  rm -rf "${REDIS_CALLERS:?}/lib" &&
+    run_job 300 mvn -B -q -f "$CALLER_JARS" dependency:copy-dependencies "-DoutputDirectory=$REDIS_CALLERS/lib" &&
+    cp "$CALLER_JARS" "$REDIS_CALLERS/pom.xml"
+}
+
 # The package redis-server would start a service on the port that `flotilla up` wants. Its program is only a link to
 # one of redis-tools.
 install_redis() {
   install_packages redis-tools && mkdir -p "$CACHE/bin" && ln -sf /usr/bin/redis-check-rdb "$CACHE/bin/redis-server"
 }
 
-# redis-py, ioredis and BullMQ. Debian's Node.js is too old for ioredis.
+# redis-py, ioredis, node-redis and BullMQ. Debian's Node.js is too old for ioredis.
 install_redis_libraries() {
   install_packages python3-redis || return 1
   provide_node || return 1

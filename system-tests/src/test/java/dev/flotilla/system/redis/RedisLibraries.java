@@ -21,16 +21,35 @@ final class RedisLibraries {
     return line(Stream.of(python, PROGRAMS.resolve(program)), arguments);
   }
 
+  /** With a redis-py that repeats commands, as Debian's does not. */
+  static String[] newerPython(String program, Object... arguments) {
+    Path python = installed("REDIS_PY_7", "redis-py-7", "bin/python");
+    return line(Stream.of(python, PROGRAMS.resolve(program)), arguments);
+  }
+
+  /** With Lettuce, Redisson and Jedis. */
+  static String[] java(String program, Object... arguments) {
+    Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+    String jars = installed("REDIS_CALLERS", "redis-callers", "lib") + "/*";
+    return line(
+        Stream.of(java, "-XX:TieredStopAtLevel=1", "-cp", jars, PROGRAMS.resolve(program)),
+        arguments);
+  }
+
   static String[] node(String program, Object... arguments) {
-    String usual = System.getProperty("user.home") + "/.cache/flotilla/redis-libraries";
-    Path modules =
-        Path.of(
-            Objects.requireNonNullElse(System.getenv("REDIS_LIBRARIES"), usual), "node_modules");
-    assumeTrue(Files.isDirectory(modules), modules + MISSING);
+    Path modules = installed("REDIS_LIBRARIES", "redis-libraries", "node_modules");
     // It would reconnect for ever, so it ends with the thread that starts it.
     Stream<Object> node =
         Stream.of("setpriv", "--pdeathsig", "KILL", "env", "NODE_PATH=" + modules, "node");
     return line(Stream.concat(node, Stream.of(PROGRAMS.resolve(program))), arguments);
+  }
+
+  /** A file of the tool whose folder the variable names, or else of that in the cache. */
+  private static Path installed(String variable, String tool, String file) {
+    String usual = System.getProperty("user.home") + "/.cache/flotilla/" + tool;
+    Path path = Path.of(Objects.requireNonNullElse(System.getenv(variable), usual), file);
+    assumeTrue(Files.exists(path), path + MISSING);
+    return path;
   }
 
   private static String[] line(Stream<Object> program, Object... arguments) {

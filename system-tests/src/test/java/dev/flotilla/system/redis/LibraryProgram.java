@@ -1,0 +1,74 @@
+package dev.flotilla.system.redis;
+
+import dev.flotilla.system.cluster.HostTools;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A process that uses Redis's libraries. It ends with the thread that starts it. */
+final class LibraryProgram implements AutoCloseable {
+  private final String name;
+  private final List<String> libraries;
+  private final ProcessBuilder builder;
+  private final Path output;
+  private final Path errors;
+  private @Nullable Process process;
+
+  /**
+   * @param libraries those that fall silent when it ends
+   */
+  LibraryProgram(Path folder, String name, List<String> libraries, String... command) {
+    this.name = name;
+    this.libraries = libraries;
+    output = folder.resolve(name + ".out");
+    errors = folder.resolve(name + ".err");
+    List<String> line = new ArrayList<>(List.of("setpriv", "--pdeathsig", "KILL"));
+    line.addAll(List.of(command));
+    builder =
+        new ProcessBuilder(line)
+            .redirectOutput(Redirect.appendTo(output.toFile()))
+            .redirectError(Redirect.appendTo(errors.toFile()));
+    builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
+  }
+
+  List<String> libraries() {
+    return libraries;
+  }
+
+  void start() {
+    try {
+      process = builder.start();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  boolean isAlive() {
+    return process != null && process.isAlive();
+  }
+
+  /** The whole lines of all its runs. */
+  Stream<String> lines() {
+    String text = HostTools.read(output);
+    return text.substring(0, text.lastIndexOf('\n') + 1).lines();
+  }
+
+  String lastWords() {
+    String text = HostTools.read(errors);
+    return name + " has ended: " + text.substring(Math.max(0, text.length() - 1_000));
+  }
+
+  @Override
+  public void close() {
+    if (process != null) {
+      List<ProcessHandle> children = process.descendants().toList();
+      process.destroyForcibly().onExit().join();
+      children.forEach(ProcessHandle::destroyForcibly);
+    }
+  }
+}
