@@ -165,7 +165,8 @@ final class FaultedLibraries implements AutoCloseable {
           .atMost(PATIENCE)
           .pollInterval(Duration.ofMillis(500))
           .ignoreExceptionsInstanceOf(IOException.class)
-          .until(() -> call("PUBLISH news " + message).startsWith(":") && missing(before).isEmpty());
+          .until(
+              () -> call("PUBLISH news " + message).startsWith(":") && missing(before).isEmpty());
     } catch (ConditionTimeoutException e) {
       harm.add("nobody has printed " + missing(before));
     }

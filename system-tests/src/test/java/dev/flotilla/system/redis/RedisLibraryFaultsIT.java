@@ -61,7 +61,9 @@ final class RedisLibraryFaultsIT {
 
   @BeforeEach
   void letEverythingWork() throws IOException {
-    cluster.processes().stream().filter(process -> !process.isAlive()).forEach(ServerProcess::start);
+    cluster.processes().stream()
+        .filter(process -> !process.isAlive())
+        .forEach(ServerProcess::start);
     cluster.awaitHealthy();
     libraries.start();
   }
@@ -132,7 +134,9 @@ final class RedisLibraryFaultsIT {
 
   /** Gives each library a user of its own, with so many operations in a second. */
   private static void limitRate(int rate) throws IOException, NoSuchAlgorithmException {
-    StringBuilder file = new StringBuilder("roles: [{name: all, level: operate, read: [''], write: ['']}]\nusers:\n");
+    StringBuilder file =
+        new StringBuilder(
+            "roles: [{name: all, level: operate, read: [''], write: ['']}]\nusers:\n");
     for (String name : FaultedLibraries.CALLERS) {
       file.append(user(name, rate));
     }

@@ -60,7 +60,8 @@ final class WriterReport {
       }
       if (repeats(commands) > 0) {
         faults.add("repeated " + repeats(commands) + " commands" + which);
-      } else if (commands.stream().anyMatch(list -> !list.equals(list.stream().sorted().toList()))) {
+      } else if (commands.stream()
+          .anyMatch(list -> !list.equals(list.stream().sorted().toList()))) {
         faults.add("changed the order" + which);
       }
     });
