@@ -1,14 +1,14 @@
 package dev.flotilla.redis;
 
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.engine.ListingCommands;
-import dev.flotilla.redis.engine.SessionCommands;
 import dev.flotilla.redis.hash.HashCommands;
 import dev.flotilla.redis.keys.GenericCommands;
 import dev.flotilla.redis.keys.LifetimeCommands;
+import dev.flotilla.redis.keys.ListingCommands;
 import dev.flotilla.redis.list.ListCommands;
 import dev.flotilla.redis.lua.ScriptCommands;
 import dev.flotilla.redis.pubsub.PubSubCommands;
+import dev.flotilla.redis.session.SessionCommands;
 import dev.flotilla.redis.set.SetMemberCommands;
 import dev.flotilla.redis.stream.StreamCommands;
 import dev.flotilla.redis.string.BitCommands;

@@ -9,8 +9,8 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.CertificateCheck;
 import dev.flotilla.range.KeyInterval;
-import dev.flotilla.redis.engine.KeyRights;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.KeyRights;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLSession;
@@ -35,7 +35,7 @@ final class ClientIdentity {
           "ERR AUTH <password> called without any password configured for the default user. Are you"
               + " sure your configuration is correct?");
 
-  private record GrantedKeys(Permissions granted) implements KeyRights {
+  private record GrantedKeys(String user, Permissions granted) implements KeyRights {
     @Override
     public boolean mayRead(ByteString key) {
       return granted.mayRead(key);
@@ -109,9 +109,10 @@ final class ClientIdentity {
 
   KeyRights rights() {
     Permissions granted = permit().permissions();
-    return granted == Permissions.ALL || granted == Permissions.NON_ADMIN
+    Principal principal = permit().caller().principal();
+    return principal == null && (granted == Permissions.ALL || granted == Permissions.NON_ADMIN)
         ? KeyRights.ALL
-        : new GrantedKeys(granted);
+        : new GrantedKeys(principal == null ? "" : principal.user(), granted);
   }
 
   String user() {

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.engine.EngineEnvironment;
 import dev.flotilla.redis.engine.RedisEngine;
-import dev.flotilla.redis.engine.RedisSession;
-import dev.flotilla.redis.engine.SessionPeer;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.view.Channels;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -66,8 +66,7 @@ final class CommandService {
     return spec == null ? null : commands.get(spec);
   }
 
-  /** For a command that the session has already found. */
-  PortCommand get(List<ByteString> words) {
-    return Objects.requireNonNull(find(words));
+  PortCommand get(CommandSpec spec) {
+    return Objects.requireNonNull(commands.get(spec));
   }
 }

@@ -1,10 +1,14 @@
 package dev.flotilla.balancer.redis;
 
+import static dev.flotilla.redis.command.CommandFlag.CHANGES_CONNECTION;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.NO_AUTH;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_IN_MULTI;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
+import static dev.flotilla.redis.command.CommandTrait.NO_CLUSTER;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -13,6 +17,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.syntax.Integers;
@@ -24,7 +29,9 @@ import org.jspecify.annotations.Nullable;
 /** The commands with which a client opens, tests and ends its connection. */
 final class ConnectionCommands {
   private static final Reply PONG = Reply.status("PONG");
-  private static final CommandFlag[] OPENING = {NOSCRIPT, LOADING, STALE, FAST, NO_AUTH};
+  private static final CommandFlag[] OPENING = {
+    NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, CHANGES_CONNECTION
+  };
 
   private record Login(@Nullable String user, ByteString password) {}
 
@@ -39,7 +46,9 @@ final class ConnectionCommands {
         KeyPositions.NONE,
         "Returns PONG, or the message.",
         (_, words) -> ping(words),
-        FAST);
+        FAST,
+        NO_CLUSTER,
+        SessionAction.PING);
     table.add(
         "ECHO message",
         2,
@@ -48,7 +57,8 @@ final class ConnectionCommands {
         (_, words) -> Reply.bulk(words.get(1)),
         LOADING,
         STALE,
-        FAST);
+        FAST,
+        NO_CLUSTER);
     local.addWaiting(
         "AUTH [username] password",
         -2,
@@ -61,8 +71,31 @@ final class ConnectionCommands {
         "Chooses RESP2 or RESP3, and describes the server.",
         ConnectionCommands::hello,
         OPENING);
-    local.add("QUIT", -1, "Closes the connection.", (client, _) -> quit(client), OPENING);
-    local.add("RESET", 1, "Makes the connection like new.", (client, _) -> reset(client), OPENING);
+    local.add(
+        "QUIT",
+        -1,
+        "Closes the connection.",
+        (client, _) -> quit(client),
+        NOSCRIPT,
+        LOADING,
+        STALE,
+        FAST,
+        NO_AUTH,
+        RUNS_IN_MULTI,
+        RUNS_WHILE_SUBSCRIBED);
+    local.add(
+        "RESET",
+        1,
+        "Makes the connection like new.",
+        (client, _) -> reset(client),
+        NOSCRIPT,
+        LOADING,
+        STALE,
+        FAST,
+        NO_AUTH,
+        CHANGES_CONNECTION,
+        RUNS_IN_MULTI,
+        RUNS_WHILE_SUBSCRIBED);
     table.group(CommandGroup.SERVER);
     table.add(
         "TIME",

@@ -1,14 +1,14 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
-import java.util.HashMap;
+import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ final class LocalCommands {
   }
 
   private final CommandTable.Builder table;
-  private final Map<String, Waiting> byName = new HashMap<>();
+  private final Map<CommandSpec, Waiting> byRow = new IdentityHashMap<>();
 
   LocalCommands(CommandTable.Builder table) {
     this.table = table;
@@ -39,22 +39,25 @@ final class LocalCommands {
   }
 
   /** The parameters are those of {@link CommandTable.Builder#add}. */
-  void add(String usage, int arity, String summary, Immediate command, CommandFlag... flags) {
+  void add(String usage, int arity, String summary, Immediate command, CommandTrait... traits) {
     addWaiting(
         usage,
         arity,
         summary,
         (client, words) -> CompletableFuture.completedFuture(command.run(client, words)),
-        flags);
+        traits);
   }
 
-  void addWaiting(String usage, int arity, String summary, Waiting command, CommandFlag... flags) {
-    table.add(usage, arity, KeyPositions.NONE, summary, null, flags);
-    byName.put(usage.split(" ", 2)[0].toLowerCase(Locale.ROOT), command);
+  void addWaiting(
+      String usage, int arity, String summary, Waiting command, CommandTrait... traits) {
+    CommandTrait[] all = Arrays.copyOf(traits, traits.length + 1, CommandTrait[].class);
+    all[traits.length] = CommandTrait.NO_CLUSTER;
+    table.add(usage, arity, KeyPositions.NONE, summary, null, all);
+    byRow.put(table.last(), command);
   }
 
   /** Null if the engine runs the command. */
   @Nullable Waiting find(CommandSpec command) {
-    return byName.get(command.name());
+    return byRow.get(command);
   }
 }

@@ -5,14 +5,15 @@ import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.redis.command.CommandFlag;
-import dev.flotilla.redis.engine.KeyRights;
-import dev.flotilla.redis.engine.RedisKeys;
-import dev.flotilla.redis.engine.RedisSession;
-import dev.flotilla.redis.engine.SessionPeer;
+import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.RedisKeys;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -142,19 +143,19 @@ final class RedisClient implements SessionPeer {
   // ---- the engine's side ----
 
   @Override
-  public @Nullable Reply admit(List<ByteString> words) {
-    PortCommand command = service.get(words);
+  public @Nullable Reply admit(CommandSpec spec, List<ByteString> words) {
+    PortCommand command = service.get(spec);
     if (!identity.isAuthenticated()) {
-      return command.spec.has(CommandFlag.NO_AUTH) ? null : identity.refusal();
+      return spec.has(CommandFlag.NO_AUTH) ? null : identity.refusal();
     }
-    if (command.needsCluster && !service.host().hasLevel()) {
-      return service.host().levelError();
+    if (!service.host().hasLevel(spec.level())) {
+      return service.host().levelError(spec.level());
     }
     KvAnswer.Failed refused =
         command.isOperation
             ? identity
                 .permit()
-                .countCommand(command.auditName, command.writes, () -> storedKeys(command, words))
+                .countCommand(command.auditName, spec.mayWrite(), () -> storedKeys(command, words))
             : null;
     return refused == null ? null : Reply.error("TRYAGAIN " + refused.message());
   }
@@ -177,14 +178,14 @@ final class RedisClient implements SessionPeer {
   }
 
   @Override
-  public boolean isLocal(List<ByteString> words) {
-    return service.get(words).local != null;
+  public boolean isLocal(CommandSpec spec) {
+    return service.get(spec).local != null;
   }
 
   @Override
-  public CompletableFuture<Reply> runLocal(List<ByteString> words) {
+  public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> words) {
     try {
-      return Objects.requireNonNull(service.get(words).local)
+      return Objects.requireNonNull(service.get(spec).local)
           .run(this, words)
           .exceptionally(failure -> error(Objects.requireNonNullElse(failure.getCause(), failure)));
     } catch (RuntimeException e) {

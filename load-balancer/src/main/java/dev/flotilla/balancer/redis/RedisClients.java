@@ -2,6 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
+import dev.flotilla.proto.level.Levels;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -81,7 +82,7 @@ final class RedisClients {
 
   /** Whether the balancer is so new that it may yet learn the cluster's level and access rules. */
   boolean isStarting() {
-    return !(host.hasLevel() && hasRules())
+    return !(host.hasLevel(Levels.V0_4) && hasRules())
         && uptimeNanos() < host.gate().limits().maxTimeout().toNanos();
   }
 

@@ -5,6 +5,7 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
 import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Decoded;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.tls.TlsDetector;
@@ -242,7 +243,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
       return giveUp(NO_MEMORY, now);
     }
     if (command != null
-        && command.needsCluster
+        && command.spec.needsCluster()
         && !blocked
         && !share.countAs(RequestKind.OPERATION)) {
       return giveUp(TOO_BUSY, now);
@@ -251,7 +252,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     setWaiting(false, now);
     writer.excuse(now);
     // EXEC takes over what the session has kept.
-    boolean isExec = command != null && command.isExec;
+    boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
     long bytes = words.heapBytes() + (isExec ? client.session().keptBytes() : 0);
     unanswered.add(new Unanswered(command, bytes, now));
     unansweredBytes += bytes;
@@ -284,7 +285,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
       return reader.peek() == null; // its name is still to come
     }
     PortCommand command = service.find(words);
-    return command != null && command.changesConnection;
+    return command != null && command.spec.has(CommandFlag.CHANGES_CONNECTION);
   }
 
   private boolean isQuiet() {

@@ -26,18 +26,18 @@ public record RedisHost(
     return environment.ticker().nanoTime();
   }
 
-  /** Whether the cluster stores what Redis's commands need. */
-  boolean hasLevel() {
-    return router.layout().level() >= Levels.V0_4;
+  /** Whether the cluster stores what the commands of this level need. */
+  boolean hasLevel(int level) {
+    return router.layout().level() >= level;
   }
 
   /** Why commands cannot run without {@link #hasLevel}. */
-  Reply levelError() {
+  Reply levelError(int level) {
     return router.groups().stream().allMatch(group -> group.leader() == null)
         ? Reply.error("TRYAGAIN the balancer has not reached the cluster yet")
         : Reply.error(
             ("ERR the Redis port needs level %d, and the cluster is at level %d; once all processes"
                     + " run release %s, run `flotilla upgrade finalize`")
-                .formatted(Levels.V0_4, router.layout().level(), Levels.release(Levels.V0_4)));
+                .formatted(level, router.layout().level(), Levels.release(level)));
   }
 }

@@ -116,12 +116,11 @@ final class ServerInfo {
   }
 
   private Reply histograms(List<ByteString> names) {
-    Set<String> asked = names.stream().map(Arguments::keyword).collect(Collectors.toSet());
+
     List<Reply> items = new ArrayList<>();
     for (PortCommand command : called()) {
-      String name = command.spec.name().toUpperCase(Locale.ROOT);
-      if (!command.latencies.isEmpty()
-          && (asked.isEmpty() || asked.contains(name) || asked.contains(name.split("\\|", 2)[0]))) {
+
+      if (!command.latencies.isEmpty() && (names.isEmpty() || command.spec.isAmong(names))) {
         items.add(Reply.bulk(command.spec.name()));
         items.add(command.latencies.reply());
       }

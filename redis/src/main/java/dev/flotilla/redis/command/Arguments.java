@@ -7,8 +7,10 @@ import dev.flotilla.redis.syntax.LongDouble;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 
 /**
  * Reads a command's arguments, and throws Redis's {@link CommandError} for a bad one. Where a
@@ -92,6 +94,17 @@ public final class Arguments {
       throw new CommandError("ERR DB index is out of range");
     }
     return (int) number;
+  }
+
+  /** The databases that FLUSHDB or FLUSHALL empties. */
+  public static int[] flushedDatabases(boolean all, List<ByteString> arguments, int selected) {
+    if (arguments.size() > 2
+        || (arguments.size() == 2
+            && !is(arguments.get(1), "SYNC")
+            && !is(arguments.get(1), "ASYNC"))) {
+      throw Errors.syntax();
+    }
+    return all ? IntStream.range(0, CommandContext.DATABASES).toArray() : new int[] {selected};
   }
 
   /** A double, which may be infinite. */

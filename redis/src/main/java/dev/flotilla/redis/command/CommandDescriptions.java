@@ -34,7 +34,7 @@ final class CommandDescriptions {
   private static List<String> flags(CommandSpec command) {
     List<String> flags = new ArrayList<>();
     for (CommandFlag flag : command.flags()) {
-      if (flag != CommandFlag.RUNS_SCRIPT) {
+      if (flag.isOfRedis()) {
         flags.add(flag.name().toLowerCase(Locale.ROOT));
       }
     }

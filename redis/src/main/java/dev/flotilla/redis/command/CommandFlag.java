@@ -1,7 +1,7 @@
 package dev.flotilla.redis.command;
 
 /** What is known of a command before it runs. COMMAND lists the flags in this order. */
-public enum CommandFlag {
+public enum CommandFlag implements CommandTrait {
   /** It may change keys. */
   WRITE,
   /** It reads keys and changes none. */
@@ -12,6 +12,7 @@ public enum CommandFlag {
   PUBSUB,
   /** A script may not call it. */
   NOSCRIPT,
+  /** It follows from {@link CommandTrait.WaitsFor}. */
   BLOCKING,
   LOADING,
   STALE,
@@ -21,6 +22,33 @@ public enum CommandFlag {
   NO_AUTH,
   /** A MULTI may not queue it. */
   NO_MULTI,
-  /** It runs a script. This is not one of Redis's flags, so COMMAND leaves it out. */
-  RUNS_SCRIPT
+
+  // The rest are not Redis's, so COMMAND leaves them out.
+
+  /** It runs a script. */
+  RUNS_SCRIPT,
+  /** It may change the cluster's data although it lacks {@link #WRITE}, as PUBLISH does. */
+  MAY_WRITE,
+  /** It replaces its keys without looking at them. */
+  BLIND_WRITE,
+  /** It returns the string of its only key, so one plain read of a group can answer it. */
+  PLAIN_GET,
+  /** It writes, and is allowed on a full disk. Each write without {@link #DENYOOM} has this. */
+  MAKES_ROOM,
+  /**
+   * It waits for the connection's earlier commands, and the later ones wait for it. Either it needs
+   * their results, or it may take long and must not hold up their lane.
+   */
+  BARRIER,
+  /** It runs at once in a MULTI, instead of being queued. */
+  RUNS_IN_MULTI,
+  /** A subscriber may send it in RESP2. */
+  RUNS_WHILE_SUBSCRIBED,
+  /** It changes what the connection's later commands mean, as MULTI and SELECT do. */
+  CHANGES_CONNECTION;
+
+  /** Whether Redis has this flag too. */
+  boolean isOfRedis() {
+    return compareTo(NO_MULTI) <= 0;
+  }
 }

@@ -5,11 +5,9 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandHandler;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.NavigableMap;
-import java.util.Set;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -105,6 +103,8 @@ public final class CommandTable {
     private final NavigableMap<String, CommandSpec> added = new TreeMap<>();
     private CommandGroup group = CommandGroup.SERVER;
 
+    private @Nullable CommandSpec last;
+
     private Builder() {}
 
     /** Sets the group of the commands that are added next. */
@@ -126,22 +126,23 @@ public final class CommandTable {
         KeyPositions keys,
         String summary,
         @Nullable CommandHandler handler,
-        CommandFlag... flags) {
-      String[] words = usage.split(" ", 2);
-      String name = words[0].toLowerCase(Locale.ROOT);
-      Set<CommandFlag> set = EnumSet.noneOf(CommandFlag.class);
-      Collections.addAll(set, flags);
-      String syntax = words.length > 1 ? words[1] : "";
-      var command = new CommandSpec(name, syntax, group, arity, set, keys, summary, handler);
-      if (added.put(name, command) != null) {
-        throw new IllegalArgumentException("the command " + name + " is defined twice");
+        CommandTrait... traits) {
+      CommandSpec command = CommandSpec.of(usage, group, arity, keys, summary, handler, traits);
+      if (added.put(command.name(), command) != null) {
+        throw new IllegalArgumentException("the command " + command.name() + " is defined twice");
       }
+      last = command;
       return this;
+    }
+
+    /** The row that has just been added. */
+    public CommandSpec last() {
+      return Objects.requireNonNull(last);
     }
 
     /** Adds a command such as CLIENT, which does nothing without a subcommand. */
     public Builder container(String name, String summary) {
-      return add(name, -2, KeyPositions.NONE, summary, null);
+      return add(name, -2, KeyPositions.NONE, summary, null, CommandTrait.NO_CLUSTER);
     }
 
     /** Adds COMMAND and each container's HELP. It can be called once. */

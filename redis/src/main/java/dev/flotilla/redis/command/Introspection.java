@@ -38,7 +38,8 @@ final class Introspection {
             "Describes all commands.",
             (_, _) -> info(List.of()),
             LOADING,
-            STALE)
+            STALE,
+            CommandTrait.NO_CLUSTER)
         .add(
             "COMMAND|COUNT",
             2,
@@ -46,7 +47,8 @@ final class Introspection {
             "Counts the commands.",
             (_, _) -> Reply.integer(table.commands().size()),
             LOADING,
-            STALE)
+            STALE,
+            CommandTrait.NO_CLUSTER)
         .add(
             "COMMAND|INFO [command-name ...]",
             -2,
@@ -54,7 +56,8 @@ final class Introspection {
             "Returns the arity, the flags and the key positions of commands.",
             (_, arguments) -> info(names(arguments)),
             LOADING,
-            STALE)
+            STALE,
+            CommandTrait.NO_CLUSTER)
         .add(
             "COMMAND|DOCS [command-name ...]",
             -2,
@@ -62,7 +65,8 @@ final class Introspection {
             "Returns the summary and the syntax of commands.",
             (_, arguments) -> docs(names(arguments)),
             LOADING,
-            STALE)
+            STALE,
+            CommandTrait.NO_CLUSTER)
         .add(
             "COMMAND|LIST [FILTERBY (MODULE module-name | ACLCAT category | PATTERN pattern)]",
             -2,
@@ -70,7 +74,8 @@ final class Introspection {
             "Lists the names of the commands.",
             (_, arguments) -> list(arguments),
             LOADING,
-            STALE)
+            STALE,
+            CommandTrait.NO_CLUSTER)
         .add(
             "COMMAND|GETKEYS command arg [arg ...]",
             -4,
@@ -78,7 +83,8 @@ final class Introspection {
             "Returns the keys that a command names.",
             (_, arguments) -> keys(arguments.subList(2, arguments.size())),
             LOADING,
-            STALE);
+            STALE,
+            CommandTrait.NO_CLUSTER);
   }
 
   void registerHelp(CommandTable.Builder builder, CommandSpec container) {
@@ -91,7 +97,8 @@ final class Introspection {
             "Lists the subcommands.",
             (_, _) -> CommandDescriptions.help(table, container),
             LOADING,
-            STALE);
+            STALE,
+            CommandTrait.NO_CLUSTER);
   }
 
   private static List<ByteString> names(List<ByteString> arguments) {

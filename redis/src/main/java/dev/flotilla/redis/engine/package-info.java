@@ -1,4 +1,4 @@
-/** Runs the commands of all connections in batches, and commits each batch as one transaction. */
+/** Puts the sessions, the lanes and the subscriptions of one balancer together. */
 @NullMarked
 package dev.flotilla.redis.engine;
 

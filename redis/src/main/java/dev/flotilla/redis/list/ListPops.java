@@ -1,6 +1,5 @@
 package dev.flotilla.redis.list;
 
-import static dev.flotilla.redis.command.CommandFlag.BLOCKING;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
@@ -13,6 +12,7 @@ import static dev.flotilla.redis.command.KeyPositions.counted;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Pops;
@@ -56,7 +56,7 @@ final class ListPops {
             (context, arguments) -> blockingPop(context, arguments, false),
             WRITE,
             NOSCRIPT,
-            BLOCKING)
+            new CommandTrait.WaitsFor(KeyType.LIST))
         .add(
             "BRPOP key [key ...] timeout",
             -3,
@@ -65,7 +65,7 @@ final class ListPops {
             (context, arguments) -> blockingPop(context, arguments, true),
             WRITE,
             NOSCRIPT,
-            BLOCKING)
+            new CommandTrait.WaitsFor(KeyType.LIST))
         .add(
             "LMPOP numkeys key [key ...] (LEFT | RIGHT) [COUNT count]",
             -4,
@@ -80,7 +80,7 @@ final class ListPops {
             "Waits for one of the lists, and takes elements from it.",
             ListPops::blmpop,
             WRITE,
-            BLOCKING)
+            new CommandTrait.WaitsFor(KeyType.LIST))
         .add(
             "LMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT)",
             5,
@@ -98,7 +98,7 @@ final class ListPops {
             WRITE,
             DENYOOM,
             NOSCRIPT,
-            BLOCKING)
+            new CommandTrait.WaitsFor(KeyType.LIST))
         .add(
             "RPOPLPUSH source destination",
             3,
@@ -116,7 +116,7 @@ final class ListPops {
             WRITE,
             DENYOOM,
             NOSCRIPT,
-            BLOCKING);
+            new CommandTrait.WaitsFor(KeyType.LIST));
   }
 
   private record Ends(boolean fromEnd, boolean toEnd) {

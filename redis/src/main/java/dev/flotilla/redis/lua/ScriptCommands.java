@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua;
 
+import static dev.flotilla.redis.command.CommandFlag.MAY_WRITE;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.RUNS_SCRIPT;
@@ -46,7 +47,8 @@ public final class ScriptCommands {
             (context, arguments) -> scripts.eval(context, arguments, false),
             NOSCRIPT,
             STALE,
-            RUNS_SCRIPT)
+            RUNS_SCRIPT,
+            MAY_WRITE)
         .add(
             "EVAL_RO script" + KEYS_AND_VALUES,
             -3,
@@ -65,7 +67,8 @@ public final class ScriptCommands {
             (context, arguments) -> scripts.evalSha(context, arguments, false),
             NOSCRIPT,
             STALE,
-            RUNS_SCRIPT)
+            RUNS_SCRIPT,
+            MAY_WRITE)
         .add(
             "EVALSHA_RO sha1" + KEYS_AND_VALUES,
             -3,
@@ -85,7 +88,8 @@ public final class ScriptCommands {
             (context, arguments) -> Reply.bulk(scripts.store.load(context, arguments.get(2))),
             NOSCRIPT,
             STALE,
-            RUNS_SCRIPT)
+            RUNS_SCRIPT,
+            MAY_WRITE)
         .add(
             "SCRIPT|EXISTS sha1 [sha1 ...]",
             -3,
@@ -99,7 +103,8 @@ public final class ScriptCommands {
             KeyPositions.NONE,
             "Forgets all scripts.",
             scripts::flush,
-            NOSCRIPT)
+            NOSCRIPT,
+            MAY_WRITE)
         .add(
             "SCRIPT|KILL",
             2,

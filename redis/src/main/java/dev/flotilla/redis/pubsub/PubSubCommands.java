@@ -1,9 +1,12 @@
 package dev.flotilla.redis.pubsub;
 
+import static dev.flotilla.redis.command.CommandFlag.BARRIER;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.MAY_WRITE;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.PUBSUB;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 import static dev.flotilla.redis.command.KeyPositions.NONE;
 
@@ -12,6 +15,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.CommandContext;
@@ -39,7 +43,9 @@ public final class PubSubCommands {
             PUBSUB,
             LOADING,
             STALE,
-            FAST)
+            FAST,
+            MAY_WRITE,
+            SessionAction.PUBLISH)
         .add(
             "SUBSCRIBE channel [channel ...]",
             -2,
@@ -49,7 +55,10 @@ public final class PubSubCommands {
             PUBSUB,
             NOSCRIPT,
             LOADING,
-            STALE)
+            STALE,
+            BARRIER,
+            RUNS_WHILE_SUBSCRIBED,
+            SessionAction.SUBSCRIBE)
         .add(
             "PSUBSCRIBE pattern [pattern ...]",
             -2,
@@ -59,7 +68,10 @@ public final class PubSubCommands {
             PUBSUB,
             NOSCRIPT,
             LOADING,
-            STALE)
+            STALE,
+            BARRIER,
+            RUNS_WHILE_SUBSCRIBED,
+            SessionAction.SUBSCRIBE_TO_PATTERNS)
         .add(
             "UNSUBSCRIBE [channel [channel ...]]",
             -1,
@@ -69,7 +81,10 @@ public final class PubSubCommands {
             PUBSUB,
             NOSCRIPT,
             LOADING,
-            STALE)
+            STALE,
+            BARRIER,
+            RUNS_WHILE_SUBSCRIBED,
+            SessionAction.UNSUBSCRIBE)
         .add(
             "PUNSUBSCRIBE [pattern [pattern ...]]",
             -1,
@@ -79,7 +94,10 @@ public final class PubSubCommands {
             PUBSUB,
             NOSCRIPT,
             LOADING,
-            STALE)
+            STALE,
+            BARRIER,
+            RUNS_WHILE_SUBSCRIBED,
+            SessionAction.UNSUBSCRIBE_FROM_PATTERNS)
         .container("PUBSUB", "Describes the subscriptions at this balancer.")
         .add(
             "PUBSUB|CHANNELS [pattern]",
@@ -110,21 +128,16 @@ public final class PubSubCommands {
             STALE);
   }
 
-  /** Whether {@link Subscriber#run} runs the command. */
-  public static boolean changesSubscriptions(CommandSpec command) {
-    return command.group() == CommandGroup.PUBSUB && command.handler() == null;
-  }
-
   /**
    * What a subscriber gets instead of a command's usual reply in RESP2, where it could not tell
    * that from a message. Null if the command runs as usual.
    */
   public static @Nullable Reply whileSubscribed(CommandSpec command, List<ByteString> arguments) {
     String name = command.name();
-    if (changesSubscriptions(command) || name.equals("quit") || name.equals("reset")) {
+    if (command.has(RUNS_WHILE_SUBSCRIBED)) {
       return null;
     }
-    if (!name.equals("ping")) {
+    if (command.action() != SessionAction.PING) {
       return Reply.error(
           "ERR Can't execute '"
               + name

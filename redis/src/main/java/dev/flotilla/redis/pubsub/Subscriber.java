@@ -2,13 +2,13 @@ package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
-import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -89,15 +89,18 @@ public final class Subscriber {
    * @param answer gets the last confirmation or an error, and must write it at once, so that no
    *     message overtakes it. Earlier confirmations are pushed
    */
-  public void run(List<ByteString> command, long number, int behind, Consumer<Reply> answer) {
+  public void run(
+      CommandSpec spec, List<ByteString> command, long number, int behind, Consumer<Reply> answer) {
     running = number;
     received = number + behind;
-    String name = Arguments.keyword(command.getFirst()).toLowerCase(Locale.ROOT);
-    boolean ofPatterns = name.startsWith("p");
+    SessionAction action = spec.action();
+    boolean ofPatterns =
+        action == SessionAction.SUBSCRIBE_TO_PATTERNS
+            || action == SessionAction.UNSUBSCRIBE_FROM_PATTERNS;
     List<Topic> named =
         command.stream().skip(1).map(argument -> new Topic(argument, ofPatterns)).toList();
-    Reply kind = Reply.bulk(name);
-    if (!name.endsWith("unsubscribe")) {
+    Reply kind = Reply.bulk(spec.name());
+    if (action.subscribes()) {
       subscribe(kind, named, answer);
     } else if (named.isEmpty()) {
       unsubscribe(

@@ -1,6 +1,5 @@
 package dev.flotilla.redis.stream;
 
-import static dev.flotilla.redis.command.CommandFlag.BLOCKING;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
@@ -9,6 +8,7 @@ import static dev.flotilla.redis.command.KeyPositions.STREAMS;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Pops;
@@ -57,7 +57,7 @@ final class StreamReads {
             "Returns the entries after the given ids, and may wait for one.",
             StreamReads::xread,
             READONLY,
-            BLOCKING);
+            new CommandTrait.WaitsFor(KeyType.STREAM));
   }
 
   private static Reply xlen(CommandContext context, List<ByteString> arguments) {

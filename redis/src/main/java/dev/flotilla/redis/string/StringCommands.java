@@ -1,7 +1,9 @@
 package dev.flotilla.redis.string;
 
+import static dev.flotilla.redis.command.CommandFlag.BLIND_WRITE;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.PLAIN_GET;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 
@@ -11,6 +13,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.string.SetOptions.Condition;
 import dev.flotilla.redis.string.SetOptions.Expiry;
@@ -35,7 +38,7 @@ public final class StringCommands {
     KeyPositions key = KeyPositions.FIRST;
     table
         .group(CommandGroup.STRING)
-        .add("GET key", 2, key, "Returns a string.", StringCommands::get, READONLY, FAST)
+        .add("GET key", 2, key, "Returns a string.", StringCommands::get, READONLY, FAST, PLAIN_GET)
         .add(
             "SET key value [NX | XX] [GET] [" + TIMES + " | KEEPTTL]",
             -3,
@@ -43,7 +46,8 @@ public final class StringCommands {
             "Stores a string in place of whatever the key holds.",
             StringCommands::set,
             WRITE,
-            DENYOOM)
+            DENYOOM,
+            PlainSet.Form.WITH_OPTIONS)
         .add(
             "SETNX key value",
             3,
@@ -60,7 +64,8 @@ public final class StringCommands {
             "Stores a string for so many seconds.",
             (context, arguments) -> setFor(context, arguments, Expiry.EX, "setex"),
             WRITE,
-            DENYOOM)
+            DENYOOM,
+            PlainSet.Form.SECONDS_FIRST)
         .add(
             "PSETEX key milliseconds value",
             4,
@@ -68,7 +73,8 @@ public final class StringCommands {
             "Stores a string for so many milliseconds.",
             (context, arguments) -> setFor(context, arguments, Expiry.PX, "psetex"),
             WRITE,
-            DENYOOM)
+            DENYOOM,
+            PlainSet.Form.MILLISECONDS_FIRST)
         .add(
             "GETSET key value",
             3,
@@ -109,7 +115,8 @@ public final class StringCommands {
             "Stores several strings at once.",
             StringCommands::mset,
             WRITE,
-            DENYOOM)
+            DENYOOM,
+            BLIND_WRITE)
         .add(
             "MSETNX key value [key value ...]",
             -3,

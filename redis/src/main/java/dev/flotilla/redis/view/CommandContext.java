@@ -20,6 +20,15 @@ public interface CommandContext extends KeyView {
    */
   KeyView inDatabase(int number);
 
+  /** The keys of a database as a whole. */
+  Keyspace keyspace(int database);
+
+  /** Selects a database for the rest of the MULTI or script. */
+  void select(int database);
+
+  /** Tells the session the present revisions of these keys. */
+  void watch(List<ByteString> keys);
+
   /**
    * The port's own keys, such as {@code scripts/SHA}, which are stored below {@code redis/}. They
    * need no rights, and reads of them are not checked at the commit.

@@ -1,6 +1,5 @@
 package dev.flotilla.redis.zset;
 
-import static dev.flotilla.redis.command.CommandFlag.BLOCKING;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
@@ -11,6 +10,7 @@ import static dev.flotilla.redis.command.KeyPositions.counted;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Pops;
@@ -54,7 +54,7 @@ final class ZSetPops {
             WRITE,
             NOSCRIPT,
             FAST,
-            BLOCKING)
+            new CommandTrait.WaitsFor(KeyType.ZSET))
         .add(
             "BZPOPMAX key [key ...] timeout",
             -3,
@@ -64,7 +64,7 @@ final class ZSetPops {
             WRITE,
             NOSCRIPT,
             FAST,
-            BLOCKING)
+            new CommandTrait.WaitsFor(KeyType.ZSET))
         .add(
             "ZMPOP numkeys key [key ...] (MIN | MAX) [COUNT count]",
             -4,
@@ -79,7 +79,7 @@ final class ZSetPops {
             "Waits for one of the sets, and takes members from it.",
             ZSetPops::bzmpop,
             WRITE,
-            BLOCKING);
+            new CommandTrait.WaitsFor(KeyType.ZSET));
   }
 
   private static Reply pop(CommandContext context, List<ByteString> arguments, boolean highest) {

@@ -15,6 +15,7 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

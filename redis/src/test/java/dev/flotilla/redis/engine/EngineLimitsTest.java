@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.lane.ReadMemory;
 import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -149,10 +150,10 @@ class EngineLimitsTest {
     assertThat(client.session.unanswered()).isOne();
     assertThat(((Reply.Array) client.await().getFirst()).items()).hasSize(2500);
 
-    long all = 2 * BatchReads.MAX_BYTES;
-    engine.hold(0, all);
+    long all = ReadMemory.MAX_BYTES;
+    engine.memory().hold(0, all);
     assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
-    engine.hold(all, 0);
+    engine.memory().hold(all, 0);
   }
 
   @Test

@@ -11,6 +11,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.KeyRights;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -12,16 +12,21 @@ import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.RedisCommands;
+import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.view.KeyRights;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -274,7 +279,7 @@ public final class RedisFixture {
 
     private final class Peer implements SessionPeer {
       @Override
-      public @Nullable Reply admit(List<ByteString> command) {
+      public @Nullable Reply admit(CommandSpec spec, List<ByteString> command) {
         return admission.apply(command);
       }
 
@@ -284,13 +289,13 @@ public final class RedisFixture {
       }
 
       @Override
-      public boolean isLocal(List<ByteString> command) {
-        return !local.isEmpty() && local.containsKey(nameOf(command));
+      public boolean isLocal(CommandSpec spec) {
+        return local.containsKey(spec.name());
       }
 
       @Override
-      public CompletableFuture<Reply> runLocal(List<ByteString> command) {
-        return Objects.requireNonNull(local.get(nameOf(command))).get();
+      public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command) {
+        return Objects.requireNonNull(local.get(spec.name())).get();
       }
 
       @Override
@@ -339,10 +344,6 @@ public final class RedisFixture {
       public void flush() {
         received.addAll(unflushed);
         unflushed.clear();
-      }
-
-      private static String nameOf(List<ByteString> command) {
-        return command.getFirst().toStringUtf8().toLowerCase(Locale.ROOT);
       }
     }
   }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
-import dev.flotilla.redis.engine.KeyRights;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.RedisFixture.Balancer;
@@ -12,6 +11,7 @@ import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.view.KeyRights;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

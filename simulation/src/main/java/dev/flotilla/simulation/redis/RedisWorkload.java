@@ -3,7 +3,7 @@ package dev.flotilla.simulation.redis;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.raft.fsm.StateMachine;
-import dev.flotilla.redis.engine.RedisKeys;
+import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.simulation.check.StateAudits;
 import dev.flotilla.simulation.redis.Shelf.Sent;
 import dev.flotilla.simulation.world.Host;

@@ -8,15 +8,16 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
-import dev.flotilla.redis.engine.EngineEnvironment;
-import dev.flotilla.redis.engine.EngineEvents;
-import dev.flotilla.redis.engine.KeyRights;
+import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
-import dev.flotilla.redis.engine.RedisSession;
-import dev.flotilla.redis.engine.SessionPeer;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
@@ -121,7 +122,7 @@ final class SimulatedPort {
     }
 
     @Override
-    public @Nullable Reply admit(List<ByteString> command) {
+    public @Nullable Reply admit(CommandSpec spec, List<ByteString> command) {
       return null;
     }
 
@@ -168,12 +169,12 @@ final class SimulatedPort {
     }
 
     @Override
-    public boolean isLocal(List<ByteString> command) {
+    public boolean isLocal(CommandSpec spec) {
       return false;
     }
 
     @Override
-    public CompletableFuture<Reply> runLocal(List<ByteString> command) {
+    public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command) {
       throw new UnsupportedOperationException();
     }
   }

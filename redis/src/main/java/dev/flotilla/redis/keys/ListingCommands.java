@@ -1,0 +1,140 @@
+package dev.flotilla.redis.keys;
+
+import static dev.flotilla.redis.command.CommandFlag.BARRIER;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Keyspace;
+import java.util.List;
+
+/**
+ * The commands that list keys. Another client's new key may be missing from a list, even in a MULTI
+ * or a script.
+ */
+public final class ListingCommands {
+  /** Each call of SCAN costs a write, so it takes more keys than Redis's ten. */
+  private static final int MIN_SCANNED = 100;
+
+  /**
+   * A script runs again from its start for each page, so small pages cost it much. Scripts pass
+   * pages to {@code unpack}, which Redis limits to about 8,000 values.
+   */
+  private static final int MIN_SCANNED_IN_SCRIPT = 1000;
+
+  private static final int MAX_SCANNED = 10_000;
+  private static final ByteString ANY = ByteString.copyFromUtf8("*");
+
+  private ListingCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.GENERIC)
+        .add(
+            "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]",
+            -2,
+            KeyPositions.NONE,
+            "Lists the next keys of the database.",
+            ListingCommands::scan,
+            READONLY,
+            BARRIER)
+        .add(
+            "KEYS pattern",
+            2,
+            KeyPositions.NONE,
+            "Lists all keys that match a pattern.",
+            ListingCommands::keys,
+            READONLY,
+            BARRIER)
+        .group(CommandGroup.SERVER)
+        .add(
+            "DBSIZE",
+            1,
+            KeyPositions.NONE,
+            "Counts the keys of the database by listing them.",
+            ListingCommands::dbsize,
+            READONLY,
+            FAST,
+            BARRIER)
+        .add(
+            "FLUSHDB [ASYNC | SYNC]",
+            -1,
+            KeyPositions.NONE,
+            "Deletes the keys of the database.",
+            (context, arguments) -> flush(false, context, arguments),
+            WRITE,
+            BARRIER,
+            SessionAction.FLUSH_DATABASE)
+        .add(
+            "FLUSHALL [ASYNC | SYNC]",
+            -1,
+            KeyPositions.NONE,
+            "Deletes the keys of all 16 databases.",
+            (context, arguments) -> flush(true, context, arguments),
+            WRITE,
+            BARRIER,
+            SessionAction.FLUSH_ALL_DATABASES);
+  }
+
+  private static Reply scan(CommandContext context, List<ByteString> arguments) {
+    long cursor = cursor(arguments.get(1));
+    ByteString pattern = ANY;
+    ByteString type = null;
+    long count = MIN_SCANNED;
+    for (int i = 2; i < arguments.size(); i += 2) {
+      if (i + 1 == arguments.size()) {
+        throw Errors.syntax();
+      }
+      ByteString value = arguments.get(i + 1);
+      switch (Arguments.keyword(arguments.get(i))) {
+        case "MATCH" -> pattern = value;
+        case "TYPE" -> type = value;
+        case "COUNT" -> count = Arguments.integer(value);
+        default -> throw Errors.syntax();
+      }
+      if (count < 1) {
+        throw Errors.syntax();
+      }
+    }
+
+    int least = context.inScript() ? MIN_SCANNED_IN_SCRIPT : MIN_SCANNED;
+    int limit = Math.clamp(count, least, MAX_SCANNED);
+    Keyspace.Page page = context.keyspace(context.database()).scan(pattern, type, cursor, limit);
+    return Reply.array(Reply.bulk(Integers.format(page.cursor())), Reply.bulks(page.names()));
+  }
+
+  private static long cursor(ByteString text) {
+    try {
+      return text.isEmpty() ? 0 : Long.parseUnsignedLong(text.toStringUtf8());
+    } catch (NumberFormatException e) {
+      throw new CommandError("ERR invalid cursor");
+    }
+  }
+
+  private static Reply keys(CommandContext context, List<ByteString> arguments) {
+    return Reply.bulks(context.keyspace(context.database()).matching(arguments.get(1)));
+  }
+
+  private static Reply dbsize(CommandContext context, List<ByteString> arguments) {
+    return Reply.integer(context.keyspace(context.database()).count());
+  }
+
+  /** In a MULTI or a script. Outside, the session deletes any number of keys in steps. */
+  private static Reply flush(boolean all, CommandContext context, List<ByteString> arguments) {
+    for (int database : Arguments.flushedDatabases(all, arguments, context.database())) {
+      context.keyspace(database).clear();
+    }
+    return Reply.OK;
+  }
+}

@@ -1,0 +1,65 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.redis.runtime.Patience;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+
+/** For how long a batch makes new attempts, and how long it pauses between them. */
+final class BatchDeadline {
+  /** A piece of a batch whose time is over tries for this much longer. */
+  private static final long PIECE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
+   * How long other commands may keep a batch from its keys. Few libraries repeat a command after
+   * TRYAGAIN, so it outlasts the locks of a balancer that has died.
+   */
+  private static final long CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+  private final long startNanos;
+  private long deadlineNanos;
+  private int pauses;
+
+  BatchDeadline(long nowNanos) {
+    this(nowNanos, nowNanos + Patience.NANOS);
+  }
+
+  private BatchDeadline(long startNanos, long deadlineNanos) {
+    this.startNanos = startNanos;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  BatchDeadline forPiece(long nowNanos) {
+    return new BatchDeadline(startNanos, nowNanos + PIECE_NANOS);
+  }
+
+  long ageNanos(long nowNanos) {
+    return nowNanos - startNanos;
+  }
+
+  boolean isOver(long nowNanos) {
+    return nowNanos - deadlineNanos >= 0;
+  }
+
+  /** Gives it more time if the setback deserves that. No other connection may suffer from it. */
+  boolean extend(Setback setback, long nowNanos) {
+    if (!setback.isContention() || ageNanos(nowNanos) >= CONTENTION_NANOS) {
+      return false;
+    }
+    deadlineNanos = nowNanos + Patience.NANOS;
+    return true;
+  }
+
+  long readTimeoutNanos(long nowNanos) {
+    return Math.max(PIECE_NANOS, deadlineNanos - nowNanos);
+  }
+
+  long nextPauseNanos(Setback setback, RandomGenerator random) {
+    if (setback.maxPauseNanos == 0) {
+      return 0;
+    }
+    long limit = Math.min(setback.maxPauseNanos, MIN_PAUSE_NANOS << Math.min(++pauses, 16));
+    return random.nextLong(limit / 2, limit);
+  }
+}

@@ -1,0 +1,83 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.Item;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** One key of a batch: as it was read, and as the current run has changed it. */
+final class BatchKey {
+  /**
+   * The key after the run's writes so far.
+   *
+   * @param item null = deleted
+   * @param ttlMillis not 0 = the item's expiry is unknown, and is this long after the commit
+   * @param valueChanged false if only the expiry has
+   * @param partsDropped whether the stored parts are gone
+   * @param edits by the parts' numbers. Later versions share the map until the parts are dropped.
+   * @param job the number of the job that has written this version
+   */
+  record Version(
+      @Nullable Item item,
+      long ttlMillis,
+      boolean valueChanged,
+      boolean partsDropped,
+      @Nullable Map<Long, Edit> edits,
+      int job) {}
+
+  /**
+   * @param before the part as it is stored; empty if it is new or unknown
+   * @param after empty = deleted
+   */
+  record Edit(ByteString before, ByteString after, int job) {}
+
+  final ByteString name;
+
+  /** The number of the request that has read it, from 1; 0 = not read yet. */
+  int request;
+
+  @Nullable Item stored;
+  long changeRevision;
+
+  /** The parts that were read; empty = absent. */
+  Map<Long, ByteString> parts = Map.of();
+
+  /** The parts to read next; null = the key is not among the wanted ones. */
+  @Nullable Set<Long> wantedParts;
+
+  // The rest is of the current run.
+
+  @Nullable Version version;
+
+  /** Whether the commit must find it unchanged. */
+  boolean checked;
+
+  /** Whether a client's command has looked at it as it is stored. */
+  boolean seen;
+
+  /** How many jobs have used it, and the number of the last. */
+  int uses;
+
+  int lastJob;
+
+  BatchKey(ByteString name) {
+    this.name = name;
+  }
+
+  boolean isRead() {
+    return request > 0;
+  }
+
+  @Nullable Item current() {
+    return version == null ? stored : version.item;
+  }
+
+  void forgetRun() {
+    version = null;
+    checked = false;
+    seen = false;
+    uses = 0;
+    lastJob = 0;
+  }
+}

@@ -1,0 +1,110 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.listing.DatabaseListing;
+import dev.flotilla.redis.listing.DatabaseListing.Question;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.Keyspace;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The listed keys of one database, corrected by the writes of the current run. */
+final class BatchKeyspace implements Keyspace {
+  private static final ByteString ANY = ByteString.copyFromUtf8("*");
+
+  private final JobContext job;
+  private final LaneRun run;
+  private final int database;
+
+  BatchKeyspace(JobContext job, LaneRun run, int database) {
+    this.job = job;
+    this.run = run;
+    this.database = database;
+  }
+
+  @Override
+  public Page scan(ByteString pattern, @Nullable ByteString type, long cursor, int limit) {
+    Question question =
+        new Question(RedisKeys.prefix(database), pattern, type, cursor, limit, false);
+    DatabaseListing.Result listed = ask(question, false);
+    return new Page(listed.cursor(), names(question, listed));
+  }
+
+  @Override
+  public List<ByteString> matching(ByteString pattern) {
+    Question question = all(pattern, false);
+    return names(question, ask(question, false));
+  }
+
+  @Override
+  public long count() {
+    DatabaseListing.Result listed = ask(all(ANY, true), false);
+    long count = listed.count();
+    for (BatchKey key : written(listed)) {
+      run.need(key);
+      count += (key.current() == null ? 0 : 1) - (key.stored == null ? 0 : 1);
+    }
+    return Math.max(0, count);
+  }
+
+  @Override
+  public void clear() {
+    Question question = all(ANY, false);
+    names(question, ask(question, true)).forEach(job.inDatabase(database)::erase);
+  }
+
+  private Question all(ByteString pattern, boolean countOnly) {
+    return new Question(RedisKeys.prefix(database), pattern, null, 0, Long.MAX_VALUE, countOnly);
+  }
+
+  private DatabaseListing.Result ask(Question question, boolean write) {
+    job.require(question.range(), write);
+    DatabaseListing.Result listed = run.reads.listing(question);
+    if (listed == null) {
+      run.miss();
+      return new DatabaseListing.Result(question.range());
+    }
+    Reply.Failure error = listed.error();
+    if (error != null) {
+      throw new LimitExceeded(error.text().toStringUtf8());
+    }
+    return listed;
+  }
+
+  /** The keys as the client names them. */
+  private List<ByteString> names(Question question, DatabaseListing.Result listed) {
+    Collection<ByteString> stored = listed.keys();
+    List<BatchKey> written = written(listed);
+    if (!written.isEmpty()) {
+      Glob glob = Glob.of(question.pattern());
+      stored = new LinkedHashSet<>(stored);
+      for (BatchKey key : written) {
+        Item item = key.current();
+        if (item != null && question.accepts(glob, key.name, item.type())) {
+          stored.add(key.name);
+        } else {
+          stored.remove(key.name);
+        }
+      }
+    }
+    return stored.stream().map(name -> name.substring(question.prefix().size())).toList();
+  }
+
+  private List<BatchKey> written(DatabaseListing.Result listed) {
+    List<BatchKey> written = new ArrayList<>();
+    for (BatchKey key : run.reads.keys()) {
+      if (key.version != null && listed.covers(key.name)) {
+        run.look(key);
+        written.add(key);
+      }
+    }
+    return written;
+  }
+}

@@ -1,0 +1,176 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Claim;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.listing.DatabaseListing;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Reads from the groups what one attempt of a batch wants, round after round. */
+final class BatchReader {
+  private static final int MAX_ROUNDS = 1000;
+
+  /** For all rounds together. */
+  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final Outcome TOO_MANY_READS =
+      new OverLimit(
+          "ERR a command, MULTI or script may need at most "
+              + MAX_ROUNDS
+              + " reads that depend on each other, within 30 seconds");
+
+  private static final Outcome TOO_MANY_BYTES =
+      new OverLimit(
+          "ERR a command, MULTI or script may read at most "
+              + EngineErrors.mebibytes(BatchReads.MAX_BYTES));
+
+  /** How a round ends. */
+  sealed interface Outcome {}
+
+  /** The outcomes that need no words. */
+  enum Progress implements Outcome {
+    /** All that was wanted has been read. */
+    COMPLETE,
+    /** A key that the commit would check has already changed. */
+    KEY_CHANGED,
+    NO_MEMORY
+  }
+
+  record OverLimit(String error) implements Outcome {}
+
+  record RequestFailed(Failed failed) implements Outcome {}
+
+  final BatchReads reads;
+
+  /** Whether one connection has plain reads of several keys, which must not be out of order. */
+  final boolean orderedReads;
+
+  private final LaneContext context;
+  private final LaneBatch batch;
+  private final long startNanos;
+  private int rounds;
+  private boolean wantsSnapshot;
+
+  BatchReader(LaneContext context, LaneBatch batch) {
+    this.context = context;
+    this.batch = batch;
+    this.startNanos = context.nanoTime();
+    this.reads = new BatchReads(context.cache);
+    this.orderedReads = hasOrderedReads(batch.jobs());
+    this.wantsSnapshot = orderedReads;
+    batch.jobs().forEach(this::wantNamedKeys);
+  }
+
+  private void wantNamedKeys(Job job) {
+    if (job.keys.size() > TxnLimits.MAX_OPS) {
+      return; // The run finds that there are too many.
+    }
+    if (job.watched != null) {
+      job.watched.keySet().forEach(key -> reads.want(reads.key(key)));
+    }
+    for (Invocation command : job.commands) {
+      if (!command.isBlind()) {
+        for (ByteString key : command.keys()) {
+          if (key.size() <= RedisKeys.MAX_KEY_BYTES) {
+            reads.want(reads.key(key));
+          }
+        }
+      }
+    }
+  }
+
+  private static boolean hasOrderedReads(List<Job> jobs) {
+    Map<Lanes.Seat, ByteString> firstKeys = new LinkedHashMap<>();
+    for (Job job : jobs) {
+      if (job.isPlainRead()) {
+        for (ByteString key : job.keys) {
+          ByteString first = firstKeys.putIfAbsent(job.seat, key);
+          if (first != null && !first.equals(key)) {
+            return true;
+          }
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Has the first request read its keys at one instant. Unlike a check, that cannot starve. */
+  void beginWithSnapshot() {
+    wantsSnapshot = true;
+  }
+
+  /** Counts a run that has lacked something, and returns how many there were. */
+  int countRound() {
+    return ++rounds;
+  }
+
+  /** Reads all that is wanted. */
+  void read(Consumer<Outcome> next) {
+    DatabaseListing.Question question = reads.nextListing();
+    if (reads.bytes() > BatchReads.MAX_BYTES) {
+      next.accept(TOO_MANY_BYTES);
+    } else if (!batch.hold(reads.bytes())) {
+      next.accept(Progress.NO_MEMORY);
+    } else if (!reads.wantsKeys() && question == null) {
+      next.accept(Progress.COMPLETE);
+    } else if (rounds > MAX_ROUNDS || context.nanoTime() - startNanos > MAX_NANOS) {
+      next.accept(TOO_MANY_READS);
+    } else if (question == null || reads.wantsKeys()) {
+      readKeys(next);
+    } else {
+      list(question, next);
+    }
+  }
+
+  private void list(DatabaseListing.Question question, Consumer<Outcome> next) {
+    batch.await(
+        context.listing.list(question, listBytes -> batch.hold(reads.bytes() + listBytes)),
+        result -> {
+          if (result.lacksMemory()) {
+            next.accept(Progress.NO_MEMORY);
+          } else {
+            reads.listed(question, result);
+            read(next);
+          }
+        });
+  }
+
+  private void readKeys(Consumer<Outcome> next) {
+    List<Command> ops = reads.nextRequest();
+    Claim claim = batch.claim(ops);
+    boolean snapshot = wantsSnapshot;
+    wantsSnapshot = false;
+    KvRequest.Txn request =
+        snapshot ? KvRequest.Txn.ordered(ops, claim) : KvRequest.Txn.looseRead(ops, claim);
+    batch.await(
+        context.router.execute(request, batch.readOptions()),
+        answer -> {
+          if (answer instanceof KvAnswer.Committed committed) {
+            if (reads.accept(committed.results(), snapshot)) {
+              read(next);
+            } else {
+              next.accept(Progress.KEY_CHANGED);
+            }
+          } else if (snapshot && failureOf(answer).code() == FailureCode.TOO_LARGE) {
+            read(next); // in pieces, which the commit then checks
+          } else {
+            next.accept(new RequestFailed(failureOf(answer)));
+          }
+        });
+  }
+
+  static Failed failureOf(KvAnswer answer) {
+    return (Failed) (answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer);
+  }
+}

@@ -1,0 +1,257 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Read;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.listing.DatabaseListing;
+import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one attempt of a batch has read, and what it wants to read next. One thread uses it at a
+ * time.
+ */
+final class BatchReads {
+  /** The values, parts and names of keys that one batch may hold. */
+  static final long MAX_BYTES = 64 << 20;
+
+  /** Any key tells the time, also an absent one. */
+  private static final ByteString CLOCK = ByteString.copyFromUtf8("redis/clock");
+
+  private final PageCache cache;
+  private final Map<ByteString, BatchKey> keys = new LinkedHashMap<>();
+  private final List<BatchKey> wanted = new ArrayList<>();
+  private final Map<DatabaseListing.Question, DatabaseListing.Result> listings =
+      new LinkedHashMap<>();
+  private final Set<DatabaseListing.Question> wantedListings = new LinkedHashSet<>();
+  private List<BatchKey> asked = List.of();
+  private int requests;
+  private boolean firstIsSnapshot;
+  private boolean guessed;
+  private long clockMillis;
+  private long bytes;
+
+  BatchReads(PageCache cache) {
+    this.cache = cache;
+  }
+
+  BatchKey key(ByteString name) {
+    return keys.computeIfAbsent(name, BatchKey::new);
+  }
+
+  /** In the order of their first use. */
+  Collection<BatchKey> keys() {
+    return keys.values();
+  }
+
+  /** The latest time that a group has reported; 0 = none has. */
+  long clockMillis() {
+    return clockMillis;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  /** Whether the key was read at the same instant as all others of which this is true. */
+  boolean isOfSnapshot(BatchKey key) {
+    return firstIsSnapshot && key.request == 1;
+  }
+
+  // ---- wishes ----
+
+  void want(BatchKey key) {
+    if (key.wantedParts == null) {
+      key.wantedParts = Set.of();
+      wanted.add(key);
+    }
+  }
+
+  void want(BatchKey key, long part) {
+    want(key);
+    Set<Long> parts = key.wantedParts;
+    if (parts == null || parts.isEmpty()) {
+      parts = new LinkedHashSet<>();
+      key.wantedParts = parts;
+    }
+    parts.add(part);
+  }
+
+  /** A guessed key came without the time of its group, which judges its expiry. */
+  void wantClock() {
+    if (wanted.isEmpty()) {
+      List<BatchKey> known = keys().stream().filter(BatchKey::isRead).toList();
+      if (guessed && !known.isEmpty()) {
+        known.forEach(this::want);
+      } else {
+        want(key(CLOCK));
+      }
+    }
+  }
+
+  /** Asks for all that an earlier attempt has read, which this one will probably need too. */
+  void wantAllOf(BatchReads earlier) {
+    for (BatchKey old : earlier.keys()) {
+      if (old.isRead()) {
+        BatchKey key = key(old.name);
+        want(key);
+        old.parts.keySet().forEach(part -> want(key, part));
+      }
+    }
+  }
+
+  /** Takes guesses in place of the first request, if there is one for each wanted key. */
+  void guess(RecentKeys recent, long nowNanos) {
+    if (wanted.isEmpty()
+        || wanted.stream().anyMatch(key -> recent.guess(key.name, nowNanos) == null)) {
+      return;
+    }
+    guessed = true;
+    requests++;
+    for (BatchKey key : wanted) {
+      RecentKeys.State state = Objects.requireNonNull(recent.guess(key.name, nowNanos));
+      key.request = requests;
+      key.stored = state.item();
+      key.changeRevision = state.changeRevision();
+      key.wantedParts = null;
+      bytes += key.stored == null ? 0 : key.stored.value().size();
+    }
+    wanted.clear();
+  }
+
+  /** Whether some keys were not really read, so that only a commit makes a run count. */
+  boolean isGuessed() {
+    return guessed;
+  }
+
+  /** Null if it is not read yet; it is then wanted. */
+  DatabaseListing.@Nullable Result listing(DatabaseListing.Question question) {
+    DatabaseListing.Result result = listings.get(question);
+    if (result == null) {
+      wantedListings.add(question);
+    }
+    return result;
+  }
+
+  // ---- requests and answers ----
+
+  DatabaseListing.@Nullable Question nextListing() {
+    return wantedListings.isEmpty() ? null : wantedListings.iterator().next();
+  }
+
+  void listed(DatabaseListing.Question question, DatabaseListing.Result result) {
+    wantedListings.remove(question);
+    listings.put(question, result);
+    bytes += result.bytes();
+  }
+
+  boolean wantsKeys() {
+    return !wanted.isEmpty();
+  }
+
+  /** Asks for as many of the wanted keys and parts as fit into one request. */
+  List<Command> nextRequest() {
+    List<Command> ops = new ArrayList<>();
+    int parts = 0;
+    int room = TxnLimits.MAX_BYTES;
+    for (BatchKey key : wanted) {
+      room -= key.name.size();
+      if (room < TxnLimits.PART_OVERHEAD_BYTES || ops.size() == TxnLimits.MAX_OPS) {
+        break;
+      }
+      Read.Builder read =
+          Read.newBuilder().setKey(key.name).setAnyType(true).setOmitValue(key.isRead());
+      for (long part : Objects.requireNonNull(key.wantedParts)) {
+        if (room < TxnLimits.PART_OVERHEAD_BYTES || parts == TxnLimits.MAX_PARTS) {
+          break;
+        }
+        room -= TxnLimits.PART_OVERHEAD_BYTES;
+        parts++;
+        read.addParts(part);
+      }
+      ops.add(Command.newBuilder().setRead(read).build());
+    }
+    asked = List.copyOf(wanted.subList(0, ops.size()));
+    return ops;
+  }
+
+  /**
+   * Takes the answer to the last request. What did not fit into it is still wanted.
+   *
+   * @return false if a key that the commit would check has already changed
+   */
+  boolean accept(List<CommandResult> results, boolean snapshot) {
+    requests++;
+    firstIsSnapshot |= snapshot && requests == 1;
+    boolean unchanged = true;
+    for (int i = 0; i < asked.size(); i++) {
+      CommandResult result = results.get(i);
+      if (result.getStatus() != Status.STATUS_VALUE_TOO_LARGE) {
+        BatchKey key = asked.get(i);
+        unchanged &= !key.checked || !key.isRead() || key.changeRevision == revisionOf(result);
+        accept(key, result);
+      }
+    }
+    wanted.removeIf(key -> key.wantedParts == null);
+    return unchanged;
+  }
+
+  private static long revisionOf(CommandResult result) {
+    return result.getStatus() == Status.STATUS_OK ? result.getChangeRevision() : 0;
+  }
+
+  private void accept(BatchKey key, CommandResult result) {
+    boolean present = result.getStatus() == Status.STATUS_OK;
+    clockMillis = Math.max(clockMillis, result.getClockMillis());
+    if (!key.isRead()) {
+      key.request = requests;
+      key.changeRevision = revisionOf(result);
+      if (present) {
+        KeyType type = RedisKeys.type(result.getType());
+        key.stored = new Item(type, result.getValue(), result.getExpiresAtMillis());
+        bytes += result.getValue().size();
+      }
+    }
+    Set<Long> parts = Objects.requireNonNull(key.wantedParts);
+    if (!parts.isEmpty()) {
+      acceptParts(key, parts, result);
+    }
+    if (parts.isEmpty()) {
+      key.wantedParts = null;
+    }
+  }
+
+  private void acceptParts(BatchKey key, Set<Long> wantedParts, CommandResult result) {
+    if (key.parts.isEmpty()) {
+      key.parts = new LinkedHashMap<>();
+    }
+    if (result.getStatus() != Status.STATUS_OK || result.getTypeValue() == 0) {
+      wantedParts.forEach(number -> key.parts.put(number, ByteString.EMPTY));
+      wantedParts.clear();
+      return;
+    }
+    for (StoredPart part : result.getPartsList()) {
+      wantedParts.remove(part.getNumber());
+      key.parts.put(part.getNumber(), part.getContent());
+      bytes += part.getContent().size();
+      if (part.hasContent()) {
+        cache.put(key.name, part.getNumber(), part.getContent());
+      }
+    }
+  }
+}

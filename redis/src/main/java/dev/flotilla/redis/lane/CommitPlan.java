@@ -1,0 +1,227 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Check;
+import dev.flotilla.proto.kv.v1.Claim;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Condition;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Touch;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.tree.PageDiff;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.waiting.Waiters;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The transaction that makes a run count: its writes, and the checks of what it has read. */
+final class CommitPlan {
+  private final BatchReads reads;
+  private final List<Command> ops = new ArrayList<>();
+  private boolean writes;
+  private boolean checksAbsence;
+  private long bytes;
+  private int edits;
+
+  /**
+   * @param contended the key of the last conflict, or null
+   * @param messages the writes that publish its messages
+   */
+  CommitPlan(BatchReads reads, @Nullable ByteString contended, List<Command> messages) {
+    this.reads = reads;
+    int anchor = 0;
+    int anchorRank = -1;
+    for (BatchKey key : reads.keys()) {
+      Command op = operation(key);
+      if (op == null) {
+        continue;
+      }
+      writes |= !op.hasCheck();
+      checksAbsence |= key.checked && key.changeRevision == 0;
+      bytes += CommandOperation.of(op).bytes(op);
+      edits += op.getPut().getEditsCount();
+      int rank = key.name.equals(contended) ? Integer.MAX_VALUE : rank(key, op);
+      if (rank > anchorRank) {
+        anchor = ops.size();
+        anchorRank = rank;
+      }
+      ops.add(op);
+    }
+    if (anchor > 0) {
+      // The first key's group takes no locks, so the busiest key goes there.
+      Collections.swap(ops, 0, anchor);
+    }
+    if (!messages.isEmpty()) {
+      // As the anchor they appear at the commit, and so in the order of commits.
+      ops.addAll(0, messages);
+      writes = true;
+      messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
+    }
+  }
+
+  private static int rank(BatchKey key, Command op) {
+    return 2 * key.uses + (op.hasCheck() ? 0 : 1);
+  }
+
+  List<Command> ops() {
+    return ops;
+  }
+
+  boolean writes() {
+    return writes;
+  }
+
+  /** The error for a limit that it passes, or null. */
+  @Nullable String excess() {
+    if (edits > TxnLimits.MAX_PARTS) {
+      return "ERR a command, MULTI or script may change at most " + TxnLimits.MAX_PARTS + " pages";
+    }
+    return bytes > TxnLimits.MAX_BYTES ? EngineErrors.TOO_MUCH_WRITTEN : null;
+  }
+
+  /** Null if nothing has to be sent, because the run has only read, and all at one instant. */
+  KvRequest.@Nullable Txn request(Claim claim) {
+    if (writes) {
+      return KvRequest.Txn.ordered(ops, claim);
+    }
+    if (ops.isEmpty() || hasReadOneInstant()) {
+      return null;
+    }
+    // One round cannot see that an absent key has come and gone.
+    return checksAbsence ? KvRequest.Txn.ordered(ops, null) : KvRequest.Txn.looseRead(ops, null);
+  }
+
+  private boolean hasReadOneInstant() {
+    int seen = 0;
+    boolean snapshot = true;
+    for (BatchKey key : reads.keys()) {
+      if (key.seen) {
+        seen++;
+        snapshot &= reads.isOfSnapshot(key);
+      }
+    }
+    return seen <= 1 || snapshot;
+  }
+
+  /** Call it once the transaction has taken effect. */
+  void fill(PageCache cache) {
+    for (BatchKey key : reads.keys()) {
+      Map<Long, BatchKey.Edit> edits = key.version == null ? null : key.version.edits();
+      if (edits != null) {
+        edits.forEach((number, edit) -> {
+          if (edit.after().isEmpty()) {
+            cache.remove(key.name, number);
+          } else {
+            cache.put(key.name, number, edit.after());
+          }
+        });
+      }
+    }
+  }
+
+  /** Other groups than the anchor's give their keys a revision only after the answer. */
+  void remember(RecentKeys recent, KvAnswer.Committed answer, SlotTable slots, long nowNanos) {
+    for (int i = 0; i < ops.size(); i++) {
+      Command op = ops.get(i);
+      ByteString name = CommandOperation.of(op).key(op);
+      BatchKey key = reads.key(name);
+      if (!key.checked || op.hasTouch() || op.getPut().getTtlMillis() != 0) {
+        recent.forget(name);
+      } else if (!op.hasPut()) {
+        long revision = op.hasCheck() ? key.changeRevision : 0;
+        recent.remember(name, new RecentKeys.State(key.current(), revision), nowNanos);
+      } else if (answer.results().isEmpty()
+          || answer.results().get(i).getRevision() == 0
+          || slots.groupOf(Slots.of(name)) != answer.group()) {
+        recent.forget(name);
+      } else {
+        long revision = answer.results().get(i).getRevision();
+        recent.remember(name, new RecentKeys.State(key.current(), revision), nowNanos);
+      }
+    }
+  }
+
+  /** Call it before the replies, so that a waiter is ahead of the writer's next command. */
+  void wake(Waiters waiters) {
+    for (BatchKey key : reads.keys()) {
+      Item item = key.version == null ? null : key.version.item();
+      if (item != null) {
+        waiters.changed(key.name, item.type());
+      }
+    }
+  }
+
+  private static @Nullable Command operation(BatchKey key) {
+    BatchKey.Version version = key.version;
+    Command.Builder op = Command.newBuilder();
+    Condition condition =
+        key.checked ? Condition.newBuilder().setChangeRevisionIs(key.changeRevision).build() : null;
+    Item item = key.current();
+    if (version == null || (item == null && key.checked && key.stored == null)) {
+      return condition == null
+          ? null
+          : op.setCheck(Check.newBuilder().setKey(key.name).setCondition(condition)).build();
+    }
+    if (item == null) {
+      Delete.Builder delete = Delete.newBuilder().setKey(key.name);
+      return op.setDelete(condition == null ? delete : delete.setCondition(condition)).build();
+    }
+    if (!version.valueChanged()) {
+      Touch.Builder touch =
+          Touch.newBuilder().setKey(key.name).setExpiresAtMillis(item.expiresAtMillis());
+      return op.setTouch(condition == null ? touch : touch.setCondition(condition)).build();
+    }
+    Put.Builder put = put(key.name, item, version);
+    return op.setPut(condition == null ? put : put.setCondition(condition)).build();
+  }
+
+  private static Put.Builder put(ByteString name, Item item, BatchKey.Version version) {
+    Put.Builder put =
+        Put.newBuilder()
+            .setKey(name)
+            .setValue(item.value())
+            .setType(RedisKeys.stored(item.type()))
+            .setExpiresAtMillis(item.expiresAtMillis())
+            .setTtlMillis(version.ttlMillis())
+            .setKeepParts(item.type() != KeyType.STRING && !version.partsDropped());
+    Map<Long, BatchKey.Edit> edits = version.edits();
+    if (edits != null) {
+      edits.forEach((number, edit) -> {
+        if (!version.partsDropped() || !edit.after().isEmpty()) {
+          put.addEdits(smallest(number, edit));
+        }
+      });
+    }
+    return put;
+  }
+
+  /** The splices, unless the whole content is smaller. */
+  private static PartEdit smallest(long number, BatchKey.Edit edit) {
+    PartEdit.Builder part = PartEdit.newBuilder().setNumber(number);
+    if (edit.after().isEmpty()) {
+      return part.setDelete(true).build();
+    }
+    if (!edit.before().isEmpty()) {
+      PartEdit spliced = part.addAllSplices(PageDiff.splices(edit.before(), edit.after())).build();
+      if (spliced.getSplicesCount() > 0
+          && CommandOperation.bytesOf(spliced) < edit.after().size()) {
+        return spliced;
+      }
+    }
+    return part.clearSplices().setContent(edit.after()).build();
+  }
+}

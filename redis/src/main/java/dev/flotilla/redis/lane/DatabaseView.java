@@ -1,0 +1,224 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.command.PlainSet;
+import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.StaleRead;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The keys with one prefix, as one job sees them. */
+final class DatabaseView implements KeyView {
+  private final LaneRun run;
+  private final ByteString prefix;
+
+  /** Null for the port's own keys. */
+  private final @Nullable JobContext caller;
+
+  DatabaseView(LaneRun run, ByteString prefix, @Nullable JobContext caller) {
+    this.run = run;
+    this.prefix = prefix;
+    this.caller = caller;
+  }
+
+  private BatchKey open(ByteString key, boolean write) {
+    ByteString name = prefix.concat(key);
+    if (caller != null) {
+      caller.require(name, write);
+    }
+    return run.use(name);
+  }
+
+  private @Nullable Item look(BatchKey key) {
+    BatchKey.Version version = key.version;
+    if (caller != null || version != null) {
+      run.look(key);
+    } else {
+      run.need(key);
+    }
+    Item item = key.current();
+    return item == null || version == null || version.ttlMillis() == 0
+        ? item
+        : new Item(item.type(), item.value(), now() + version.ttlMillis());
+  }
+
+  @Override
+  public @Nullable Item get(ByteString key) {
+    Item item = look(open(key, false));
+    if (caller != null) {
+      caller.lookedUp(item != null);
+      caller.touched(item == null ? 0 : item.value().size());
+    }
+    return item;
+  }
+
+  @Override
+  public void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis) {
+    BatchKey target = open(key, true);
+    checkSize(touched(value));
+    Item item = isPast(expiresAtMillis) ? null : new Item(type, value, bounded(expiresAtMillis));
+    run.writes.replace(target, item, 0);
+  }
+
+  void put(ByteString key, PlainSet set) {
+    run.writes.replace(open(key, true), new Item(KeyType.STRING, set.value(), 0), set.ttlMillis());
+  }
+
+  @Override
+  public void update(ByteString key, KeyType type, ByteString value) {
+    BatchKey target = open(key, true);
+    checkSize(touched(value));
+    Item old = look(target);
+    if (old != null && old.type() != type) {
+      throw CommandError.wrongType();
+    }
+    run.writes.change(target, new Item(type, value, old == null ? 0 : old.expiresAtMillis()), true);
+  }
+
+  @Override
+  public void expire(ByteString key, long expiresAtMillis) {
+    BatchKey target = open(key, true);
+    Item old = look(target);
+    if (old == null) {
+      return;
+    }
+    if (isPast(expiresAtMillis)) {
+      run.writes.replace(target, null, 0);
+    } else {
+      run.writes.change(target, new Item(old.type(), old.value(), bounded(expiresAtMillis)), false);
+    }
+  }
+
+  @Override
+  public boolean delete(ByteString key) {
+    BatchKey target = open(key, true);
+    boolean present = look(target) != null;
+    if (present) {
+      run.writes.replace(target, null, 0);
+    }
+    return present;
+  }
+
+  /** Deletes the key without reading it. */
+  void erase(ByteString key) {
+    run.writes.replace(open(key, true), null, 0);
+  }
+
+  private boolean isPast(long expiresAtMillis) {
+    return expiresAtMillis != 0 && expiresAtMillis <= now();
+  }
+
+  private static long bounded(long expiresAtMillis) {
+    return Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
+  }
+
+  private void checkSize(ByteString value) {
+    int max = run.context.maxValueBytes;
+    if (value.size() > max) {
+      throw new LimitExceeded(
+          "ERR string exceeds maximum allowed size (limits.value-bytes is " + max + ")");
+    }
+  }
+
+  // ---- parts ----
+
+  @Override
+  public @Nullable ByteString part(ByteString key, long number) {
+    BatchKey owner = open(key, false);
+    look(owner);
+    ByteString part = known(owner, number);
+    return part == null ? lack(owner, number) : touched(part);
+  }
+
+  @Override
+  public @Nullable ByteString part(ByteString key, long number, long stamp) {
+    BatchKey owner = open(key, false);
+    look(owner);
+    ByteString part = known(owner, number);
+    if (part == null) {
+      part = run.context.cache.get(owner.name, number, stamp);
+      return part == null ? lack(owner, number) : touched(part);
+    }
+    if (!PageCache.hasStamp(part, stamp)) {
+      throw StaleRead.INSTANCE;
+    }
+    return touched(part);
+  }
+
+  private ByteString touched(ByteString bytes) {
+    if (caller != null) {
+      caller.touched(bytes.size());
+    }
+    return bytes;
+  }
+
+  private @Nullable ByteString lack(BatchKey owner, long number) {
+    run.reads.want(owner, number);
+    run.miss();
+    return null;
+  }
+
+  /** As this run has written it, or else as it was read. */
+  private static @Nullable ByteString known(BatchKey owner, long number) {
+    BatchKey.Version version = owner.version;
+    if (version != null) {
+      Map<Long, BatchKey.Edit> edits = version.edits();
+      BatchKey.Edit edit = edits == null ? null : edits.get(number);
+      if (edit != null) {
+        return edit.after();
+      }
+      if (version.partsDropped()) {
+        return ByteString.EMPTY;
+      }
+    }
+    return owner.parts.get(number);
+  }
+
+  @Override
+  public void prefetchPart(ByteString key, long number) {
+    BatchKey owner = open(key, false);
+    if (known(owner, number) == null) {
+      run.reads.want(owner, number);
+    }
+  }
+
+  @Override
+  public void prefetchPart(ByteString key, long number, long stamp) {
+    BatchKey owner = open(key, false);
+    if (known(owner, number) == null && run.context.cache.get(owner.name, number, stamp) == null) {
+      run.reads.want(owner, number);
+    }
+  }
+
+  @Override
+  public void putPart(ByteString key, long number, ByteString before, ByteString after) {
+    BatchKey owner = open(key, true);
+    if (after.size() > TxnLimits.MAX_PART_BYTES) {
+      throw new LimitExceeded(
+          "ERR an element may have at most " + TxnLimits.MAX_PART_BYTES + " bytes with its field");
+    }
+    look(owner);
+    run.writes.edit(owner, number, before, touched(after));
+  }
+
+  @Override
+  public void deletePart(ByteString key, long number) {
+    putPart(key, number, ByteString.EMPTY, ByteString.EMPTY);
+  }
+
+  @Override
+  public long newStamp() {
+    return run.stamps.nextLong();
+  }
+
+  @Override
+  public long now() {
+    return run.now();
+  }
+}

@@ -1,0 +1,130 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.resp.Reply;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What a lane runs for one reply: a command, or a whole MULTI. */
+public final class Job {
+  /** Hears of the job's end, on the loop. */
+  public interface Listener {
+    /** The job has left its lane with this result. */
+    void ended(JobResult result);
+  }
+
+  final Lanes.Seat seat;
+  final List<Invocation> commands;
+  final int database;
+
+  /** The change revisions of the keys that its MULTI watches; null = it is no MULTI. */
+  final @Nullable Map<ByteString, Long> watched;
+
+  /** The stored names of its keys, which choose its lane. */
+  final List<ByteString> keys;
+
+  final long seed;
+  final Listener listener;
+
+  /** Whether it shares no batch, because a group has refused one that it was in. */
+  boolean alone;
+
+  /** Whether its command has blocked before. */
+  boolean retry;
+
+  /** Of its last run. */
+  JobResult result;
+
+  /** Runs read it on other threads. */
+  private volatile boolean withdrawn;
+
+  /**
+   * @param seat of its connection
+   * @param watched null for a single command
+   */
+  public Job(
+      Lanes.Seat seat,
+      List<Invocation> commands,
+      int database,
+      @Nullable Map<ByteString, Long> watched,
+      long seed,
+      Listener listener) {
+    this.seat = seat;
+    this.commands = commands;
+    this.database = database;
+    this.watched = watched;
+    this.seed = seed;
+    this.listener = listener;
+    this.result = new JobResult(database);
+    if (watched == null) {
+      keys = commands.getFirst().keys();
+    } else {
+      Set<ByteString> all = new LinkedHashSet<>(watched.keySet());
+      commands.forEach(command -> all.addAll(command.keys()));
+      keys = List.copyOf(all);
+    }
+  }
+
+  /**
+   * Another run of a blocking command.
+   *
+   * @param hasBlocked false while all its runs have failed
+   */
+  public Job again(Invocation command, boolean hasBlocked) {
+    Job next = new Job(seat, List.of(command), database, null, seed, listener);
+    next.retry = hasBlocked;
+    return next;
+  }
+
+  /** It is not to take effect, unless its transaction has been sent. */
+  public void withdraw() {
+    withdrawn = true;
+  }
+
+  boolean isWithdrawn() {
+    return withdrawn;
+  }
+
+  boolean mayBlock() {
+    return watched == null && commands.getFirst().spec().has(CommandFlag.BLOCKING);
+  }
+
+  /** Whether it is a single command that only reads. Its keys need no check at the commit. */
+  boolean isPlainRead() {
+    return watched == null && !commands.getFirst().writes() && !runsScript();
+  }
+
+  /** Whether it is a write, or a MULTI of writes, and depends on no earlier look at its keys. */
+  boolean onlyWrites() {
+    return (watched == null || watched.isEmpty())
+        && commands.stream().allMatch(Invocation::writes)
+        && !runsScript();
+  }
+
+  boolean runsScript() {
+    for (Invocation command : commands) {
+      if (command.spec().has(CommandFlag.RUNS_SCRIPT)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  long bytes() {
+    long bytes = 0;
+    for (Invocation command : commands) {
+      bytes += command.bytes();
+    }
+    return bytes;
+  }
+
+  /** Forgets its runs, and gives it this reply. */
+  void answer(Reply reply) {
+    result = new JobResult(database);
+    result.reply = reply;
+  }
+}

@@ -1,0 +1,430 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Claim;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.Patience;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Takes jobs of one lane to their replies, in the attempts that the package describes. */
+final class LaneBatch {
+  /** Jobs that are complete by then do not wait for the others. */
+  private static final int MAX_SHARED_ROUNDS = 8;
+
+  private static final Logger LOG = LoggerFactory.getLogger(LaneBatch.class);
+
+  private enum State {
+    /** It reads, runs or pauses. Nothing has taken effect. */
+    PREPARING,
+    /** Its writes have been sent, and may take effect. */
+    COMMITTING,
+    ENDED
+  }
+
+  private final LaneContext context;
+  private final Lanes lanes;
+  private final Lane lane;
+  private final BatchDeadline deadline;
+  private List<Job> jobs;
+  private State state = State.PREPARING;
+  private @Nullable BatchClaims claims;
+
+  /** The key of the last conflict. */
+  private @Nullable ByteString contended;
+
+  /** What the latest attempt has read, if the next will probably need the same. */
+  private @Nullable BatchReads lastReads;
+
+  /** Whether the latest attempt has only read, and found its keys changed. */
+  private boolean needsSnapshot;
+
+  private int runs;
+  private long heldBytes;
+
+  LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs) {
+    this(context, lanes, lane, jobs, new BatchDeadline(context.nanoTime()));
+  }
+
+  private LaneBatch(
+      LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
+    this.context = context;
+    this.lanes = lanes;
+    this.lane = lane;
+    this.jobs = jobs;
+    this.deadline = deadline;
+    lane.current().batchBegun();
+  }
+
+  List<Job> jobs() {
+    return jobs;
+  }
+
+  void start() {
+    guarded(this::attempt);
+  }
+
+  /** Goes on in the loop when the future has its result. */
+  <T> void await(CompletableFuture<T> future, Consumer<T> next) {
+    Executor loop = context.environment.loop();
+    var unused =
+        future.whenComplete((result, bug) ->
+            loop.execute(() ->
+                guarded(() -> {
+                  if (bug != null) {
+                    throw new CompletionException(bug);
+                  }
+                  next.accept(result);
+                })));
+  }
+
+  /** Even after a bug, the jobs get a reply and the lane goes on. */
+  private void guarded(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      LOG.error("a batch of Redis commands failed", e);
+      switch (state) {
+        case PREPARING -> answerAll(EngineErrors.INTERNAL);
+        case COMMITTING -> answerAll(EngineErrors.timeout("internal error"));
+        case ENDED -> {}
+      }
+    }
+  }
+
+  // ---- reading ----
+
+  private void attempt() {
+    BatchReader reader = new BatchReader(context, this);
+    if (lastReads != null) {
+      reader.reads.wantAllOf(lastReads);
+    }
+    lastReads = reader.reads;
+    if (needsSnapshot) {
+      needsSnapshot = false;
+      reader.beginWithSnapshot();
+    }
+    claims();
+    long now = context.nanoTime();
+    if (runs == 0 && !lane.current().claims(now) && jobs.stream().allMatch(Job::onlyWrites)) {
+      reader.reads.guess(context.recent, now);
+    }
+    read(reader);
+  }
+
+  private void read(BatchReader reader) {
+    reader.read(outcome -> onRead(reader, outcome));
+  }
+
+  private void onRead(BatchReader reader, BatchReader.Outcome outcome) {
+    switch (outcome) {
+      case BatchReader.Progress.COMPLETE -> run(reader);
+      case BatchReader.Progress.KEY_CHANGED -> onConflict();
+      case BatchReader.Progress.NO_MEMORY -> {
+        hold(0);
+        lastReads = null;
+        retry(Setback.OVERLOAD, "the balancer has no memory for the values");
+      }
+      case BatchReader.OverLimit limit -> shrinkOrRefuse(limit.error());
+      case BatchReader.RequestFailed request -> onFailure(request.failed());
+    }
+  }
+
+  /** Whether it may go on with so many bytes. */
+  boolean hold(long bytes) {
+    boolean fits = context.memory.hold(heldBytes, bytes);
+    heldBytes = bytes;
+    return fits;
+  }
+
+  /** Claims the keys of these reads if the lane has had a conflict lately. */
+  @Nullable Claim claim(List<Command> reads) {
+    return lane.current().claims(context.nanoTime()) ? claims().take(reads) : null;
+  }
+
+  private BatchClaims claims() {
+    if (claims == null) {
+      claims = new BatchClaims(context.router, context.wallMillis(), context.random.nextLong());
+    }
+    return claims;
+  }
+
+  CallOptions readOptions() {
+    return new CallOptions(deadline.readTimeoutNanos(context.nanoTime()), null);
+  }
+
+  // ---- running ----
+
+  private void run(BatchReader reader) {
+    runs++;
+    LaneRun run =
+        new LaneRun(context, reader.reads, jobs, reader.orderedReads, context.random.nextLong());
+    boolean scripted = false;
+    for (Job job : jobs) {
+      scripted |= job.runsScript();
+    }
+    if (!scripted) {
+      run.run();
+      afterRun(reader, run);
+      return;
+    }
+    try {
+      await(Handover.run(run::run, context.environment.scripts()), _ -> afterRun(reader, run));
+    } catch (RejectedExecutionException e) {
+      retry(Setback.OVERLOAD, "too many scripts are waiting to run");
+    }
+  }
+
+  private void afterRun(BatchReader reader, LaneRun run) {
+    if (run.stale) {
+      onConflict();
+    } else if (run.isTooLarge() && run.reads.isGuessed()) {
+      attempt();
+    } else if (run.isTooLarge() && jobs.size() > 1) {
+      attemptOnly(Math.max(1, run.ran - 1));
+    } else if (run.isDiscarded()) {
+      nextRound(reader, run);
+    } else if (run.isTooLarge()) {
+      finish(); // Its reply names the limit.
+    } else if (hasRunWithdrawnJob(run)) {
+      run(reader);
+    } else {
+      keepOnly(run.ran);
+      commit(run);
+    }
+  }
+
+  /** A connection may close while scripts run on another thread. Its pop must not be sent. */
+  private boolean hasRunWithdrawnJob(LaneRun run) {
+    for (Job job : jobs.subList(0, run.ran)) {
+      if (job.isWithdrawn() && job.result.outcome != JobResult.Outcome.WITHDRAWN) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void nextRound(BatchReader reader, LaneRun run) {
+    if (reader.countRound() >= MAX_SHARED_ROUNDS && jobs.size() > 1) {
+      keepOnly(Math.max(1, run.complete));
+      if (run.complete > 0) {
+        run(reader);
+        return;
+      }
+    }
+    read(reader);
+  }
+
+  /** Leaves the other jobs to the next batch. */
+  private void keepOnly(int count) {
+    if (count < jobs.size()) {
+      lane.current().putBack(jobs.subList(count, jobs.size()));
+      jobs = List.copyOf(jobs.subList(0, count));
+    }
+  }
+
+  private void attemptOnly(int count) {
+    keepOnly(count);
+    lastReads = null;
+    attempt();
+  }
+
+  private void shrinkOrRefuse(String limit) {
+    if (runs > 0 && lastReads != null && lastReads.isGuessed()) {
+      attempt();
+    } else if (jobs.size() == 1) {
+      answerAll(Reply.error(limit));
+    } else {
+      attemptOnly(jobs.size() / 2);
+    }
+  }
+
+  // ---- committing ----
+
+  private void commit(LaneRun run) {
+    CommitPlan plan =
+        new CommitPlan(run.reads, contended, run.writes.messageWrites(context.maxValueBytes));
+    String excess = plan.excess();
+    if (excess != null) {
+      shrinkOrRefuse(excess);
+      return;
+    }
+    if (run.reads.isGuessed() && !plan.writes()) {
+      attempt();
+      return;
+    }
+    KvRequest.Txn request = plan.request(claims().age());
+    if (request == null) {
+      succeed(run);
+      return;
+    }
+    state = plan.writes() ? State.COMMITTING : State.PREPARING;
+    await(context.router.execute(request, Patience.CALL), answer -> onCommit(run, plan, answer));
+  }
+
+  private void onCommit(LaneRun run, CommitPlan plan, KvAnswer answer) {
+    if (answer instanceof KvAnswer.Committed committed) {
+      if (plan.writes()) {
+        claims().committed(plan.ops());
+        plan.fill(context.cache);
+        plan.remember(context.recent, committed, context.router.slots(), context.nanoTime());
+        plan.wake(context.waiters);
+      }
+      succeed(run);
+      return;
+    }
+    state = answer.outcome().isUnknown() ? State.COMMITTING : State.PREPARING;
+    if (answer instanceof KvAnswer.Claimed) {
+      context.events.yielded();
+      lane.current().noteConflict(context.nanoTime());
+      retry(Setback.CLAIMED, "older commands kept using its keys");
+    } else if (answer instanceof KvAnswer.OpFailed failed
+        && failed.cause() instanceof KvAnswer.ConditionFailed) {
+      Command op = plan.ops().get(failed.op());
+      contended = CommandOperation.of(op).key(op);
+      needsSnapshot = !plan.writes();
+      onConflict();
+    } else {
+      onFailure(BatchReader.failureOf(answer));
+    }
+  }
+
+  private void succeed(LaneRun run) {
+    if (run.hits + run.misses > 0) {
+      context.events.lookedUp(run.hits, run.misses);
+    }
+    finish();
+  }
+
+  // ---- setbacks ----
+
+  private void onConflict() {
+    long now = context.nanoTime();
+    if (lastReads != null) {
+      lastReads.keys().forEach(key -> context.recent.distrust(key.name, now));
+    }
+    context.events.conflict();
+    lane.current().noteConflict(now);
+    retry(Setback.CONFLICT, "other commands kept changing its keys");
+  }
+
+  /** A request has failed for another reason than a conflict. */
+  void onFailure(Failed failed) {
+    Reply error = EngineErrors.of(failed);
+    if (failed.outcome().isUnknown()) {
+      for (Job job : jobs) {
+        if (state != State.COMMITTING || !job.result.independent) {
+          job.answer(error);
+        }
+      }
+      finish();
+    } else if (context.router.layout().level() < Levels.V0_4) {
+      answerAll(error);
+    } else if (failed.code() == FailureCode.KEY_LOCKED) {
+      retry(Setback.LOCKED, failed.message());
+    } else if (failed.code().retryable() && !EngineErrors.isDiskFull(failed)) {
+      retry(
+          EngineErrors.isGroupDown(failed) ? Setback.GROUP_DOWN : Setback.OVERLOAD,
+          failed.message());
+    } else if (jobs.size() == 1) {
+      answerAll(error);
+    } else if (!splitByConnection()) {
+      context.events.batchSplit();
+      jobs.forEach(job -> job.alone = true);
+      attemptOnly(1);
+    }
+  }
+
+  private void retry(Setback setback, String reason) {
+    long now = context.nanoTime();
+    if (deadline.isOver(now)) {
+      if (!hasOneKey() && splitByConnection()) {
+        return;
+      }
+      if (!deadline.extend(setback, now)) {
+        refuse(setback, reason);
+        return;
+      }
+    }
+    long pauseNanos = deadline.nextPauseNanos(setback, context.random);
+    if (pauseNanos == 0) {
+      attempt();
+    } else {
+      context.environment.after(pauseNanos, this::start);
+    }
+  }
+
+  /** With a single key, all connections fare alike. */
+  private boolean hasOneKey() {
+    return lastReads != null && lastReads.keys().size() == 1;
+  }
+
+  /** Gives each connection a batch of its own, unless there is only one. */
+  private boolean splitByConnection() {
+    Map<Lanes.Seat, List<Job>> pieces = new LinkedHashMap<>();
+    jobs.forEach(job -> pieces.computeIfAbsent(job.seat, _ -> new ArrayList<>()).add(job));
+    if (pieces.size() == 1) {
+      return false;
+    }
+    context.events.batchSplit();
+    List<LaneBatch> batches = new ArrayList<>();
+    for (List<Job> piece : pieces.values()) {
+      batches.add(
+          new LaneBatch(context, lanes, lane, piece, deadline.forPiece(context.nanoTime())));
+    }
+    jobs = List.of();
+    finish();
+    batches.forEach(LaneBatch::start);
+    return true;
+  }
+
+  // ---- ending ----
+
+  private void refuse(Setback setback, String reason) {
+    for (Job job : jobs) {
+      job.answer(EngineErrors.tryAgain(reason));
+      job.result.outcome =
+          setback == Setback.GROUP_DOWN ? JobResult.Outcome.GROUP_DOWN : JobResult.Outcome.REFUSED;
+    }
+    finish();
+  }
+
+  void answerAll(Reply reply) {
+    for (Job job : jobs) {
+      job.answer(reply);
+    }
+    finish();
+  }
+
+  private void finish() {
+    state = State.ENDED;
+    hold(0);
+    if (claims != null) {
+      claims.end();
+    }
+    if (!jobs.isEmpty()) {
+      context.events.batchEnded(jobs.size(), runs);
+    }
+    lanes.ended(lane, jobs, deadline.ageNanos(context.nanoTime()));
+  }
+}

@@ -1,0 +1,58 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.listing.DatabaseListing;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.view.Channels;
+import dev.flotilla.redis.waiting.Waiters;
+import java.util.random.RandomGenerator;
+
+/** What the lanes of one balancer work with. */
+public final class LaneContext {
+  private static final long CACHE_BYTES = 32 << 20;
+
+  final KvService router;
+  final CommandTable table;
+  final int maxValueBytes;
+  final EngineEnvironment environment;
+  final EngineEvents events;
+  final DatabaseListing listing;
+  final Waiters waiters;
+  final Channels channels;
+  final RandomGenerator random;
+  final PageCache cache = new PageCache(CACHE_BYTES);
+  final RecentKeys recent = new RecentKeys();
+  final ReadMemory memory = new ReadMemory();
+
+  public LaneContext(
+      KvService router,
+      CommandTable table,
+      int maxValueBytes,
+      EngineEnvironment environment,
+      EngineEvents events,
+      DatabaseListing listing,
+      Waiters waiters,
+      Channels channels,
+      RandomGenerator random) {
+    this.router = router;
+    this.table = table;
+    this.maxValueBytes = maxValueBytes;
+    this.environment = environment;
+    this.events = events;
+    this.listing = listing;
+    this.waiters = waiters;
+    this.channels = channels;
+    this.random = random;
+  }
+
+  long nanoTime() {
+    return environment.nanoTime();
+  }
+
+  long wallMillis() {
+    return environment.wallMillis().getAsLong();
+  }
+}

@@ -1,0 +1,207 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.RunAborted;
+import dev.flotilla.redis.view.StaleRead;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the jobs of a batch once, in their order, against what has been read so far. */
+final class LaneRun {
+  /** Jobs that have not begun by then are left to the next batch, so that all get their turn. */
+  private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private static final Logger LOG = LoggerFactory.getLogger(LaneRun.class);
+
+  final LaneContext context;
+  final BatchReads reads;
+  final WriteBuffer writes = new WriteBuffer();
+  final RandomGenerator stamps;
+
+  /** The number of the job that is running, from 1. */
+  int job;
+
+  /** How many jobs have run. */
+  int ran;
+
+  /** How many jobs came before the first that lacked something; -1 = none did. */
+  int complete = -1;
+
+  /** Whether a part did not fit its key. */
+  boolean stale;
+
+  int hits;
+  int misses;
+
+  private final List<Job> jobs;
+  private final boolean orderedReads;
+
+  /** The keys that the running plain read has looked at. */
+  private final List<BatchKey> plainKeys = new ArrayList<>();
+
+  /** Connections that have read at the instant of the commit, and so must not go back in time. */
+  private final Set<Lanes.Seat> atCommit = new LinkedHashSet<>();
+
+  private boolean plain;
+  private boolean sawWrite;
+  private int usedKeys;
+
+  /**
+   * @param orderedReads whether some connection has plain reads of several keys
+   */
+  LaneRun(LaneContext context, BatchReads reads, List<Job> jobs, boolean orderedReads, long seed) {
+    this.context = context;
+    this.reads = reads;
+    this.jobs = jobs;
+    this.orderedReads = orderedReads;
+    this.stamps = new SplittableRandom(seed);
+  }
+
+  void run() {
+    reads.keys().forEach(BatchKey::forgetRun);
+    long startNanos = context.nanoTime();
+    for (Job next : jobs) {
+      run(next);
+      ran++;
+      if (stale || isTooLarge() || context.nanoTime() - startNanos > MAX_NANOS) {
+        return;
+      }
+    }
+  }
+
+  boolean isDiscarded() {
+    return complete >= 0;
+  }
+
+  /** Whether the jobs together have passed a limit. */
+  boolean isTooLarge() {
+    return writes.hasOverflowed() || usedKeys > TxnLimits.MAX_OPS;
+  }
+
+  private void run(Job next) {
+    job = writes.beginJob();
+    WriteBuffer.Savepoint start = writes.savepoint();
+    plain = next.isPlainRead();
+    plainKeys.clear();
+    sawWrite = false;
+    JobResult result = new JobResult(next.database);
+    next.result = result;
+    if (next.isWithdrawn()) {
+      result.outcome = JobResult.Outcome.WITHDRAWN;
+      return;
+    }
+    try {
+      result.reply = new JobContext(this, next).run();
+    } catch (RunAborted | RuntimeException e) {
+      writes.rollBack(start);
+      result.database = next.database;
+      result.reply = replyTo(e);
+    }
+    if (plain) {
+      result.independent = !writes.hasWritten() && placePlainRead(next.seat);
+    }
+  }
+
+  private Reply replyTo(Throwable failure) {
+    if (failure instanceof LimitExceeded limit) {
+      return limit.reply();
+    }
+    // After a missing record, the commands work on a state that never existed.
+    if (!isDiscarded()) {
+      if (failure instanceof StaleRead) {
+        stale = true;
+      } else {
+        LOG.error("a Redis command failed", failure);
+      }
+    }
+    return EngineErrors.INTERNAL;
+  }
+
+  /**
+   * A plain read takes effect when its keys were read. But one that has seen a write of this batch,
+   * or keys of different instants, takes effect at the commit, which must check all its keys.
+   *
+   * @return whether it is independent of the commit
+   */
+  private boolean placePlainRead(Lanes.Seat connection) {
+    boolean needsCheck = sawWrite || (!atCommit.isEmpty() && atCommit.contains(connection));
+    if (orderedReads || plainKeys.size() > 1) {
+      for (BatchKey key : plainKeys) {
+        needsCheck |= !reads.isOfSnapshot(key);
+      }
+    }
+    if (needsCheck) {
+      atCommit.add(connection);
+      plainKeys.forEach(key -> key.checked = true);
+    }
+    return !needsCheck;
+  }
+
+  // ---- for the views ----
+
+  /** Discards this run, because something that is now wanted was not read yet. */
+  void miss() {
+    if (complete < 0) {
+      complete = ran;
+    }
+  }
+
+  BatchKey use(ByteString name) {
+    if (name.size() > RedisKeys.MAX_KEY_BYTES) {
+      throw new LimitExceeded(
+          "ERR a key may have at most " + RedisKeys.MAX_KEY_BYTES + " bytes with its prefix");
+    }
+    BatchKey key = reads.key(name);
+    if (key.lastJob != job) {
+      key.lastJob = job;
+      if (key.uses++ == 0 && ++usedKeys > TxnLimits.MAX_OPS) {
+        throw new LimitExceeded(EngineErrors.TOO_MANY_KEYS);
+      }
+    }
+    return key;
+  }
+
+  /** Notes that the reply depends on the key's present state. */
+  void look(BatchKey key) {
+    if (key.version != null) {
+      sawWrite = true;
+      return;
+    }
+    need(key);
+    key.seen = true;
+    if (!plain) {
+      key.checked = true;
+    } else if (plainKeys.isEmpty() || plainKeys.getLast() != key) {
+      plainKeys.add(key);
+    }
+  }
+
+  /** Has the key read, unless it is. */
+  void need(BatchKey key) {
+    if (!key.isRead()) {
+      reads.want(key);
+      miss();
+    }
+  }
+
+  long now() {
+    if (reads.clockMillis() != 0) {
+      return reads.clockMillis();
+    }
+    reads.wantClock();
+    miss();
+    return context.wallMillis();
+  }
+}

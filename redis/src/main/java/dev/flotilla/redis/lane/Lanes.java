@@ -1,0 +1,145 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives each job the lane that has one of its keys or an unanswered job of its connection, and
+ * starts the lanes' batches. Lanes only give speed and order; the checks of a commit give
+ * correctness.
+ */
+public final class Lanes {
+  /** The lane of a key or of a connection, while it has jobs there. */
+  public static final class Seat {
+    private @Nullable Lane lane;
+    private int jobs;
+
+    private @Nullable Lane join(@Nullable Lane other) {
+      if (lane == null) {
+        return other;
+      }
+      return other == null ? lane.current() : other.merge(lane.current());
+    }
+
+    private void take(Lane chosen) {
+      lane = chosen;
+      jobs++;
+    }
+
+    private boolean leave() {
+      if (--jobs == 0) {
+        lane = null;
+      }
+      return jobs == 0;
+    }
+  }
+
+  private static final int MIN_RETURNING = 4;
+  private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private final LaneContext context;
+  private final LoneCommands lone;
+  private final Map<ByteString, Seat> keys = new HashMap<>();
+  private final Deque<Lane> ready = new ArrayDeque<>();
+  private boolean scheduled;
+
+  public Lanes(LaneContext context) {
+    this.context = context;
+    this.lone = new LoneCommands(context);
+  }
+
+  public void add(Job job) {
+    Seat[] seats = new Seat[job.keys.size()];
+    Lane lane = job.seat.join(null);
+    for (int i = 0; i < seats.length; i++) {
+      seats[i] = keys.computeIfAbsent(job.keys.get(i), unused -> new Seat());
+      lane = seats[i].join(lane);
+    }
+    if (lane == null) {
+      lane = new Lane();
+    }
+    job.seat.take(lane);
+    for (Seat seat : seats) {
+      seat.take(lane);
+    }
+    lane.add(job);
+    offer(lane);
+  }
+
+  /** A batch is over, and these jobs leave the lane with their results. */
+  void ended(Lane lane, List<Job> jobs, long tookNanos) {
+    int answeredConnections = 0;
+    for (Job job : jobs) {
+      if (job.seat.leave() && !job.mayBlock()) {
+        answeredConnections++;
+      }
+      for (ByteString key : job.keys) {
+        keys.computeIfPresent(key, (unused, seat) -> seat.leave() ? null : seat);
+      }
+    }
+    lane.current().batchEnded();
+    linger(lane.current(), answeredConnections, tookNanos);
+    offer(lane.current());
+    for (Job job : jobs) {
+      job.listener.ended(job.result);
+    }
+  }
+
+  /**
+   * Clients of a busy key usually send again at once. Without a wait for most of them, they would
+   * form two halves that take turns, and pay for two commits.
+   */
+  private void linger(Lane lane, int answeredConnections, long batchNanos) {
+    long nanos = Math.min(MAX_LINGER_NANOS, batchNanos / 3);
+    if (answeredConnections >= MIN_RETURNING
+        && nanos > 0
+        && lane.linger(answeredConnections * 3 / 4)) {
+      context.environment.after(
+          nanos,
+          () -> {
+            lane.current().stopLingering();
+            offer(lane.current());
+          });
+    }
+  }
+
+  /** The start waits for the loop's next turn, so that what arrives together shares a batch. */
+  private void offer(Lane lane) {
+    if (lane.isReady() && ready.peekLast() != lane) {
+      ready.add(lane);
+      if (!scheduled) {
+        scheduled = true;
+        context.environment.loop().execute(this::startBatches);
+      }
+    }
+  }
+
+  private void startBatches() {
+    scheduled = false;
+    for (int left = ready.size(); left > 0; left--) {
+      Lane lane = ready.remove().current();
+      if (lane.isReady()) {
+        LaneBatch batch = new LaneBatch(context, this, lane, lane.take());
+        if (!lone.start(batch)) {
+          batch.start();
+        }
+      }
+    }
+    lone.sendWrites();
+  }
+
+  public ReadMemory memory() {
+    return context.memory;
+  }
+
+  /** Whether no job is in a lane or holds memory. */
+  public boolean isIdle() {
+    return keys.isEmpty() && context.memory.isFree();
+  }
+}

@@ -1,0 +1,28 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespEncoder;
+import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.runtime.EngineErrors;
+
+/** Counts the memory of a MULTI's replies, which are all kept until the last is there. */
+public final class MultiReplies {
+  /** About the largest reply of one command. */
+  private static final long MAX_BYTES = 128 << 20;
+
+  private static final String LIMIT =
+      "the replies of a MULTI may take at most " + EngineErrors.mebibytes(MAX_BYTES);
+
+  static final String TOO_LARGE = "ERR " + LIMIT;
+
+  /** For a command that runs after the commit. */
+  public static final Reply DROPPED = Reply.error("ERR the command has run, but " + LIMIT);
+
+  private long bytes;
+
+  /** False if there is no room for it. */
+  public boolean add(Reply reply) {
+    bytes += RespEncoder.heapBytes(RespVersion.RESP2, reply);
+    return bytes <= MAX_BYTES;
+  }
+}

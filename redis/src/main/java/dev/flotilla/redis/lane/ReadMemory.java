@@ -1,0 +1,21 @@
+package dev.flotilla.redis.lane;
+
+/** Limits what all batches together have read. */
+public final class ReadMemory {
+  public static final long MAX_BYTES = 2 * BatchReads.MAX_BYTES;
+
+  /** A batch that holds less is never refused, so that large reads do not stop small ones. */
+  private static final long SMALL_BYTES = 64 << 10;
+
+  private long heldBytes;
+
+  /** Changes what a batch holds, and tells whether it may go on with that. */
+  public boolean hold(long before, long now) {
+    heldBytes += now - before;
+    return now <= Math.max(before, SMALL_BYTES) || heldBytes <= MAX_BYTES;
+  }
+
+  boolean isFree() {
+    return heldBytes == 0;
+  }
+}

@@ -1,0 +1,28 @@
+package dev.flotilla.redis.lane;
+
+import java.util.concurrent.TimeUnit;
+
+/** Why an attempt had no effect, although another may succeed. */
+enum Setback {
+  /** A key has changed since it was read. */
+  CONFLICT(0),
+  /** An older batch has claimed a key. */
+  CLAIMED(8),
+  /** A transaction holds a key. */
+  LOCKED(100),
+  /** The balancer or a node has no room for the work. */
+  OVERLOAD(100),
+  GROUP_DOWN(100);
+
+  /** The longest pause before the next attempt. */
+  final long maxPauseNanos;
+
+  Setback(int maxPauseMillis) {
+    this.maxPauseNanos = TimeUnit.MILLISECONDS.toNanos(maxPauseMillis);
+  }
+
+  /** Whether other commands keep the batch from its keys. */
+  boolean isContention() {
+    return this == CONFLICT || this == CLAIMED || this == LOCKED;
+  }
+}

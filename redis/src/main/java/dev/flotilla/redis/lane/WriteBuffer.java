@@ -1,0 +1,184 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.pubsub.MessageLog;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.LimitExceeded;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Writes into the {@link BatchKey}s of one run, and undoes the writes of a command or a job. */
+final class WriteBuffer {
+  /** Whole pages count here, while the commit sends only their differences. */
+  private static final long MAX_BYTES = TxnLimits.MAX_REWRITTEN_BYTES;
+
+  private static final int MESSAGE_OVERHEAD_BYTES = 64;
+
+  /** A point to return to. */
+  record Savepoint(int undos, int messages, long bytes) {}
+
+  private sealed interface Undo {
+    /** The job that wrote what this brings back; 0 = none. */
+    int job();
+
+    void apply();
+  }
+
+  private record KeyUndo(BatchKey key, BatchKey.@Nullable Version old) implements Undo {
+    @Override
+    public int job() {
+      return old == null ? 0 : old.job();
+    }
+
+    @Override
+    public void apply() {
+      key.version = old;
+    }
+  }
+
+  private record PartUndo(Map<Long, BatchKey.Edit> edits, long number, BatchKey.@Nullable Edit old)
+      implements Undo {
+    @Override
+    public int job() {
+      return old == null ? 0 : old.job();
+    }
+
+    @Override
+    public void apply() {
+      if (old == null) {
+        edits.remove(number);
+      } else {
+        edits.put(number, old);
+      }
+    }
+  }
+
+  private final List<Undo> undos = new ArrayList<>();
+
+  /** Channels and their messages, in turn. */
+  private final List<ByteString> messages = new ArrayList<>();
+
+  private int messagesBeforeJob;
+  private int job;
+  private long bytes;
+  private boolean overflowed;
+
+  /** Makes the writes so far final, and returns the next job's number, from 1. */
+  int beginJob() {
+    undos.clear();
+    messagesBeforeJob = messages.size();
+    return ++job;
+  }
+
+  /** Whether a write was refused for the size of all writes together. */
+  boolean hasOverflowed() {
+    return overflowed;
+  }
+
+  /** Whether the running job has written anything. */
+  boolean hasWritten() {
+    return !undos.isEmpty() || messages.size() > messagesBeforeJob;
+  }
+
+  Savepoint savepoint() {
+    return new Savepoint(undos.size(), messages.size(), bytes);
+  }
+
+  void rollBack(Savepoint point) {
+    while (undos.size() > point.undos) {
+      undos.removeLast().apply();
+    }
+    if (messages.size() > point.messages) {
+      messages.subList(point.messages, messages.size()).clear();
+    }
+    bytes = point.bytes;
+  }
+
+  /**
+   * Keeps only what is needed to undo the whole job, so that a script that writes one key again and
+   * again does not hold all its versions.
+   */
+  void release(Savepoint point) {
+    for (int i = undos.size() - 1; i >= point.undos; i--) {
+      if (undos.get(i).job() == job) {
+        // The job has left one undo for each key and part, so their order does not matter.
+        undos.set(i, undos.getLast());
+        undos.removeLast();
+      }
+    }
+  }
+
+  void publish(ByteString channel, ByteString message) {
+    messages.add(channel);
+    messages.add(message);
+    grow(channel.size() + message.size() + MESSAGE_OVERHEAD_BYTES);
+  }
+
+  List<Command> messageWrites(int maxValueBytes) {
+    return messages.isEmpty() ? List.of() : MessageLog.writes(messages, maxValueBytes);
+  }
+
+  /** Sets or deletes the key, and drops its parts. */
+  void replace(BatchKey key, @Nullable Item item, long ttlMillis) {
+    set(key, new BatchKey.Version(item, ttlMillis, true, true, null, job));
+  }
+
+  /** Keeps the parts. The key's present state must be known. */
+  void change(BatchKey key, @Nullable Item item, boolean valueChanged) {
+    BatchKey.Version old = key.version;
+    set(
+        key,
+        old == null
+            ? new BatchKey.Version(item, 0, valueChanged, key.stored == null, null, job)
+            : new BatchKey.Version(
+                item, 0, valueChanged || old.valueChanged(), old.partsDropped(), old.edits(), job));
+  }
+
+  /**
+   * @param after empty = deleted
+   */
+  void edit(BatchKey key, long number, ByteString before, ByteString after) {
+    BatchKey.Version version = key.version;
+    Map<Long, BatchKey.Edit> edits = version == null ? null : version.edits();
+    boolean dropped = version == null ? key.stored == null : version.partsDropped();
+    if (edits == null) {
+      edits = new LinkedHashMap<>();
+      long ttlMillis = version == null ? 0 : version.ttlMillis();
+      set(key, new BatchKey.Version(key.current(), ttlMillis, true, dropped, edits, job));
+    }
+    BatchKey.Edit old = edits.get(number);
+    ByteString stored = old == null ? before : old.before();
+    edits.put(number, new BatchKey.Edit(dropped ? ByteString.EMPTY : stored, after, job));
+    undos.add(new PartUndo(edits, number, old));
+    grow(after.size() - (old == null ? -TxnLimits.PART_OVERHEAD_BYTES : old.after().size()));
+  }
+
+  private void set(BatchKey key, BatchKey.Version version) {
+    BatchKey.Version old = key.version;
+    undos.add(new KeyUndo(key, old));
+    key.version = version;
+    grow(sizeOf(version) - sizeOf(old));
+  }
+
+  private static int sizeOf(BatchKey.@Nullable Version version) {
+    Item item = version == null || !version.valueChanged() ? null : version.item();
+    return item == null ? 0 : item.value().size();
+  }
+
+  private void grow(int more) {
+    bytes += more;
+    if (bytes > MAX_BYTES) {
+      overflowed = true;
+      throw new LimitExceeded(
+          EngineErrors.TOO_MUCH_WRITTEN
+              + ", in values and pages of at most "
+              + EngineErrors.mebibytes(MAX_BYTES));
+    }
+  }
+}

@@ -1,0 +1,260 @@
+package dev.flotilla.redis.listing;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.client.routing.scan.RangeDelete;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.Patience;
+import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Lists, counts and deletes the keys of a database, page by page and not at one instant. */
+public final class DatabaseListing {
+  private static final int PAGE_KEYS = 1000;
+
+  /** Of one answer. */
+  private static final long MAX_BYTES = 64 << 20;
+
+  /** Roughly what a listed key takes beside its name. */
+  private static final int KEY_BYTES = 64;
+
+  /**
+   * @param type the name of the only type to list; null = all
+   * @param cursor where to begin; 0 = at the first key
+   * @param limit how many keys to look at
+   * @param countOnly the names are not needed
+   */
+  public record Question(
+      ByteString prefix,
+      ByteString pattern,
+      @Nullable ByteString type,
+      long cursor,
+      long limit,
+      boolean countOnly) {
+
+    /** The stored keys that begin as every match does. */
+    public KeyInterval range() {
+      ByteString start = prefix.concat(Glob.of(pattern).literalPrefix());
+      return KeyInterval.ofPrefix(
+          start.substring(0, Math.min(start.size(), RedisKeys.MAX_KEY_BYTES)));
+    }
+
+    public boolean accepts(Glob glob, ByteString name, KeyType found) {
+      return (type == null || Arguments.is(type, found.redisName()))
+          && glob.matches(name.substring(prefix.size()));
+    }
+  }
+
+  /** The answer to a question. It is complete when its future is. */
+  public static final class Result {
+    private final List<ByteString> keys = new ArrayList<>();
+    private long count;
+    private KeyInterval covered;
+    private long cursor;
+    private Reply.@Nullable Failure error;
+    private boolean lacksMemory;
+    private long examined;
+    private long bytes;
+
+    public Result(KeyInterval covered) {
+      this.covered = covered;
+    }
+
+    /** The stored names of the matches. */
+    public List<ByteString> keys() {
+      return keys;
+    }
+
+    public long count() {
+      return count;
+    }
+
+    /** Whether the key is among those that were looked at. */
+    public boolean covers(ByteString key) {
+      return covered.contains(key);
+    }
+
+    /** 0 = there are no further keys. */
+    public long cursor() {
+      return cursor;
+    }
+
+    public Reply.@Nullable Failure error() {
+      return error;
+    }
+
+    /** Whether it was given up, because the balancer has no memory for it now. */
+    public boolean lacksMemory() {
+      return lacksMemory;
+    }
+
+    public long bytes() {
+      return bytes;
+    }
+  }
+
+  private final MergingScan scan;
+  private final RangeDelete deletes;
+  private final ScanCursors cursors;
+  private final Executor loop;
+
+  public DatabaseListing(KvService router, RouterEnvironment environment, Executor loop) {
+    this.scan = new MergingScan(router, environment.ticker(), environment.timer());
+    this.deletes = new RangeDelete(router, scan);
+    this.cursors = new ScanCursors(router, environment.random());
+    this.loop = loop;
+  }
+
+  /**
+   * @param mayHold is asked on the loop after each page, with the bytes of the list so far
+   */
+  public CompletableFuture<Result> list(Question question, LongPredicate mayHold) {
+    Lister lister = new Lister(question, mayHold);
+    if (question.cursor == 0) {
+      lister.readPage(lister.result.covered);
+    } else {
+      then(cursors.find(question.cursor), lister.done, lister::resume);
+    }
+    return lister.done;
+  }
+
+  /** Not a chain of futures, which would grow with the number of pages. */
+  private <T> void then(CompletableFuture<T> step, CompletableFuture<?> whole, Consumer<T> next) {
+    var unused =
+        Handover.toLoop(step, loop)
+            .thenAccept(next)
+            .exceptionally(bug -> {
+              whole.completeExceptionally(bug);
+              return null;
+            });
+  }
+
+  private final class Lister {
+    final Question question;
+    final LongPredicate mayHold;
+    final Glob glob;
+    final Result result;
+    final CompletableFuture<Result> done = new CompletableFuture<>();
+
+    Lister(Question question, LongPredicate mayHold) {
+      this.question = question;
+      this.mayHold = mayHold;
+      this.glob = Glob.of(question.pattern);
+      this.result = new Result(question.range());
+    }
+
+    void resume(KvAnswer cursor) {
+      if (cursor instanceof KvAnswer.Found found) {
+        result.covered = result.covered.intersect(new KeyInterval(found.value(), null));
+        readPage(result.covered);
+      } else if (cursor instanceof Failed failed) {
+        fail(EngineErrors.of(failed));
+      } else {
+        fail(Reply.error("ERR invalid cursor"));
+      }
+    }
+
+    void readPage(KeyInterval rest) {
+      int keys = (int) Math.min(PAGE_KEYS, question.limit - result.examined);
+      KvRequest.Scan request =
+          question.type == null
+              ? KvRequest.Scan.names(rest, keys)
+              : new KvRequest.Scan(rest, keys, false);
+      then(
+          scan.page(request, Patience.CALL),
+          done,
+          answer -> {
+            if (answer instanceof KvAnswer.Keys page) {
+              onPage(page);
+            } else {
+              fail(EngineErrors.of((Failed) answer));
+            }
+          });
+    }
+
+    void onPage(KvAnswer.Keys page) {
+      page.keys().forEach(this::add);
+      ByteString next = page.next();
+      if (result.bytes > MAX_BYTES) {
+        String limit = EngineErrors.mebibytes(MAX_BYTES);
+        fail(Reply.error("ERR a list of keys may take at most " + limit + "; use SCAN"));
+      } else if (!mayHold.test(result.bytes)) {
+        result.lacksMemory = true;
+        done.complete(result);
+      } else if (next == null) {
+        done.complete(result);
+      } else if (result.examined < question.limit) {
+        readPage(result.covered.startingAt(next));
+      } else {
+        result.covered = new KeyInterval(result.covered.start(), next);
+        then(
+            cursors.store(next),
+            done,
+            number -> {
+              result.cursor = number;
+              done.complete(result);
+            });
+      }
+    }
+
+    void add(KvAnswer.Key key) {
+      result.examined++;
+      if (question.accepts(glob, key.name(), RedisKeys.type(key.type()))) {
+        result.count++;
+        if (!question.countOnly) {
+          result.keys.add(key.name());
+          result.bytes += key.name().size() + KEY_BYTES;
+        }
+      }
+    }
+
+    void fail(Reply error) {
+      result.keys.clear();
+      result.bytes = 0;
+      result.error = (Reply.Failure) error;
+      done.complete(result);
+    }
+  }
+
+  /** Deletes the keys that exist throughout, and gives the reply. */
+  public CompletableFuture<Reply> delete(List<KeyInterval> ranges) {
+    CompletableFuture<Reply> done = new CompletableFuture<>();
+    delete(new RangeDelete.Progress(0, null, null), ranges.iterator(), done);
+    return done;
+  }
+
+  private void delete(
+      RangeDelete.Progress progress, Iterator<KeyInterval> ranges, CompletableFuture<Reply> done) {
+    Failed failure = progress.failure();
+    if (failure != null) {
+      done.complete(EngineErrors.of(failure));
+    } else if (progress.rest() != null) {
+      then(
+          deletes.step(progress, RangeDelete.MAX_STEP_KEYS, Patience.NANOS),
+          done,
+          next -> delete(next, ranges, done));
+    } else if (ranges.hasNext()) {
+      delete(new RangeDelete.Progress(progress.deleted(), ranges.next(), null), ranges, done);
+    } else {
+      done.complete(Reply.OK);
+    }
+  }
+}

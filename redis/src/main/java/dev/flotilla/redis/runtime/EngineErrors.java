@@ -1,0 +1,60 @@
+package dev.flotilla.redis.runtime;
+
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.resp.Reply;
+
+/** The errors that do not come from a command's handler. */
+public final class EngineErrors {
+  public static final String NO_PERMISSION =
+      "NOPERM this user has no permissions to access one of the keys used as arguments";
+
+  public static final String TOO_MANY_KEYS =
+      "ERR a command, MULTI or script may use at most " + TxnLimits.MAX_OPS + " keys";
+
+  public static final String TOO_MUCH_WRITTEN =
+      "ERR a command, MULTI or script may write at most " + mebibytes(TxnLimits.MAX_BYTES);
+
+  public static final Reply INTERNAL = Reply.error("ERR internal error; see the balancer's log");
+
+  public static final Reply LOADING =
+      Reply.error("LOADING the command had no effect: a group does not answer");
+
+  private EngineErrors() {}
+
+  public static String mebibytes(long bytes) {
+    return (bytes >> 20) + " MiB";
+  }
+
+  public static Reply tryAgain(String reason) {
+    return Reply.error("TRYAGAIN the command had no effect: " + reason);
+  }
+
+  public static Reply timeout(String reason) {
+    return Reply.error("TIMEOUT the command may or may not take effect: " + reason);
+  }
+
+  public static boolean isDiskFull(Failed failed) {
+    return failed.code() == FailureCode.UNAVAILABLE && failed.message().contains("disk is full");
+  }
+
+  public static boolean isGroupDown(Failed failed) {
+    return switch (failed.code()) {
+      case NO_LEADER, TIMEOUT, UNAVAILABLE -> true;
+      default -> false;
+    };
+  }
+
+  public static Reply of(Failed failed) {
+    if (failed.outcome().isUnknown()) {
+      return timeout(failed.message());
+    }
+    if (isDiskFull(failed)) {
+      return Reply.error("OOM command not allowed when " + failed.message());
+    }
+    return failed.code().retryable()
+        ? tryAgain(failed.message())
+        : Reply.error("ERR " + failed.message());
+  }
+}

@@ -1,0 +1,32 @@
+package dev.flotilla.redis.runtime;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** Passes work between threads. Each method names its executor, so no pool is ever implied. */
+public final class Handover {
+  private Handover() {}
+
+  /** Completes as the future does, but in a later task of the loop. Call it from the loop. */
+  public static <T> CompletableFuture<T> toLoop(CompletableFuture<T> future, Executor loop) {
+    CompletableFuture<T> inLoop = new CompletableFuture<>();
+    var unused =
+        future.whenComplete((result, bug) ->
+            loop.execute(() -> {
+              if (bug == null) {
+                inLoop.complete(result);
+              } else {
+                inLoop.completeExceptionally(bug);
+              }
+            }));
+    return inLoop;
+  }
+
+  /** The future also completes if the work throws an {@link Error}. */
+  public static CompletableFuture<Void> run(Runnable work, Executor executor) {
+    CompletableFuture<Boolean> start = new CompletableFuture<>();
+    CompletableFuture<Void> done = start.thenRun(work);
+    executor.execute(() -> start.complete(true));
+    return done;
+  }
+}

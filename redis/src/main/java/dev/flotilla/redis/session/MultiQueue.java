@@ -1,0 +1,79 @@
+package dev.flotilla.redis.session;
+
+import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.view.CommandContext;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The commands between MULTI and EXEC. */
+final class MultiQueue {
+  private static final long MAX_BYTES = 16 << 20;
+
+  /** Roughly what an argument takes beside its bytes. */
+  private static final int ARGUMENT_BYTES = 48;
+
+  static final String FULL = "ERR a MULTI may queue at most " + EngineErrors.mebibytes(MAX_BYTES);
+
+  private final List<Invocation> commands = new ArrayList<>();
+  private int database;
+  private long bytes;
+  private @Nullable Reply abort;
+  private boolean changesSession;
+
+  MultiQueue(int database) {
+    this.database = database;
+  }
+
+  /** The database of the next command. */
+  int database() {
+    return database;
+  }
+
+  long bytes() {
+    return Math.min(bytes, MAX_BYTES);
+  }
+
+  /** False if there is no room for it. */
+  boolean add(Invocation command) {
+    if (abort != null) {
+      return true;
+    }
+    bytes += command.bytes() + (long) ARGUMENT_BYTES * command.arguments().size();
+    if (bytes > MAX_BYTES) {
+      return false;
+    }
+    commands.add(command);
+    changesSession |= command.local();
+    if (command.spec().action() == SessionAction.SELECT) {
+      changesSession = true;
+      long number = Integers.parse(command.arguments().get(1)).orElse(-1);
+      database = number >= 0 && number < CommandContext.DATABASES ? (int) number : database;
+    }
+    return true;
+  }
+
+  /** A command was refused, so EXEC will be, with the first of these errors. */
+  void spoil(Reply error) {
+    abort = abort == null ? error : abort;
+    commands.clear();
+  }
+
+  /** The answer to EXEC if it is spoiled, or else null. */
+  @Nullable Reply abort() {
+    return abort;
+  }
+
+  /** Whether later commands of the connection depend on its outcome. */
+  boolean changesSession() {
+    return changesSession;
+  }
+
+  List<Invocation> commands() {
+    return commands;
+  }
+}

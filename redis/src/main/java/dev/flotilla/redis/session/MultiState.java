@@ -1,0 +1,151 @@
+package dev.flotilla.redis.session;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandError;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A connection's open MULTI, and the keys that it watches. */
+final class MultiState {
+  private static final Reply PREVIOUS_ERRORS =
+      Reply.error("EXECABORT Transaction discarded because of previous errors.");
+
+  /**
+   * What EXEC does.
+   *
+   * @param watched the change revisions that must still hold
+   * @param abort not null = nothing runs, and this is the reply
+   */
+  record Exec(MultiQueue queue, Map<ByteString, Long> watched, @Nullable Reply abort) {}
+
+  private final WatchedKeys watched = new WatchedKeys();
+  private @Nullable MultiQueue queue;
+
+  boolean isOpen() {
+    return queue != null;
+  }
+
+  /** The database of the next command, which follows the SELECTs that are queued. */
+  int database(int selected) {
+    return queue == null ? selected : queue.database();
+  }
+
+  /** The number of queued commands, or -1 if no MULTI is open. */
+  int queued() {
+    return queue == null ? -1 : queue.commands().size();
+  }
+
+  long heapBytes() {
+    return (queue == null ? 0 : queue.bytes()) + watched.heapBytes();
+  }
+
+  Reply begin(int database) {
+    if (queue != null) {
+      return Reply.error("ERR MULTI calls can not be nested");
+    }
+    queue = new MultiQueue(database);
+    return Reply.OK;
+  }
+
+  /**
+   * @throws CommandError if there is no room for it
+   */
+  Reply add(Invocation command) {
+    if (!Objects.requireNonNull(queue).add(command)) {
+      throw new CommandError(MultiQueue.FULL);
+    }
+    return Reply.QUEUED;
+  }
+
+  Exec exec() {
+    if (queue == null) {
+      throw new CommandError("ERR EXEC without MULTI");
+    }
+    Reply abort = queue.abort() == null && watched.hasFailed() ? Reply.NULL_ARRAY : queue.abort();
+    Exec exec = new Exec(queue, watched.revisions(), abort);
+    end();
+    return exec;
+  }
+
+  Reply discard() {
+    if (queue == null) {
+      return Reply.error("ERR DISCARD without MULTI");
+    }
+    end();
+    return Reply.OK;
+  }
+
+  void end() {
+    queue = null;
+    watched.clear();
+  }
+
+  /**
+   * @throws CommandError if this WATCH may not run
+   */
+  void check(Invocation watch) {
+    if (queue != null) {
+      throw new CommandError("ERR WATCH inside MULTI is not allowed");
+    }
+    watched.checkRoomFor(watch);
+  }
+
+  void watch(Map<ByteString, Long> revisions) {
+    revisions.forEach(watched::add);
+  }
+
+  Reply unwatch() {
+    watched.clear();
+    return Reply.OK;
+  }
+
+  /** A command has run, and failed. */
+  void noteFailureOf(CommandSpec spec) {
+    if (queue == null && spec.action() == SessionAction.WATCH) {
+      watched.noteFailedWatch();
+    }
+  }
+
+  /**
+   * A command does not run, which spoils an open MULTI. Returns its reply.
+   *
+   * @param spec null if it is unknown
+   */
+  Reply reject(@Nullable CommandSpec spec, Reply error) {
+    if (spec != null
+        && spec.action() == SessionAction.EXEC
+        && error instanceof Reply.Failure failure) {
+      end();
+      return abortBecauseOf(failure);
+    }
+    if (queue != null) {
+      queue.spoil(PREVIOUS_ERRORS);
+    }
+    return error;
+  }
+
+  /**
+   * Like {@link #reject}, but in a MULTI only EXEC tells the error, as for the other limits of
+   * size. redis-py would copy the whole command into the text of an earlier error. Celery stores
+   * that text, which is too large again, and its worker exits.
+   */
+  Reply rejectOversized(Reply.Failure error) {
+    if (queue == null) {
+      return error;
+    }
+    queue.spoil(abortBecauseOf(error));
+    return Reply.QUEUED;
+  }
+
+  private static Reply abortBecauseOf(Reply.Failure failure) {
+    String reason = failure.text().toStringUtf8();
+    return Reply.error(
+        "EXECABORT Transaction discarded because of: "
+            + (reason.startsWith("ERR ") ? reason.substring("ERR ".length()) : reason));
+  }
+}

@@ -1,0 +1,125 @@
+package dev.flotilla.redis.session;
+
+import static dev.flotilla.redis.command.CommandFlag.BARRIER;
+import static dev.flotilla.redis.command.CommandFlag.CHANGES_CONNECTION;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_IN_MULTI;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+import static dev.flotilla.redis.command.CommandTrait.NO_CLUSTER;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandContext;
+import java.util.List;
+
+/**
+ * The commands that change a {@link RedisSession}. It runs most of them itself.
+ *
+ * <p>MULTI and DISCARD need no cluster, so nothing refuses them. After a refused MULTI its commands
+ * could run one by one, and after a refused DISCARD the connection would stay in its MULTI.
+ */
+public final class SessionCommands {
+  private SessionCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.CONNECTION)
+        .add(
+            "SELECT index",
+            2,
+            KeyPositions.NONE,
+            "Selects one of the databases 0 to 15.",
+            SessionCommands::select,
+            LOADING,
+            STALE,
+            FAST,
+            CHANGES_CONNECTION,
+            NO_CLUSTER,
+            SessionAction.SELECT)
+        .group(CommandGroup.TRANSACTIONS)
+        .add(
+            "MULTI",
+            1,
+            KeyPositions.NONE,
+            "Begins to queue commands.",
+            null,
+            NOSCRIPT,
+            LOADING,
+            STALE,
+            FAST,
+            CHANGES_CONNECTION,
+            RUNS_IN_MULTI,
+            NO_CLUSTER,
+            SessionAction.BEGIN_MULTI)
+        .add(
+            "EXEC",
+            1,
+            KeyPositions.NONE,
+            "Runs the queued commands at one instant.",
+            null,
+            NOSCRIPT,
+            LOADING,
+            STALE,
+            CHANGES_CONNECTION,
+            RUNS_IN_MULTI,
+            SessionAction.EXEC)
+        .add(
+            "DISCARD",
+            1,
+            KeyPositions.NONE,
+            "Drops the queued commands.",
+            null,
+            NOSCRIPT,
+            LOADING,
+            STALE,
+            FAST,
+            CHANGES_CONNECTION,
+            RUNS_IN_MULTI,
+            NO_CLUSTER,
+            SessionAction.DISCARD)
+        .add(
+            "WATCH key [key ...]",
+            -2,
+            KeyPositions.ALL,
+            "Makes the next EXEC fail if one of the keys has changed.",
+            SessionCommands::watch,
+            NOSCRIPT,
+            LOADING,
+            STALE,
+            FAST,
+            CHANGES_CONNECTION,
+            RUNS_IN_MULTI,
+            BARRIER,
+            SessionAction.WATCH)
+        .add(
+            "UNWATCH",
+            1,
+            KeyPositions.NONE,
+            "Forgets the watched keys.",
+            (context, arguments) -> Reply.OK, // in a MULTI, whose EXEC forgets them anyway
+            NOSCRIPT,
+            LOADING,
+            STALE,
+            FAST,
+            CHANGES_CONNECTION,
+            NO_CLUSTER,
+            SessionAction.UNWATCH);
+  }
+
+  private static Reply select(CommandContext context, List<ByteString> arguments) {
+    context.select(Arguments.database(arguments.get(1)));
+    return Reply.OK;
+  }
+
+  private static Reply watch(CommandContext context, List<ByteString> arguments) {
+    context.watch(arguments.subList(1, arguments.size()));
+    return Reply.OK;
+  }
+}

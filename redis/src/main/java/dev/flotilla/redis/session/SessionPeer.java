@@ -1,0 +1,52 @@
+package dev.flotilla.redis.session;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.view.KeyRights;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The connection behind a {@link RedisSession}. It is called only on the engine's loop. */
+public interface SessionPeer extends Subscriber.Connection {
+  /**
+   * Asked once for each command, in order, after all earlier local commands have run. In a MULTI it
+   * is asked when the command is queued.
+   *
+   * @return null to go on, or the error that answers the command
+   */
+  @Nullable Reply admit(CommandSpec spec, List<ByteString> command);
+
+  /** The caller's present rights. */
+  KeyRights rights();
+
+  @Override
+  default boolean mayRead(KeyInterval keys) {
+    return rights().mayRead(keys);
+  }
+
+  /** Whether the connection runs this command itself, as it does AUTH. */
+  boolean isLocal(CommandSpec spec);
+
+  /**
+   * Runs a local command. All earlier commands have been answered, and later ones wait for the
+   * result. Those of a MULTI run in their order after its commit.
+   *
+   * @return completes normally, on any thread
+   */
+  CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command);
+
+  /** The answer to the oldest command that has none yet. Each command gets exactly one. */
+  void reply(Reply reply);
+
+  RespVersion version();
+
+  /** Its oldest command is about to wait for a key. False refuses that, because too many wait. */
+  boolean beginWaiting();
+
+  void endWaiting();
+}

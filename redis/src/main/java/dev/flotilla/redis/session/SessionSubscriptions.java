@@ -1,0 +1,74 @@
+package dev.flotilla.redis.session;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.pubsub.PubSubCommands;
+import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A connection's part in publishing and subscribing. */
+final class SessionSubscriptions {
+  private final SessionContext context;
+  private final SessionPeer peer;
+  private @Nullable Subscriber subscriber;
+  private @Nullable CompletableFuture<?> beforePublish;
+
+  SessionSubscriptions(SessionContext context, SessionPeer peer) {
+    this.context = context;
+    this.peer = peer;
+  }
+
+  int channels() {
+    return subscriber == null ? 0 : subscriber.channels();
+  }
+
+  int patterns() {
+    return subscriber == null ? 0 : subscriber.patterns();
+  }
+
+  /** What the command gets instead of running, because the connection is a subscriber; or null. */
+  @Nullable Reply replacement(CommandSpec spec, List<ByteString> command) {
+    return channels() + patterns() > 0 && peer.version() == RespVersion.RESP2
+        ? PubSubCommands.whileSubscribed(spec, command)
+        : null;
+  }
+
+  /** See {@link Subscriber#run}. */
+  void change(
+      CommandSpec spec, List<ByteString> command, long number, int behind, Consumer<Reply> answer) {
+    if (subscriber == null) {
+      subscriber = context.broker().newSubscriber(peer);
+    }
+    subscriber.run(spec, command, number, behind, answer);
+  }
+
+  /**
+   * Holds a PUBLISH back until this balancer's earlier changes of its subscribers are done.
+   *
+   * @param askAgain runs on the loop when they are
+   */
+  boolean holdsBack(ByteString channel, Runnable askAgain) {
+    CompletableFuture<?> changes = beforePublish;
+    if (changes == null) {
+      changes = context.broker().changesOf(channel);
+      if (changes != null) {
+        var unused = changes.thenRun(() -> context.environment().loop().execute(askAgain));
+      }
+    }
+    beforePublish = changes == null || changes.isDone() ? null : changes;
+    return beforePublish != null;
+  }
+
+  /** Ends all subscriptions without a word. */
+  void close() {
+    if (subscriber != null) {
+      subscriber.close();
+      subscriber = null;
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package dev.flotilla.redis.session;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.CommandError;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** The keys that guard a connection's next EXEC. */
+final class WatchedKeys {
+  /** Roughly what a key takes beside its bytes. */
+  private static final long KEY_BYTES = 128;
+
+  private Map<ByteString, Long> revisions = Map.of();
+  private long nameBytes;
+  private boolean failed;
+
+  /**
+   * @throws CommandError if the keys of this WATCH are too many
+   */
+  void checkRoomFor(Invocation watch) {
+    if (revisions.size() + watch.keys().size() > TxnLimits.MAX_OPS
+        || nameBytes + watch.bytes() > TxnLimits.MAX_BYTES) {
+      throw new CommandError(
+          "ERR a connection may watch at most "
+              + TxnLimits.MAX_OPS
+              + " keys, with "
+              + EngineErrors.mebibytes(TxnLimits.MAX_BYTES));
+    }
+  }
+
+  void add(ByteString key, long changeRevision) {
+    if (revisions.isEmpty()) {
+      revisions = new LinkedHashMap<>();
+    }
+    if (revisions.putIfAbsent(key, changeRevision) == null) {
+      nameBytes += key.size();
+    }
+  }
+
+  /** A client may not have looked at that error, so its next EXEC must not run unguarded. */
+  void noteFailedWatch() {
+    failed = true;
+  }
+
+  boolean hasFailed() {
+    return failed;
+  }
+
+  /** The change revision of each key. */
+  Map<ByteString, Long> revisions() {
+    return revisions;
+  }
+
+  long heapBytes() {
+    return nameBytes + KEY_BYTES * revisions.size();
+  }
+
+  void clear() {
+    revisions = Map.of();
+    nameBytes = 0;
+    failed = false;
+  }
+}

@@ -1,0 +1,60 @@
+package dev.flotilla.redis.view;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.range.KeyInterval;
+import java.util.Arrays;
+
+/** Where the port keeps its keys, and how their types are stored. */
+public final class RedisKeys {
+  public static final ByteString ROOT = ByteString.copyFromUtf8("redis/");
+
+  /** The keys of the databases, whose numbers begin with a digit, but not the port's own. */
+  public static final KeyInterval ALL_DATABASES =
+      new KeyInterval(ByteString.copyFromUtf8("redis/0"), ByteString.copyFromUtf8("redis/:"));
+
+  /** A key with its prefix. */
+  public static final int MAX_KEY_BYTES = 4 << 10;
+
+  private static final ByteString[] DATABASES = new ByteString[CommandContext.DATABASES];
+
+  static {
+    Arrays.setAll(DATABASES, number -> ByteString.copyFromUtf8("redis/" + number + "/"));
+  }
+
+  private RedisKeys() {}
+
+  /** The prefix of a database's keys. */
+  public static ByteString prefix(int database) {
+    return DATABASES[database];
+  }
+
+  /** The name under which a key is stored. */
+  public static ByteString of(int database, ByteString key) {
+    return DATABASES[database].concat(key);
+  }
+
+  public static KeyType type(ValueType stored) {
+    return switch (stored) {
+      case VALUE_TYPE_STRING -> KeyType.STRING;
+      case VALUE_TYPE_HASH -> KeyType.HASH;
+      case VALUE_TYPE_LIST -> KeyType.LIST;
+      case VALUE_TYPE_SET -> KeyType.SET;
+      case VALUE_TYPE_ZSET -> KeyType.ZSET;
+      case VALUE_TYPE_STREAM -> KeyType.STREAM;
+      case UNRECOGNIZED -> KeyType.UNKNOWN;
+    };
+  }
+
+  public static ValueType stored(KeyType type) {
+    return switch (type) {
+      case STRING -> ValueType.VALUE_TYPE_STRING;
+      case HASH -> ValueType.VALUE_TYPE_HASH;
+      case LIST -> ValueType.VALUE_TYPE_LIST;
+      case SET -> ValueType.VALUE_TYPE_SET;
+      case ZSET -> ValueType.VALUE_TYPE_ZSET;
+      case STREAM -> ValueType.VALUE_TYPE_STREAM;
+      case UNKNOWN -> ValueType.UNRECOGNIZED;
+    };
+  }
+}
