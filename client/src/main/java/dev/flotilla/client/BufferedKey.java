@@ -1,5 +1,7 @@
 package dev.flotilla.client;
 
+import java.util.OptionalLong;
+import dev.flotilla.proto.operation.DecimalCounter;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.proto.kv.v1.Add;
@@ -99,15 +101,16 @@ final class BufferedKey {
   }
 
   private StoredValue after(Add add, Optional<StoredValue> before) {
-    try {
-      long counter = before.map(old -> Long.parseLong(old.text())).orElse(0L);
-      String sum = Long.toString(Math.addExact(counter, add.getDelta()));
-      return unwritten(ByteString.copyFromUtf8(sum), before, add.getTtlMillis());
-    } catch (NumberFormatException e) {
-      throw refused(Outcome.Reason.INVALID, "the key's value is not a decimal 64-bit integer");
-    } catch (ArithmeticException e) {
-      throw refused(Outcome.Reason.CONDITION, "the sum would be outside 64 bits");
-    }
+    long counter =
+        before
+            .map(StoredValue::asCounter)
+            .orElse(OptionalLong.of(0))
+            .orElseThrow(() ->
+                refused(Outcome.Reason.INVALID, "the key's value is not a decimal 64-bit integer"));
+    long sum =
+        DecimalCounter.sum(counter, add)
+            .orElseThrow(() -> refused(Outcome.Reason.CONDITION, "the sum would be outside 64 bits"));
+    return unwritten(DecimalCounter.toBytes(sum), before, add.getTtlMillis());
   }
 
   private NotAppliedException refused(Outcome.Reason reason, String why) {

@@ -1,6 +1,7 @@
 package dev.flotilla.client;
 
 import java.time.Duration;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,12 +42,13 @@ public final class Counter {
    * @throws NotAppliedException with the reason {@code INVALID} when the value is not a number
    */
   public long get() {
-    try {
-      return client.get(key).map(StoredValue::text).map(Long::parseLong).orElse(0L);
-    } catch (NumberFormatException e) {
-      throw new NotAppliedException(
-          Outcome.Reason.INVALID, "the value of " + key + " is not a number");
-    }
+    return client
+        .get(key)
+        .map(StoredValue::asCounter)
+        .orElse(OptionalLong.of(0))
+        .orElseThrow(() ->
+            new NotAppliedException(
+                Outcome.Reason.INVALID, "the value of " + key + " is not a number"));
   }
 
   /**

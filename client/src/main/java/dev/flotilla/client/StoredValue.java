@@ -1,5 +1,7 @@
 package dev.flotilla.client;
 
+import java.util.OptionalLong;
+import dev.flotilla.proto.operation.DecimalCounter;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +47,11 @@ public final class StoredValue {
 
   StoredValue touched(long ttlMillis) {
     return new StoredValue(bytes, revision, UNKNOWN, ttlMillis);
+  }
+
+  /** Empty if an add would refuse the value. */
+  OptionalLong asCounter() {
+    return DecimalCounter.parse(bytes);
   }
 
   /**

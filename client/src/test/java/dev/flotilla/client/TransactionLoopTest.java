@@ -502,4 +502,17 @@ final class TransactionLoopTest {
         .isThrownBy(() -> Request.put("a", "1").ifAbsent().ifChangeRevision(1));
     assertThat(sent).isEmpty();
   }
+
+  @Test
+  void aReadAfterAnAddRefusesWhatTheCommitWould() {
+    for (String value : List.of("+5", "\u0665", "00000000000000000005", " 5", "")) {
+      store("n", value);
+      assertThatThrownBy(() -> loop.run(tx -> {
+            tx.add("n", 1);
+            return tx.get("n");
+          }))
+          .as(value)
+          .hasMessageContaining("not a decimal 64-bit integer");
+    }
+  }
 }

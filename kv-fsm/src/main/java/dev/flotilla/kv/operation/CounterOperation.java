@@ -1,5 +1,6 @@
 package dev.flotilla.kv.operation;
 
+import dev.flotilla.proto.operation.DecimalCounter;
 import dev.flotilla.kv.operation.KeyResult.Code;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.proto.kv.v1.Add;
@@ -53,13 +54,11 @@ enum CounterOperation implements KeyOperation {
         return Evaluation.unchanged(key, Code.NOT_A_NUMBER, 0);
       }
       long before = counter.getAsLong();
-      long sum = before + add.getDelta();
-      boolean overflow = ((before ^ sum) & (add.getDelta() ^ sum)) < 0;
-      if (overflow
-          || (add.hasMin() && sum < add.getMin())
-          || (add.hasMax() && sum > add.getMax())) {
+      OptionalLong allowed = DecimalCounter.sum(before, add);
+      if (allowed.isEmpty()) {
         return Evaluation.unchanged(key, Code.OUT_OF_BOUNDS, before);
       }
+      long sum = allowed.getAsLong();
       long expiresAtMillis =
           current == null ? key.expiresAt(add.getTtlMillis()) : current.expiresAtMillis();
       DataRecord record = key.withValue(DecimalCounter.toBytes(sum), expiresAtMillis);

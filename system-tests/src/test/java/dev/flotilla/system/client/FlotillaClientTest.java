@@ -126,6 +126,9 @@ class FlotillaClientTest {
     assertThat(client.get("counter/seats").orElseThrow().timeToLive()).isPresent();
     client.put("counter/seats", "many");
     assertThatThrownBy(seats::get).isInstanceOf(NotAppliedException.class);
+    client.put("counter/seats", "+5");
+    assertThatThrownBy(() -> seats.add(1)).isInstanceOf(NotAppliedException.class);
+    assertThatThrownBy(seats::get).isInstanceOf(NotAppliedException.class);
   }
 
   @Test

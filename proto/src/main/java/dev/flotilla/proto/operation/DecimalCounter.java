@@ -1,18 +1,22 @@
-package dev.flotilla.kv.operation;
+package dev.flotilla.proto.operation;
 
+import dev.flotilla.proto.kv.v1.Add;
 import com.google.protobuf.ByteString;
 import java.util.OptionalLong;
 
-/** Counter values: signed 64-bit integers as decimal text. */
-final class DecimalCounter {
+/**
+ * Counter values: signed 64-bit integers as decimal text. Replicas apply these rules, so a change
+ * needs a new level. The client applies them to the writes of a transaction that it has not sent.
+ */
+public final class DecimalCounter {
   /** Length of {@link Long#MIN_VALUE}, the longest. */
-  static final int MAX_BYTES = 20;
+  public static final int MAX_BYTES = 20;
 
   private static final int MAX_DIGITS = 19;
 
   private DecimalCounter() {}
 
-  static ByteString toBytes(long number) {
+  public static ByteString toBytes(long number) {
     return ByteString.copyFromUtf8(Long.toString(number));
   }
 
@@ -20,7 +24,7 @@ final class DecimalCounter {
    * Accepts an optional minus and digits only: no blanks, no plus, no line end. Empty when the
    * value is anything else or out of range.
    */
-  static OptionalLong parse(ByteString value) {
+  public static OptionalLong parse(ByteString value) {
     boolean negative = !value.isEmpty() && value.byteAt(0) == '-';
     int from = negative ? 1 : 0;
     int digits = value.size() - from;
@@ -40,5 +44,14 @@ final class DecimalCounter {
       return OptionalLong.empty();
     }
     return OptionalLong.of(negative ? number : -number);
+  }
+
+  /** Empty when the sum is outside 64 bits, or outside the bounds of the add. */
+  public static OptionalLong sum(long before, Add add) {
+    long sum = before + add.getDelta();
+    boolean overflow = ((before ^ sum) & (add.getDelta() ^ sum)) < 0;
+    return overflow || (add.hasMin() && sum < add.getMin()) || (add.hasMax() && sum > add.getMax())
+        ? OptionalLong.empty()
+        : OptionalLong.of(sum);
   }
 }

@@ -1,4 +1,4 @@
-package dev.flotilla.kv.operation;
+package dev.flotilla.proto.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
