@@ -1,5 +1,6 @@
 package dev.flotilla.backup.plugins;
 
+import software.amazon.awssdk.core.exception.RetryableException;
 import dev.flotilla.backup.storage.TargetException;
 import dev.flotilla.backup.storage.TargetException.Kind;
 import java.io.IOException;
@@ -25,7 +26,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 final class S3Failures {
   private static final int MAX_CAUSES = 16;
 
-  /** These come with a status that otherwise blames the request. */
+  /** These come with a status that otherwise blames the request. The SDK knows those of throttling. */
   private static final Set<String> PASSING =
       Set.of(
           "RequestTimeout",
@@ -33,8 +34,10 @@ final class S3Failures {
           "ConditionalRequestConflict",
           "BadDigest",
           "IncompleteBody",
-          "SlowDown",
-          "Throttling",
+          "RequestTimeoutException",
+          "PriorRequestNotComplete",
+          "LimitExceededException",
+          "InternalError",
           "IDPCommunicationError");
 
   private S3Failures() {}
@@ -75,7 +78,7 @@ final class S3Failures {
 
   private static boolean isFull(AwsServiceException e) {
     return e.statusCode() == 507
-        || (e.statusCode() != 429 && mentions(e, "quotaexceeded|storagefull|storage cap exceeded"));
+        || (!e.isThrottlingException() && mentions(e, "quotaexceeded|storagefull|storage cap exceeded"));
   }
 
   static String describe(AwsServiceException e) {
@@ -105,12 +108,12 @@ final class S3Failures {
     // A proxy in front of a server that restarts may know no route to it.
     if ((status >= 500 && status != 501)
         || status == 408
-        || status == 429
+        || e.isThrottlingException()
         || PASSING.contains(code(e))
         || (status == 404 && code(e).isEmpty() && reached)) {
       return new TargetException(Kind.PASSING, message, e);
     }
-    if (code(e).equals("RequestTimeTooSkewed")) {
+    if (e.isClockSkewException()) {
       // The client signs the next attempt with the server's time.
       return new TargetException(Kind.UNREACHED, message + ". Check this machine's clock", e);
     }
@@ -165,6 +168,9 @@ final class S3Failures {
     }
     if (has(failure, FileSystemException.class)) {
       return new IOException("the file " + message + " cannot be read", failure);
+    }
+    if (has(failure, RetryableException.class)) {
+      return new TargetException(Kind.PASSING, message, failure);
     }
     if (!has(failure, IOException.class)) {
       return new IOException(message, failure);

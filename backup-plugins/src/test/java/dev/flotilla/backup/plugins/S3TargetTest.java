@@ -1,5 +1,9 @@
 package dev.flotilla.backup.plugins;
 
+import dev.flotilla.backup.storage.TargetException;
+import software.amazon.awssdk.core.exception.RetryableException;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -111,6 +115,59 @@ final class S3TargetTest {
     failNext(4, Answer.INTERNAL);
     store.delete("g/a");
     assertThat(s3.objects).isEmpty();
+  }
+
+  /** The codes that Amazon's own SDK repeats, whatever their status. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ThrottlingException",
+        "ThrottledException",
+        "RequestThrottled",
+        "RequestThrottledException",
+        "TooManyRequestsException",
+        "RequestLimitExceeded",
+        "BandwidthLimitExceeded",
+        "LimitExceededException",
+        "PriorRequestNotComplete",
+        "RequestTimeoutException",
+        "InternalError"
+      })
+  void aPassingErrorIsOutlastedAlsoWithStatus400(String code) throws IOException {
+    failNext(6, new Answer(400, code, "Try again."));
+    store.put("g/a", CONTENT);
+    failNext(6, new Answer(400, code, "Try again."));
+    assertThat(store.get("g/a")).isEqualTo(CONTENT);
+  }
+
+  @Test
+  void aQuotaOfRequestsIsNoFullBucket() throws IOException {
+    failNext(2, new Answer(400, "ThrottlingException", "QuotaExceeded: requests per second."));
+    store.put("g/a", CONTENT);
+    assertThat(s3.objects).hasSize(1);
+  }
+
+  @Test
+  void whatTheSdkItselfFindsWorthAnotherAttemptPasses() {
+    assertThat(S3Failures.of(RetryableException.create("The checksum differs."), true))
+        .isInstanceOfSatisfying(
+            TargetException.class, e -> assertThat(e.kind()).isEqualTo(TargetException.Kind.PASSING));
+  }
+
+  @Test
+  void aListingThatIsCutOffIsRepeated() throws IOException {
+    store.put("g/a", CONTENT);
+    failNext(2, Answer.CUT_OFF);
+    assertThat(store.list("g/")).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture"})
+  void aWrongClockGetsAnotherAttemptAndIsThenNamed(String code) throws IOException {
+    failNext(1, new Answer(400, code, "Wrong time."));
+    store.put("g/a", CONTENT);
+    s3.fault = _ -> new Answer(400, code, "Wrong time.");
+    assertFails(() -> store.put("g/a", CONTENT), Reason.UNAVAILABLE, "this machine's clock");
   }
 
   @Test
