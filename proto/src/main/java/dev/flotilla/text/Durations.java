@@ -32,6 +32,7 @@ public final class Durations {
       BigInteger.valueOf(Long.MAX_VALUE).multiply(BigInteger.valueOf(MILLISECOND));
 
   private static final String NUMBER = "\\d+(?:\\.\\d+)?|\\.\\d+";
+  private static final Pattern BARE_NUMBER = Pattern.compile("[1-9]\\d{0,17}(\\.\\d{1,9})?");
   private static final Pattern PART = Pattern.compile("(" + NUMBER + ")\\s*(\\p{L}+)\\s*");
 
   /** The groups are the parts before and after the T. */
@@ -96,6 +97,9 @@ public final class Durations {
    * two limits is left to its group, which refuses only that operation of a batch.
    */
   public static long parseTtlMillis(String text) {
+    if (BARE_NUMBER.matcher(text).matches()) {
+      throw invalid(text, "a number needs a unit, as in \"" + text + "s\" for seconds");
+    }
     if (parse(text).compareTo(MAX_MILLIS) > 0) {
       throw invalid(text, "the most is " + MAX_TTL_DAYS + "d, about 100 years");
     }

@@ -1,5 +1,7 @@
 package dev.flotilla.text;
 
+import java.util.Optional;
+import java.util.Arrays;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -13,22 +15,24 @@ import java.util.HexFormat;
 
 /** Recognises Unicode's encodings by the first bytes of a text. */
 public final class TextEncoding {
+  private static final int MARK_BYTES = 4;
+
   private TextEncoding() {}
 
   /**
    * The text as UTF-8, without its byte order mark. Bytes that look like neither UTF-16 nor UTF-32
    * pass unchanged.
    *
-   * @throws IOException also when the input is a compressed file
+   * @throws IOException also when the input is one of the {@link ForeignFormats}
    */
   public static InputStream toUtf8(InputStream bytes) throws IOException {
-    InputStream in = new BufferedInputStream(bytes);
-    in.mark(4);
-    String start = HexFormat.of().formatHex(in.readNBytes(4));
-    in.reset();
-    if (start.matches("1f8b.*|504b0304|28b52ffd|fd377a58")) {
-      throw new IOException("it is compressed; unpack it first");
+    Peeking in = new Peeking(bytes);
+    byte[] head = in.head();
+    Optional<String> foreign = ForeignFormats.describe(head);
+    if (foreign.isPresent()) {
+      throw new IOException("it is " + foreign.get());
     }
+    String start = HexFormat.of().formatHex(head, 0, Math.min(head.length, MARK_BYTES));
     if (start.startsWith("efbbbf")) {
       in.skipNBytes(3);
       return in;
@@ -47,6 +51,20 @@ public final class TextEncoding {
       return new Converted(in, StandardCharsets.UTF_16LE);
     }
     return start.matches("00(?!00)..+") ? new Converted(in, StandardCharsets.UTF_16BE) : in;
+  }
+
+  private static final class Peeking extends BufferedInputStream {
+    Peeking(InputStream in) {
+      super(in);
+    }
+
+    /** The first bytes, as far as they have come. A pipe may wait for an answer to its first line. */
+    byte[] head() throws IOException {
+      mark(MARK_BYTES);
+      var unused = readNBytes(MARK_BYTES);
+      reset();
+      return Arrays.copyOf(buf, Math.min(count, ForeignFormats.HEAD_BYTES));
+    }
   }
 
   private static final class Converted extends InputStream {

@@ -1,5 +1,6 @@
 package dev.flotilla.text;
 
+import java.util.regex.Pattern;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,6 +19,9 @@ public final class TextLines {
 
   /** What a lenient decoder, which is many times faster, makes of a wrong byte. */
   private static final char REPLACEMENT_CHARACTER = '\ufffd';
+
+  /** Control characters that no encoding of text uses. */
+  private static final Pattern BINARY = Pattern.compile("[\\x00-\\x08\\x0e-\\x19\\x1c-\\x1f]");
 
   private final InputStream in;
   private final int maxLineBytes;
@@ -128,6 +132,11 @@ public final class TextLines {
     ByteBuffer bytes = ByteBuffer.wrap(line);
     CharBuffer text = CharBuffer.allocate(line.length);
     if (StandardCharsets.UTF_8.newDecoder().decode(bytes, text, true).isError()) {
+      // A line of binary data may be too short to tell, so those around it count too.
+      if (BINARY.matcher(new String(buffer, 0, limit, StandardCharsets.ISO_8859_1)).find()
+          || BINARY.matcher(lenient).find()) {
+        throw new BadLineException(number, "is binary data, not text");
+      }
       throw new BadLineException(
           number,
           ("is not UTF-8 text: it has the byte 0x%02X in column %d. If the file is in another"

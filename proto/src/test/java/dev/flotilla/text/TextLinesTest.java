@@ -1,5 +1,9 @@
 package dev.flotilla.text;
 
+import java.io.SequenceInputStream;
+import java.io.InputStream;
+import java.util.HexFormat;
+import org.junit.jupiter.params.provider.CsvSource;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -62,5 +66,52 @@ final class TextLinesTest {
         .hasMessageContaining("compressed");
     assertThatThrownBy(() -> text(Arrays.copyOf("abc".getBytes(UTF_16LE), 5)))
         .hasMessageContaining("UTF-16LE text, but is damaged or cut off");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 524544495330303131fa09, RDB",
+    "0, 56414c4b4559303830fa0a, RDB",
+    "0, 2a320d0a24360d0a53454c4543540d0a, redis-cli --pipe",
+    "0, 1f8b0800, gzip",
+    "0, 425a6839314159265359ff, bzip2",
+    "0, 28b52ffd, zstd",
+    "0, fd377a585a00, xz",
+    "0, 04224d1864, lz4",
+    "0, 377abcaf271c, 7z",
+    "0, 504b0304, ZIP",
+    "257, 757374617200, tar",
+    "16, edda0ced02, import --etcd",
+    "0, 466c6f74696c6c61536e617073686f7400000001, flotilla restore",
+    "0, 53514c69746520666f726d6174203300, SQLite",
+    "0, 504152311504, Parquet",
+    "0, d0cf11e0a1b11ae1, Office",
+    "0, 30820a0102010330ff, binary data"
+  })
+  void aFileOfAnotherKindIsNamedAndNotTakenForAnEncoding(int offset, String hex, String words) {
+    byte[] file = HexFormat.of().parseHex("00".repeat(offset) + hex);
+    assertThatThrownBy(() -> text(file))
+        .hasMessageContaining(words)
+        .hasMessageNotContaining("UTF");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"REDIS2024\n", "BZh9\n", "PAR1\n", "*2\n", "FlotillaSnapshot\n"})
+  void aTextThatOnlyBeginsLikeSuchAFileIsRead(String password) throws IOException {
+    assertThat(text(password.getBytes(UTF_8))).isEqualTo(password);
+  }
+
+  @Test
+  void aPipeIsNotReadBeyondItsFirstLine() throws IOException {
+    InputStream waiting =
+        new InputStream() {
+          @Override
+          public int read() {
+            throw new AssertionError("this would block");
+          }
+        };
+    InputStream pipe =
+        new SequenceInputStream(new ByteArrayInputStream("get a\n".getBytes(UTF_8)), waiting);
+    assertThat(new TextLines(pipe, 100).next()).contains("get a");
   }
 }

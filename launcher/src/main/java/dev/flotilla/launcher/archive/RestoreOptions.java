@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.archive;
 
+import dev.flotilla.text.ForeignFormats;
+import java.util.Optional;
+import java.io.InputStream;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.restore.ArchiveSource;
 import dev.flotilla.backup.restore.Floor;
@@ -66,11 +69,23 @@ public final class RestoreOptions {
       OpenArchive open = target.open(location);
       return ArchiveSource.open(open.archive(), open::close, goal, generation);
     }
+    refuseForeignFile(Path.of(location));
     if (to != null || generation != null) {
       throw CommandFailure.usage(
           location + " is one snapshot, so --to and --generation have nothing to choose.", "");
     }
     return new SnapshotSource(Path.of(location));
+  }
+
+  private static void refuseForeignFile(Path file) throws IOException {
+    byte[] head;
+    try (InputStream in = Files.newInputStream(file)) {
+      head = in.readNBytes(ForeignFormats.HEAD_BYTES);
+    }
+    Optional<String> kind = ForeignFormats.describe(head).filter(words -> !words.equals(ForeignFormats.SNAPSHOT));
+    if (kind.isPresent()) {
+      throw CommandFailure.failed(file + " is no snapshot of Flotilla. It is " + kind.get() + ".", "");
+    }
   }
 
   private RestoreGoal goal() {

@@ -187,7 +187,10 @@ public record ProcessFile(
       return Optional.empty();
     } catch (IOException | JacksonException e) {
       throw CommandFailure.failed(
-          file + " cannot be read: " + e.getMessage(),
+          file
+              + " cannot be read: "
+              + (e instanceof IOException io ? TextFile.why(io) : "it is not the JSON that Flotilla writes")
+              + ".",
           "It describes a running cluster and is rewritten at each start; delete it if none"
               + " runs.",
           e);

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.terminal;
 
+import dev.flotilla.text.ParserMessages;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -56,10 +57,7 @@ public final class OneLine {
 
   /** What the JSON parser found wrong, without its remarks on its own options. */
   public static String jsonProblem(JacksonException failure) {
-    return printable(
-        String.valueOf(failure.getOriginalMessage())
-            .replaceFirst(
-                "(?s) ?\\((start marker at|for \\w+ starting at|not recognized as).*", ""));
+    return printable(ParserMessages.plain(failure.getOriginalMessage()));
   }
 
   /** Control characters, and Unicode's line and paragraph separators. */

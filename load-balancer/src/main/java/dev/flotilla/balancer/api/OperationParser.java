@@ -219,8 +219,7 @@ enum OperationParser {
 
   private static KvRequest.Write write(String op, JsonNode json) {
     byte[] key = key(json);
-    long ttl =
-        json.has("ttl") || op.equals("touch") ? RequestValues.ttlMillis(text(json, "ttl")) : 0;
+    long ttl = json.has("ttl") || op.equals("touch") ? ttlMillis(json) : 0;
     return switch (op) {
       case "delete" -> Writes.delete(key, condition(json), flag(json, "return_value"));
       case "touch" -> Writes.touch(key, condition(json), ttl, flag(json, "return_value"));
@@ -231,6 +230,12 @@ enum OperationParser {
       }
       default -> Writes.put(key, bytes(json, "value", "value_base64"), condition(json), ttl);
     };
+  }
+
+  /** A number is refused too, but for what it lacks most: its unit. */
+  private static long ttlMillis(JsonNode json) {
+    JsonNode ttl = json.path("ttl");
+    return RequestValues.ttlMillis(ttl.isNumber() ? ttl.toString() : text(json, "ttl"));
   }
 
   private static Condition condition(JsonNode json) {

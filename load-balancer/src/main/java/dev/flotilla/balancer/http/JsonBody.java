@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.http;
 
+import dev.flotilla.text.ParserMessages;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -23,13 +24,6 @@ import tools.jackson.databind.node.ObjectNode;
 /** Reads and writes JSON documents. Frequent responses use {@link JsonBytes} instead. */
 public final class JsonBody {
   private static final int MAX_NAME_CHARS = 40;
-
-  private static final int MAX_CAUSE_CHARS = 200;
-
-  /** Where Jackson's messages go on to name its settings and classes. */
-  private static final Pattern FOR_PROGRAMMERS =
-      Pattern.compile(
-          " \\((start marker|for \\w+ starting|not recognized|bound as|[^()]*`)|: enable `|\\n");
 
   private static final JsonMapper MAPPER = new JsonMapper();
 
@@ -149,8 +143,7 @@ public final class JsonBody {
 
   /** The cause and the position of a parser's error. Columns count bytes. */
   public static String describe(JacksonException error) {
-    String cause = FOR_PROGRAMMERS.split(String.valueOf(error.getOriginalMessage()), 2)[0];
-    cause = cause.substring(0, Math.min(cause.length(), MAX_CAUSE_CHARS));
+    String cause = ParserMessages.plain(error.getOriginalMessage());
     TokenStreamLocation at = error.getLocation();
     return at == null || at.getLineNr() < 1
         ? cause

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpResponse;
@@ -44,6 +45,23 @@ final class MalformedRequestsTest {
           .contains("comment", "line 1, column 3")
           .doesNotContain("Feature");
     });
+  }
+
+  @Test
+  void noRefusalOfJsonNamesTheParsersSettings() {
+    for (String value : List.of("NaN", "+1", "\u001e1", "\"cut", "[".repeat(600), "1".repeat(2_000))) {
+      assertThat(refusal("/v1/kv:txn", "{\"ops\":[{\"key\":" + value))
+          .doesNotContain("`", "Feature", "enabl", "VALUE_", "Constraints");
+    }
+    assertThat(refusal("/v1/kv:txn", "{\"ops\":[{\"delta\":NaN}]}")).contains("NaN is not a number");
+  }
+
+  @Test
+  void aTimeToLiveWithoutAUnitIsShownWithOne() {
+    for (String ttl : List.of("3600", "\"3600\"")) {
+      assertThat(refusal("/v1/kv:txn", "{\"ops\":[{\"op\":\"touch\",\"key\":\"a\",\"ttl\":" + ttl + "}]}"))
+          .contains("3600s");
+    }
   }
 
   @Test

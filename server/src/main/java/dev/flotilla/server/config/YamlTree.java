@@ -1,5 +1,6 @@
 package dev.flotilla.server.config;
 
+import dev.flotilla.text.ParserMessages;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -125,7 +126,7 @@ final class YamlTree {
               "not valid YAML: " + problem(yaml, text),
               e)
           : new ConfigException(
-              place(e.getLocation()), "not valid YAML: " + e.getOriginalMessage(), e);
+              place(e.getLocation()), "not valid YAML: " + ParserMessages.plain(e.getOriginalMessage()), e);
     }
   }
 

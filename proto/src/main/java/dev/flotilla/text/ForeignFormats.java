@@ -1,0 +1,68 @@
+package dev.flotilla.text;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Recognises the files that people give in place of a text, by their first bytes. */
+public final class ForeignFormats {
+  /** Every mark lies within so many bytes. */
+  public static final int HEAD_BYTES = 264;
+
+  /** The description of the one format that Flotilla itself writes. */
+  public static final String SNAPSHOT = "a snapshot of a keyspace, which flotilla restore reads";
+
+  private static final String FROM_REDIS =
+      "Start a Redis on it, and copy that with flotilla import --redis";
+
+  /** No mark is a word alone, because a file may hold a password that begins with it. */
+  private static final List<Format> FORMATS =
+      List.of(
+          compressed("\\x1f\\x8b", "gzip"),
+          compressed("BZh[1-9]1AY&SY", "bzip2"),
+          compressed("\\x28\\xb5\\x2f\\xfd", "zstd"),
+          compressed("\\xfd7zX", "xz"),
+          compressed("\\x04\\x22\\x4d\\x18", "lz4"),
+          compressed("7z\\xbc\\xaf", "7z"),
+          format("PK\\x03\\x04", "a compressed ZIP archive or a workbook; unpack or convert it first"),
+          format(".{257}ustar(\\x00|  \\x00)", "a tar archive; unpack it first"),
+          format("(REDIS\\d{4}|VALKEY\\d{3})[\\xf5-\\xff]", "a dump of Redis (RDB). " + FROM_REDIS),
+          format(
+              "file \\S+\\.(rdb|aof) seq \\d+ type [bhi]",
+              "the manifest of Redis's append-only files. " + FROM_REDIS),
+          format(
+              "(#TS:\\d+\r\n)?\\*\\d+\r\n\\$\\d+\r\n",
+              "in Redis's protocol, as an append-only file is. Send it to the Redis port with"
+                  + " redis-cli --pipe"),
+          format(
+              ".{16}\\xed\\xda\\x0c\\xed",
+              "a snapshot or database of etcd. Start an etcd on it, and copy that with flotilla"
+                  + " import --etcd"),
+          format("FlotillaSnapshot\\x00", SNAPSHOT),
+          format("SQLite format 3\\x00", "a database of SQLite, not text"),
+          format("PAR1\\x15", "a Parquet file, not text"),
+          format("\\xd0\\xcf\\x11\\xe0", "a document of Microsoft Office, not text"),
+          format("%PDF-\\d", "a PDF document, not text"));
+
+  private record Format(Pattern mark, String words) {}
+
+  private ForeignFormats() {}
+
+  private static Format format(String mark, String words) {
+    return new Format(Pattern.compile(mark, Pattern.DOTALL), words);
+  }
+
+  private static Format compressed(String mark, String tool) {
+    return format(mark, "compressed with " + tool + "; unpack it first");
+  }
+
+  /** What the file is and what to do with it, to follow "it is". Empty if it may be a text. */
+  public static Optional<String> describe(byte[] head) {
+    String bytes = new String(head, StandardCharsets.ISO_8859_1);
+    return FORMATS.stream()
+        .filter(format -> format.mark().matcher(bytes).lookingAt())
+        .map(Format::words)
+        .findFirst();
+  }
+}
