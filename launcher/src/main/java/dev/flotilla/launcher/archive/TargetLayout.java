@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.archive;
 
+import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -40,6 +41,13 @@ final class TargetLayout {
                 .formatted(at.substring(0, at.lastIndexOf('/')), name));
       }
     }
+  }
+
+  /** Whether a local folder of this name has been a target. */
+  static boolean hasGenerations(Path workingFolder, String name) {
+    return name.indexOf(0) < 0
+        && folders(name, at -> new FolderTarget(workingFolder.resolve(at))).stream()
+            .anyMatch(ObjectNames.GENERATION.asMatchPredicate());
   }
 
   /** Empty if they cannot be listed. If that matters, the command's own calls will say why. */

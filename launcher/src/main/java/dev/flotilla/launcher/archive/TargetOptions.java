@@ -1,5 +1,9 @@
 package dev.flotilla.launcher.archive;
 
+import dev.flotilla.launcher.terminal.OneLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+import java.nio.file.Files;
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.plugin.BackupPlugins;
@@ -84,14 +88,25 @@ public final class TargetOptions {
           "The id or ARN of the server's key for that; alone it means aws:kms. Default: FLOTILLA_BACKUP_SSE_KMS_KEY if set.")
   private @Nullable String kmsKey;
 
+  @Spec private CommandSpec command = CommandSpec.create();
+
   private final Map<String, String> environment;
+  private final Path workingFolder;
 
   public TargetOptions() {
     this(System.getenv());
   }
 
   public TargetOptions(Map<String, String> environment) {
+    this(environment, Path.of(""));
+  }
+
+  /**
+   * @param workingFolder where relative targets are
+   */
+  public TargetOptions(Map<String, String> environment, Path workingFolder) {
     this.environment = environment;
+    this.workingFolder = workingFolder;
   }
 
   public static boolean isS3(String target) {
@@ -108,13 +123,15 @@ public final class TargetOptions {
    * @throws CommandFailure when the target, an option or the key file is wrong
    */
   public OpenArchive open(String target) {
-    TargetSpelling.check(target);
-    S3Settings s3 = isS3(target) ? s3Settings(target) : null;
-    Optional<Path> keyFile = keyFile();
-    if (s3 == null && keyFile.isEmpty()) {
-      return new OpenArchive(folder(target), null);
+    Target folder = isS3(target) ? null : folder(target);
+    if (folder == null) {
+      TargetSpelling.check(target);
+      var _ = s3Settings(target); // a wrong option is refused before the plugins are loaded
     }
-    Target folder = s3 == null ? folder(target) : null;
+    Optional<Path> keyFile = keyFile();
+    if (folder != null && keyFile.isEmpty()) {
+      return new OpenArchive(folder, null);
+    }
     BackupPlugins plugins = PluginLoader.load();
     try {
       Encryption encryption = keyFile.isEmpty() ? null : plugins.encryption(keyFile.get());
@@ -124,19 +141,47 @@ public final class TargetOptions {
     }
   }
 
+  /** Release 0.3 took any name for a folder. The scripts that have put backups there go on. */
   private Target folder(String target) {
-    for (String argument : arguments()) {
-      if (argument.startsWith("--s3-")) {
-        throw CommandFailure.usage(
-            "%s is for S3, but '%s' names a local folder."
-                .formatted(argument.replaceFirst("=.*", ""), target),
-            "Write s3://%s, or leave out the option.".formatted(target.replaceFirst("^[./]+", "")));
+    try {
+      TargetSpelling.check(target);
+      checkOptionsOfS3(target);
+      String place = new FolderTarget(workingFolder.resolve(target)).place();
+      TargetLayout.requireOutsideNodes(Path.of(place));
+      TargetLayout.requireOutsideGenerations(place, at -> new FolderTarget(Path.of(at)));
+    } catch (CommandFailure doubt) {
+      if (target.isBlank() || !TargetLayout.hasGenerations(workingFolder, target)) {
+        throw doubt;
       }
+      warn(
+          "The local folder %s is used, because it has backups. A new one would be refused: %s %s"
+              .formatted(workingFolder.resolve(target).toAbsolutePath(), doubt.text(), doubt.advice()));
     }
-    Target folder = new FolderTarget(Path.of(target));
-    TargetLayout.requireOutsideNodes(Path.of(folder.place()));
-    TargetLayout.requireOutsideGenerations(folder.place(), at -> new FolderTarget(Path.of(at)));
-    return folder;
+    return new FolderTarget(workingFolder.resolve(target));
+  }
+
+  /** A script may always pass them. But acme/db may as well be a bucket that lacks its s3://. */
+  private void checkOptionsOfS3(String target) {
+    List<String> given =
+        arguments().stream()
+            .filter(argument -> argument.startsWith("--s3-"))
+            .map(argument -> argument.split("=", 2)[0])
+            .toList();
+    if (given.isEmpty()) {
+      return;
+    }
+    String mismatch =
+        "%s %s for S3, but '%s' names a local folder."
+            .formatted(String.join(", ", given), given.size() == 1 ? "is" : "are", target);
+    if (!target.matches("[./].*") && !Files.isDirectory(workingFolder.resolve(target))) {
+      throw CommandFailure.usage(
+          mismatch, "Write s3://%s for a bucket, or ./%s for a folder.".formatted(target, target));
+    }
+    warn(mismatch + " The folder is used.");
+  }
+
+  private void warn(String text) {
+    command.commandLine().getErr().println("warning: " + OneLine.printable(text));
   }
 
   private Target bucket(BackupPlugins plugins, String target) throws IOException {

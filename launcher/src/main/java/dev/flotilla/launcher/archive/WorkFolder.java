@@ -41,7 +41,9 @@ public final class WorkFolder implements AutoCloseable {
    */
   public WorkFolder(@Nullable Path parent) throws IOException {
     Path home = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
-    TargetSpelling.checkExpanded(home.toString());
+    if (!Files.isDirectory(home)) {
+      TargetSpelling.checkExpanded(home.toString());
+    }
     PrivateFiles.createFolders(home);
     path = Files.createTempDirectory(home.toAbsolutePath(), PREFIX);
     lock = DirectoryLock.acquire(path);

@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.options;
 
+import java.util.function.Predicate;
+import java.util.function.Consumer;
+import java.nio.file.Files;
 import dev.flotilla.text.Booleans;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
@@ -19,18 +22,25 @@ public final class FlagValues {
   public static void register(CommandLine root) {
     root.registerConverter(boolean.class, text -> read(text, Booleans::parse));
     root.registerConverter(Boolean.class, text -> read(text, Booleans::parse));
-    root.registerConverter(Path.class, text -> read(text, FlagValues::path));
+    Consumer<String> warn = text -> root.getErr().println("warning: " + text);
+    root.registerConverter(Path.class, text -> read(text, name -> path(name, Files::exists, warn)));
   }
 
-  /** No shell expands a ~ after {@code =}, in quotes, or in a service's unit. */
-  private static Path path(String text) {
-    if (text.matches("~|~[^/]*/.*")) {
-      throw new InvalidValueException(
-          "a path",
-          text,
-          "no shell has expanded the ~, so write $HOME" + text.replaceFirst("^~[^/]*", ""));
+  /**
+   * No shell expands a ~ after {@code =}, in quotes, or in a service's unit. Release 0.3 then made
+   * a folder named ~, whose data must still be found.
+   */
+  static Path path(String text, Predicate<Path> exists, Consumer<String> warn) {
+    if (!text.matches("~|~[^/]*/.*")) {
+      return Path.of(text);
     }
-    return Path.of(text);
+    String inHome = "$HOME" + text.replaceFirst("^~[^/]*", "");
+    Path literal = Path.of(".", text);
+    if (!exists.test(literal)) {
+      throw new InvalidValueException("a path", text, "no shell has expanded the ~, so write " + inHome);
+    }
+    warn.accept("No shell has expanded the ~, so %s is used. Write that, or %s.".formatted(literal, inHome));
+    return literal;
   }
 
   /** For a timeout or an interval. */

@@ -1,5 +1,9 @@
 package dev.flotilla.launcher.backup;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -88,6 +92,54 @@ final class TargetSpellingTest {
             "--s3-credentials=container")) {
       assertRefused(options(option), "acme/db", "s3://acme/db");
     }
+  }
+
+  @Test
+  void aTargetThatIsPlainlyAPathIgnoresOptionsOfS3WithAWarning() {
+    for (String target : List.of(temp.resolve("new").toString(), "./none", "../none")) {
+      CommandRun run = CommandRun.quick();
+      assertThat(run.run("backup", "list", target, "--s3-region", "eu-west-1"))
+          .isEqualTo(ExitCode.NOT_FOUND);
+      assertThat(run.err()).startsWith("warning: --s3-region").contains("has no backup");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"host:backups", "s3:acme/db", "~/x", "$BACKUPS/db", "acme/db"})
+  void aFolderThatAnEarlierReleaseHasFilledGoesOnWithAWarning(String name) throws IOException {
+    Files.createDirectories(temp.resolve(name).resolve(GENERATION));
+    StringWriter err = new StringWriter();
+    TargetOptions options = new TargetOptions(Map.of(), temp);
+    new CommandLine(options).setErr(new PrintWriter(err, true)).parseArgs("--s3-region=r");
+
+    try (OpenArchive open = options.open(name)) {
+      assertThat(open.archive().store().location()).isEqualTo(temp.resolve(name).toString());
+    }
+
+    assertThat(err.toString()).startsWith("warning: ").hasLineCount(1);
+  }
+
+  @Test
+  void backupsThatAreInANodesFolderCanStillBeReached() throws IOException {
+    Files.createFile(temp.resolve("IDENTITY"));
+    Files.createFile(temp.resolve("LOCK"));
+    Files.createDirectories(temp.resolve("backups").resolve(GENERATION));
+    CommandRun run = CommandRun.quick();
+
+    assertThat(run.run("backup", "list", temp.resolve("backups").toString()))
+        .isNotEqualTo(ExitCode.USAGE);
+
+    assertThat(run.err()).startsWith("warning: ").contains("the folder of a node");
+  }
+
+  @Test
+  void aRestoreNamesAFileOfAnotherKind() throws IOException {
+    Path dump = Files.writeString(temp.resolve("dump.rdb"), "REDIS0011\u00fa", StandardCharsets.ISO_8859_1);
+    CommandRun run = CommandRun.quick();
+
+    assertThat(run.run("restore", "--describe", dump.toString())).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.err()).contains("RDB", "import --redis").doesNotContain("etcd");
   }
 
   @Test

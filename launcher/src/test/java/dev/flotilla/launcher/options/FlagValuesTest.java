@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.options;
 
+import java.nio.file.Path;
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -82,6 +84,16 @@ final class FlagValuesTest {
   })
   void aRestoreTakesOrdinaryTimes(String text, String passedOn) {
     assertThat(restoreOptions("--to", text).arguments()).containsExactly("--to=" + passedOn);
+  }
+
+  @Test
+  void aFolderThatWasMadeUnderAnUnexpandedTildeIsUsedWithAWarning() {
+    List<String> warnings = new ArrayList<>();
+    Path made = Path.of("./~/data");
+
+    assertThat(FlagValues.path("~/data", made::equals, warnings::add)).isEqualTo(made);
+
+    assertThat(warnings).singleElement().asString().contains("./~/data", "$HOME/data");
   }
 
   /** {@code up --restore} runs {@code restore} twice, and both must find the same point. */
