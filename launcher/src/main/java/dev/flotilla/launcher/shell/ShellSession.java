@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.shell;
 
+import java.util.Optional;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.TlsOptions;
@@ -126,7 +127,7 @@ final class ShellSession {
         open.add(line.replace("\\\n", ""));
         return ExitCode.DONE;
       }
-      List<String> words = new ArrayList<>(ShellWords.split(line));
+      List<String> words = new ArrayList<>(ShellWords.split(line, text -> terminal.problem("warning: " + text)));
       if (!words.isEmpty() && words.getFirst().matches("(\\./)?flotilla")) {
         words.removeFirst(); // pasted from the manual or from a message
       }
@@ -255,14 +256,18 @@ final class ShellSession {
 
   private static CommandFailure misuse(ParameterException wrong) {
     CommandSpec command = wrong.getCommandLine().getCommandSpec();
-    if (command.parent() == null
-        && wrong instanceof CommandLine.UnmatchedArgumentException unknown) {
+    List<String> surplus =
+        wrong instanceof CommandLine.UnmatchedArgumentException unknown ? unknown.getUnmatched() : List.of();
+    if (command.parent() == null && !surplus.isEmpty()) {
       return CommandFailure.usage(
-          "There is no command " + unknown.getUnmatched().getFirst() + ".", "See: help");
+          "There is no command " + surplus.getFirst() + ".",
+          RedisHints.forCommand(surplus.getFirst()).orElse("See: help"));
     }
+    Optional<String> hint =
+        command.name().equals("set") && !surplus.isEmpty() ? RedisHints.forSet(surplus) : Optional.empty();
     return CommandFailure.usage(
         String.valueOf(wrong.getMessage()),
-        "See: " + command.qualifiedName().replaceFirst("flotilla", "help"));
+        hint.orElse("See: " + command.qualifiedName().replaceFirst("flotilla", "help")));
   }
 
   /** Ends the threads that watch a command's certificates. */

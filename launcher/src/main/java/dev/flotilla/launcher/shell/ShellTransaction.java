@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.shell;
 
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.json.Json;
 import java.io.ByteArrayInputStream;
@@ -15,7 +16,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** The lines between {@code begin} and {@code commit}, as the input of {@code flotilla txn}. */
 final class ShellTransaction {
-  private static final int MAX_OPERATIONS = 1_000;
+  private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
 
   /** The commands that a transaction can have, and their operations. */
   private static final Map<String, String> OPERATIONS =

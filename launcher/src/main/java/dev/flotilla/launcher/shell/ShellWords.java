@@ -1,13 +1,18 @@
 package dev.flotilla.launcher.shell;
 
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.launcher.terminal.OneLine;
+import java.util.function.Consumer;
 import dev.flotilla.launcher.exit.CommandFailure;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a line into words by the quoting rules of sh, and expands nothing. It refuses a word whose
- * quotes or backslashes look like data, as in JSON or a path, because sh would drop them.
+ * Splits a line into words by the quoting rules of sh, and expands nothing. Where sh would drop
+ * quotes or backslashes that look like data, it refuses JSON, and warns of any other word.
  */
 final class ShellWords {
   /** In sh these end a command. Taken as text, they would become keys and values by mistake. */
@@ -22,10 +27,15 @@ final class ShellWords {
   private static final int MAX_SHOWN = 200;
 
   private final String line;
+  private final char[] characters;
   private final List<String> words = new ArrayList<>();
   private int at;
   private boolean continued;
   private @Nullable CommandFailure refusal;
+  private @Nullable String warning;
+
+  /** Where JSON was last looked for. The words within one pair of brackets share that place. */
+  private int checkedForJson = -1;
 
   /** How many unquoted brackets are open, and where the word with the first one begins. */
   private int brackets;
@@ -34,6 +44,7 @@ final class ShellWords {
 
   private ShellWords(String line) {
     this.line = line;
+    characters = line.toCharArray();
     while (at < line.length() && line.charAt(at) != '#') {
       if (isBlank(line.charAt(at))) {
         at++;
@@ -45,13 +56,17 @@ final class ShellWords {
 
   /**
    * @param line may have several lines, if each but the last {@linkplain #isContinued is continued}
-   * @throws CommandFailure for an open quote, an operator of sh outside quotes, or a word that
-   *     would lose characters
+   * @param warn is told of the first word that has lost characters
+   * @throws CommandFailure for an open quote, an operator of sh outside quotes, or JSON that would
+   *     lose its quotes
    */
-  static List<String> split(String line) {
+  static List<String> split(String line, Consumer<String> warn) {
     ShellWords read = new ShellWords(line);
     if (read.refusal != null) {
       throw read.refusal;
+    }
+    if (read.warning != null) {
+      warn.accept(read.warning);
     }
     return read.words;
   }
@@ -78,6 +93,24 @@ final class ShellWords {
     }
     at = Math.min(at + 2, line.length());
     return true;
+  }
+
+  /** Whether an object or an array begins here, bare or in double quotes, and ends with a word. */
+  private boolean beginsJson(int word) {
+    boolean isQuoted = line.startsWith("\"", word);
+    int start = isQuoted ? word + 1 : word;
+    if (!line.startsWith("{", start) && !line.startsWith("[", start)) {
+      return false;
+    }
+    try (JsonParser parser =
+        Json.MAPPER.createParser(characters, start, line.length() - start)) {
+      parser.nextToken();
+      parser.skipChildren();
+      int end = start + (int) parser.currentLocation().getCharOffset() + (isQuoted ? 1 : 0);
+      return end >= line.length() || isBlank(line.charAt(end));
+    } catch (JacksonException _) {
+      return false;
+    }
   }
 
   private void refuse(String message, String advice) {
@@ -112,7 +145,13 @@ final class ShellWords {
       }
       if (refusal == null
           && (losesCharacters || (oddQuotes && hasBareText && !line.startsWith("--", start)))) {
-        refuse("A word would lose its quotes or backslashes. Nothing was run.", quoting());
+        if (from != checkedForJson && beginsJson(from)) {
+          refuse("A word would lose its quotes or backslashes. Nothing was run.", quoting());
+        } else if (warning == null) {
+          String read = text.length() > MAX_SHOWN ? "" : ", and is read as " + OneLine.printable(text.toString());
+          warning = "A word loses its quotes or backslashes, as in sh" + read + ". " + quoting();
+        }
+        checkedForJson = from;
       }
       words.add(text.toString());
     }

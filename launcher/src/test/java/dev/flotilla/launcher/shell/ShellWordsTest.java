@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.shell;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import java.util.ArrayList;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -10,17 +13,23 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ShellWordsTest {
+  private final List<String> warnings = new ArrayList<>();
+
+  private List<String> split(String line) {
+    return ShellWords.split(line, warnings::add);
+  }
+
   @Test
   void quotesAndBackslashesWorkAsInSh() {
-    assertThat(ShellWords.split(" set\ta\\ b 'c \\ \"d' \"e \\\" \\n $f\"g '' "))
+    assertThat(split(" set\ta\\ b 'c \\ \"d' \"e \\\" \\n $f\"g '' "))
         .containsExactly("set", "a b", "c \\ \"d", "e \" \\n $fg", "");
   }
 
   @Test
   void aCommentBeginsOnlyAtAWord() {
-    assertThat(ShellWords.split("set a#1 '#2' # it's | ignored"))
+    assertThat(split("set a#1 '#2' # it's | ignored"))
         .containsExactly("set", "a#1", "#2");
-    assertThat(ShellWords.split("# nothing")).isEmpty();
+    assertThat(split("# nothing")).isEmpty();
   }
 
   @ParameterizedTest
@@ -30,37 +39,61 @@ final class ShellWordsTest {
         "{\"a\": [1, 2]}",
         "[\"x y\"]",
         "\"{\"a\":1}\"",
-        "\"a\",\"b\"",
-        "\"say \"hi\" now\"",
-        "name=\"x\"",
-        "'it''s'",
-        "O'Brien's",
-        "C:\\temp\\new",
-        "\\\\server\\share",
-        "^\\d+\\.\\d+$"
       })
-  void aWordThatWouldLoseCharactersIsRefusedWithAQuotingThatKeepsThem(String value) {
+  void jsonThatWouldLoseItsQuotesIsRefusedWithAQuotingThatKeepsThem(String value) {
     CommandFailure refusal =
         catchThrowableOfType(
-            CommandFailure.class, () -> ShellWords.split("set k " + value + " -o json"));
+            CommandFailure.class, () -> split("set k " + value + " -o json"));
 
     assertThat(refusal).isNotNull();
-    assertThat(ShellWords.split(refusal.advice().split(": ", 2)[1])).containsExactly(value);
+    assertThat(split(refusal.advice().split(": ", 2)[1])).containsExactly(value);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '~',
+      textBlock =
+          """
+          user:'ann'        | user:ann
+          {u}:"42"          | {u}:42
+          {"42"}:name       | {42}:name
+          ["a"]:name        | [a]:name
+          "a","b"           | a,b
+          "say "hi" now"    | say hi now
+          name="x"          | name=x
+          'it''s'           | its
+          O'Brien's         | OBriens
+          C:\\temp\\new     | C:tempnew
+          \\\\server\\share | \\servershare
+          ^\\d+\\.\\d+$     | ^d+.d+$
+          """)
+  void anyOtherWordIsReadAsInShWithAWarningWhoseQuotingKeepsAll(String typed, String read) {
+    assertThat(split("set k " + typed + " -o json")).containsExactly("set", "k", read, "-o", "json");
+
+    assertThat(split(warnings.getFirst().split("write: ", 2)[1])).containsExactly(typed);
+    assertThat(warnings).hasSize(1);
+  }
+
+  @Test
+  void jsonIsRefusedAlsoBehindAWordWithAWarning() {
+    assertThatThrownBy(() -> split("cas user:'ann' {\"a\": 1} {\"a\": 2}")).isInstanceOf(CommandFailure.class);
   }
 
   @Test
   void partsOfAWordMayBeQuotedWhereTheyNeedIt() {
-    assertThat(ShellWords.split("user/\"42\"/name a\"b c\"d"))
+    assertThat(split("user/\"42\"/name a\"b c\"d"))
         .containsExactly("user/42/name", "ab cd");
     assertThat(
-            ShellWords.split(
+            split(
                 "'it'\\''s' 'a'\"'\"'b' {u}/\"a b\" --ttl=\"5s\" a\\\\b \\{\\\"a\\\":1\\} \"C:\\t\""))
         .containsExactly("it's", "a'b", "{u}/a b", "--ttl=5s", "a\\b", "{\"a\":1}", "C:\\t");
+    assertThat(warnings).isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"set a 'b", "set a \"b\\\"", "set a b\\", "get a > f", "get a;get b"})
   void whatShWouldReadDifferentlyIsRefused(String line) {
-    assertThatThrownBy(() -> ShellWords.split(line)).isInstanceOf(CommandFailure.class);
+    assertThatThrownBy(() -> split(line)).isInstanceOf(CommandFailure.class);
   }
 }

@@ -1,0 +1,46 @@
+package dev.flotilla.launcher.shell;
+
+import dev.flotilla.launcher.habits.RedisWords;
+import dev.flotilla.launcher.habits.SetOptions;
+import java.util.List;
+import java.util.Optional;
+
+/** Advice for a line that was written for redis-cli. */
+final class RedisHints {
+  private RedisHints() {}
+
+  /**
+   * @param name in lower case, of no command of the shell
+   */
+  static Optional<String> forCommand(String name) {
+    if (!RedisWords.isCommand(name)) {
+      return Optional.empty();
+    }
+    String ours =
+        switch (name) {
+          case "multi", "exec", "discard" -> "begin, commit and abort";
+          case "keys" -> "scan";
+          case "setex", "psetex" -> "set with --ttl";
+          case "setnx" -> "set with --if-absent";
+          case "incrby", "decr", "decrby" -> "incr with a number";
+          case "unlink" -> "delete";
+          default -> "";
+        };
+    return Optional.of(
+        "It is a command of Redis; "
+            + (ours.isEmpty() ? RedisWords.USE_THE_PORT : "here, use " + ours)
+            + ".");
+  }
+
+  /**
+   * @param surplus the words behind the value of a set
+   */
+  static Optional<String> forSet(List<String> surplus) {
+    return SetOptions.parse(surplus)
+        .filter(options -> !options.ifPresent())
+        .map(options ->
+            "In their place, write:"
+                + (options.ifAbsent() ? " --if-absent" : "")
+                + (options.ttl().isEmpty() ? "" : " --ttl " + options.ttl()));
+  }
+}
