@@ -28,13 +28,13 @@ import tools.jackson.databind.node.ObjectNode;
     description = {
       "Runs many operations, one per line, and prints the result of each.",
       "",
-      "  SET key value       the value is the rest of the line",
+      "  SET key value       the value is the rest of the line, with any quotes",
       "  GET key",
-      "  DELETE key",
+      "  DELETE key          or DEL key",
       "",
       "With --json a line is an operation of POST /v1/kv:batch: an object of op (put, get, delete, add,",
       "touch), key, value, ttl, delta, min, max, if_revision, if_absent, if_present, return_value.",
-      "key_base64 and value_base64 take any bytes.",
+      "key_base64 and value_base64 take any bytes. The route's whole body, {\"ops\":[...]}, is read too.",
       "Blank lines and those that begin with # are skipped.",
       "",
       "Lines are sent in batches of up to 1000. Operations on one key run in order, others",
@@ -65,7 +65,7 @@ public final class BatchCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private final Supplier<InputStream> standardInput;
-  private final List<Long> firstFailed = new ArrayList<>();
+  private final List<String> firstFailed = new ArrayList<>();
   private long lines;
   private long failed;
 
@@ -92,7 +92,7 @@ public final class BatchCommand implements Callable<Integer> {
                   failed,
                   lines,
                   lines == 1 ? "line" : "lines",
-                  firstFailed.stream().map(String::valueOf).collect(Collectors.joining(", ")),
+                  String.join(", ", firstFailed),
                   failed > firstFailed.size() ? " and others" : ""),
           "The output has the result of each line.");
     }
@@ -101,10 +101,15 @@ public final class BatchCommand implements Callable<Integer> {
 
   private void send(InputStream in, BatchRun run) {
     long number = 0;
-    try {
-      TextLines input = new TextLines(in, BatchLine.MAX_BYTES);
-      while (addNext(input, run)) {
-        number = input.number();
+    try (LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
+      OperationReader input = new OperationReader(in, json ? BatchLine.Form.JSON : BatchLine.Form.TEXT);
+      for (Optional<BatchLine> next = input.next(); next.isPresent(); next = input.next()) {
+        BatchLine line = next.get();
+        if (!line.warning().isEmpty()) {
+          warnings.add(line.number(), line.warning());
+        }
+        run.add(line);
+        number = line.number();
       }
     } catch (IOException e) {
       run.flush();
@@ -119,18 +124,6 @@ public final class BatchCommand implements Callable<Integer> {
     run.flush();
   }
 
-  /** Returns false at the end of the input. */
-  private boolean addNext(TextLines input, BatchRun run) throws IOException {
-    try {
-      Optional<String> text = input.next();
-      text.flatMap(line -> BatchLine.parse(input.number(), line, json)).ifPresent(run::add);
-      return text.isPresent();
-    } catch (TextLines.BadLineException e) {
-      run.add(BatchLine.refused(input.number(), "It " + e.problem() + "."));
-      return true;
-    }
-  }
-
   private void report(BatchLine line, ObjectNode result) {
     lines++;
     int status = result.path("status").asInt(0);
@@ -138,16 +131,15 @@ public final class BatchCommand implements Callable<Integer> {
     boolean isAbsent = status == 404 && !line.verb().equals("put");
     boolean isFailure = status / 100 != 2 && !isAbsent;
     if (isFailure && ++failed <= MAX_NAMED) {
-      firstFailed.add(line.number());
+      firstFailed.add(line.place());
     }
     if (options.json()) {
-      ObjectNode document = Json.MAPPER.createObjectNode().put("line", line.number());
-      terminal.line(document.setAll(result).toString());
+      terminal.line(line.document(result));
     } else if (isFailure) {
       String problem = HttpApi.problemText(result, 0);
-      terminal.line(line.number() + ": " + terminal.red("failed: ") + problem);
+      terminal.line(line.place() + ": " + terminal.red("failed: ") + problem);
     } else {
-      terminal.line(line.number() + ": " + line.describe(result, false));
+      terminal.line(line.place() + ": " + line.describe(result, false));
     }
   }
 }

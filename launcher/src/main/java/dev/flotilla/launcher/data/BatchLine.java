@@ -1,5 +1,11 @@
 package dev.flotilla.launcher.data;
 
+import tools.jackson.databind.JsonNode;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.JsonParser;
+import java.util.ArrayList;
+import java.util.Map;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
@@ -17,22 +23,33 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A line of {@code flotilla batch} or {@code flotilla txn}. Only its form is checked here; the
+ * An operation of {@code flotilla batch} or {@code flotilla txn}. Only its form is checked here; the
  * balancer validates the operation.
  *
- * @param number the line number, from 1
+ * @param number of the line on which it begins, from 1
+ * @param position among the operations of that line, from 1; 0 if it is the only one
  * @param verb {@code get}, {@code put}, {@code delete}, or any other text of a JSON line
  * @param key the key's bytes as ISO 8859-1, so that text and Base64 keys can be compared
  * @param json an operation for {@code POST /v1/kv:batch}; empty when it cannot be sent
  * @param problem why it cannot be sent; empty when it can
+ * @param warning why it may not do what its writer means; usually empty
  */
-record BatchLine(long number, String verb, String key, String json, String problem) {
+record BatchLine(long number, int position, String verb, String key, String json, String problem, String warning) {
+  /** How the lines of an input are written. */
+  enum Form {
+    TEXT,
+    JSON,
+    TRANSACTION
+  }
+
   /** The balancer's limit for a batch, less the JSON around a single operation. */
   static final int MAX_BYTES = (8 << 20) - 64;
 
   private static final Pattern TEXT =
       Pattern.compile("[ \t]*([^ \t]+)(?:[ \t]+([^ \t]+)(?:[ \t](.*))?)?[ \t]*", Pattern.DOTALL);
   private static final List<String> VERBS = List.of("SET", "GET", "DELETE");
+  private static final Map<String, String> OPERATIONS =
+      Map.of("SET", "put", "GET", "get", "DELETE", "delete", "DEL", "delete", "UNLINK", "delete");
   private static final List<String> FIELDS =
       List.of(
           "op",
@@ -56,7 +73,7 @@ record BatchLine(long number, String verb, String key, String json, String probl
       Json.MAPPER.reader().with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
   static BatchLine refused(long number, String problem) {
-    return new BatchLine(number, "", "", "", problem);
+    return new BatchLine(number, 0, "", "", "", problem, "");
   }
 
   private static BatchLine tooLong(long number) {
@@ -71,24 +88,43 @@ record BatchLine(long number, String verb, String key, String json, String probl
     return !verb.equals("get");
   }
 
+  /** As in {@code 7}, or {@code 7.2} for the second operation of that line. */
+  String place() {
+    return position == 0 ? Long.toString(number) : number + "." + position;
+  }
+
+  /** The same as the subject of a message. */
+  String title() {
+    return "Line " + number + (position == 0 ? "" : ", operation " + position);
+  }
+
+  /** The result of this operation for {@code -o json}. */
+  String document(ObjectNode result) {
+    ObjectNode document = Json.MAPPER.createObjectNode().put("line", number);
+    if (position > 0) {
+      document.put("operation", position);
+    }
+    return document.setAll(result).toString();
+  }
+
   /**
-   * @param text without its line end
-   * @param isJson whether lines are JSON objects
-   * @return empty for a blank line, or a comment that begins with #
+   * @param text a line without its end, or the lines of one value of JSON
+   * @return none for a skipped line; several for a list of operations
    */
-  static Optional<BatchLine> parse(long number, String text, boolean isJson) {
-    return unlessSkipped(text)
-        .map(line -> isJson ? ofJson(number, line, FIELDS) : ofText(number, line));
+  static List<BatchLine> parse(long number, String text, Form form) {
+    if (isSkipped(text)) {
+      return List.of();
+    }
+    return switch (form) {
+      case TEXT -> List.of(ofText(number, text));
+      case JSON -> ofJson(number, text, FIELDS);
+      case TRANSACTION -> ofJson(number, text, TRANSACTION_FIELDS);
+    };
   }
 
-  /** The same for a line of a transaction, which is always JSON. */
-  static Optional<BatchLine> parseOfTransaction(long number, String text) {
-    return unlessSkipped(text).map(line -> ofJson(number, line, TRANSACTION_FIELDS));
-  }
-
-  private static Optional<String> unlessSkipped(String text) {
-    return Optional.of(text)
-        .filter(line -> !line.isBlank() && !line.stripLeading().startsWith("#"));
+  /** Whether a line is blank, or a comment that begins with #. */
+  static boolean isSkipped(String line) {
+    return line.isBlank() || line.stripLeading().startsWith("#");
   }
 
   /**
@@ -125,60 +161,128 @@ record BatchLine(long number, String verb, String key, String json, String probl
   private static BatchLine ofText(long number, String line) {
     Matcher words = TEXT.matcher(line);
     String verb = words.matches() ? words.group(1).toUpperCase(Locale.ROOT) : "";
-    if (!VERBS.contains(verb)) {
-      if (verb.startsWith("{")) {
-        return refused(number, "It looks like JSON, which needs --json.");
-      }
-      String start = OneLine.shortened(verb);
-      return refused(
-          number,
-          "There is no %s%s; expected SET key value, GET key or DELETE key."
-              .formatted(OneLine.of(start, null), DidYouMean.hint(start, VERBS)));
+    String op = OPERATIONS.get(verb);
+    if (op == null) {
+      return refused(number, unknownVerb(line, verb));
     }
     String key = words.group(2);
     String value = words.group(3);
     if (key == null) {
       return refused(number, verb + " needs a key.");
     }
-    ObjectNode operation = Json.MAPPER.createObjectNode();
-    operation.put("op", verb.equals("SET") ? "put" : verb.toLowerCase(Locale.ROOT));
-    operation.put("key", key);
-    if (verb.equals("SET")) {
-      if (value == null) {
-        return refused(number, "SET needs a value; for an empty one put a blank after the key.");
-      }
-      operation.put("value", value);
-    } else if (value != null && !value.isBlank()) {
-      return refused(
-          number, verb + " takes a key without blanks and nothing else; --json takes any key.");
-    }
-    return ofOperation(number, operation);
-  }
-
-  private static BatchLine ofJson(long number, String line, List<String> fields) {
-    try {
-      if (!(JSON.readTree(line) instanceof ObjectNode operation)) {
-        return refused(number, "Expected an object such as {\"op\":\"get\",\"key\":\"a\"}.");
-      }
-      for (String field : operation.propertyNames()) {
-        if (!fields.contains(field)) {
-          return refused(
+    ObjectNode operation = Json.MAPPER.createObjectNode().put("op", op).put("key", key);
+    if (!op.equals("put")) {
+      return value == null || value.isBlank()
+          ? ofOperation(number, operation, RedisLine.warning(line, verb, key, null))
+          : refused(
               number,
-              "There is no field %s%s."
-                  .formatted(OneLine.of(field, null), DidYouMean.hint(field, fields)));
-        }
-      }
-      return ofOperation(number, operation);
-    } catch (JacksonException e) {
-      return refused(
-          number,
-          "It is not JSON: "
-              + OneLine.jsonProblem(e)
-              + (e.getLocation() == null ? "" : " (column " + e.getLocation().getColumnNr() + ")"));
+              verb
+                  + " takes a key without blanks and nothing else. Write a line for each key; --json"
+                  + " takes any key"
+                  + RedisLine.asJson(line).map(json -> ", as in " + json).orElse("."));
     }
+    if (value == null) {
+      return refused(number, "SET needs a value; for an empty one put a blank after the key.");
+    }
+    return ofOperation(number, operation.put("value", value), RedisLine.warning(line, verb, key, value));
   }
 
-  private static BatchLine ofOperation(long number, ObjectNode operation) {
+  private static String unknownVerb(String line, String verb) {
+    if (verb.startsWith("{") || verb.startsWith("[")) {
+      return "It looks like JSON, which needs --json.";
+    }
+    String start = OneLine.shortened(verb);
+    return RedisLine.advice(line, start)
+        .map(advice -> "There is no " + start + " in a batch; " + advice)
+        .orElseGet(() ->
+            "There is no %s%s; expected SET key value, GET key or DELETE key."
+                .formatted(OneLine.of(start, null), DidYouMean.hint(start, VERBS)));
+  }
+
+  private static List<BatchLine> ofJson(long number, String text, List<String> fields) {
+    JsonNode value;
+    try {
+      value = JSON.readTree(text);
+    } catch (JacksonException e) {
+      return List.of(notJson(number, text, e));
+    }
+    if (!value.isArray() && !value.has("ops")) {
+      return List.of(ofValue(number, value, fields));
+    }
+    JsonNode list = value.isArray() ? value : value.path("ops");
+    if (!list.isArray() || (value.isObject() && value.size() > 1)) {
+      return List.of(refused(number, "Expected an array in the field ops and no other field."));
+    }
+    List<Long> lines = linesOfElements(number, text);
+    List<BatchLine> operations = new ArrayList<>();
+    int position = 0;
+    for (int i = 0; i < list.size(); i++) {
+      long line = lines.get(i);
+      position = i > 0 && lines.get(i - 1) == line ? position + 1 : 1;
+      boolean isAlone = position == 1 && (i + 1 == list.size() || lines.get(i + 1) != line);
+      operations.add(ofValue(line, list.get(i), fields).at(isAlone ? 0 : position));
+    }
+    return operations;
+  }
+
+  private BatchLine at(int inLine) {
+    return new BatchLine(number, inLine, verb, key, json, problem, warning);
+  }
+
+  /** The line on which each element of the text's first array begins. A tree has no positions. */
+  private static List<Long> linesOfElements(long firstLine, String text) {
+    List<Long> lines = new ArrayList<>();
+    try (JsonParser parser = JSON.createParser(text)) {
+      while (parser.nextToken() != JsonToken.START_ARRAY) {
+        // the object around it, and its name
+      }
+      while (parser.nextToken() != JsonToken.END_ARRAY) {
+        lines.add(lineOf(parser.currentTokenLocation(), firstLine, text));
+        parser.skipChildren();
+      }
+    }
+    return lines;
+  }
+
+  /** The parser also counts a lone CR, which is a blank within a line here. */
+  private static long lineOf(TokenStreamLocation at, long firstLine, String text) {
+    return at.getLineNr() > 1 && text.indexOf('\n') >= 0 ? firstLine + at.getLineNr() - 1 : firstLine;
+  }
+
+  private static BatchLine notJson(long number, String text, JacksonException failure) {
+    Optional<String> meant = RedisLine.asJson(text);
+    if (meant.isPresent()) {
+      return refused(number, "It is not JSON. Write: " + meant.get());
+    }
+    TokenStreamLocation at = failure.getLocation();
+    String problem = "It is not JSON: " + OneLine.jsonProblem(failure);
+    return at == null || at.getColumnNr() < 1
+        ? refused(number, problem)
+        : refused(lineOf(at, number, text), problem + " (column " + at.getColumnNr() + ")");
+  }
+
+  private static BatchLine ofValue(long number, JsonNode value, List<String> fields) {
+    if (!(value instanceof ObjectNode operation)) {
+      return refused(number, "Expected an object such as {\"op\":\"get\",\"key\":\"a\"}.");
+    }
+    for (String field : operation.propertyNames()) {
+      if (!fields.contains(field)) {
+        return refused(number, unknownField(operation, field, fields));
+      }
+    }
+    return ofOperation(number, operation, "");
+  }
+
+  private static String unknownField(ObjectNode operation, String field, List<String> fields) {
+    if (!operation.has("op") && (operation.has("revision") || operation.has(ExportMarks.TOTAL))) {
+      return "It is a line of an export, which flotilla import reads.";
+    }
+    return TRANSACTION_FIELDS.contains(field)
+        ? "There is no field " + field + " in a batch; see flotilla txn."
+        : "There is no field %s%s.".formatted(OneLine.of(field, null), DidYouMean.hint(field, fields));
+  }
+
+  private static BatchLine ofOperation(long number, ObjectNode operation, String warning) {
     byte[] key;
     try {
       key =
@@ -196,9 +300,11 @@ record BatchLine(long number, String verb, String key, String json, String probl
         ? tooLong(number)
         : new BatchLine(
             number,
+            0,
             operation.path("op").asString(""),
             new String(key, StandardCharsets.ISO_8859_1),
             json,
-            "");
+            "",
+            warning);
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
  * Nothing else is sent twice.
  */
 final class BatchRun {
-  private static final int MAX_OPERATIONS = 1_000;
+  private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
 
   /** Limits memory. A larger operation is sent alone. */
   private static final int MAX_CHARS = 4 << 20;
@@ -95,13 +96,13 @@ final class BatchRun {
       }
       return refusal;
     } catch (CommandFailure e) {
-      long first = batch.get(Math.min(results.count, batch.size() - 1)).number();
-      long last = batch.getLast().number();
+      String first = batch.get(Math.min(results.count, batch.size() - 1)).place();
+      String last = batch.getLast().place();
       throw new CommandFailure(
           e.exitCode(),
-          "%s: %s Nothing after line %d was sent."
+          "%s: %s Nothing after line %s was sent."
               .formatted(
-                  first == last ? "Line " + first : "Lines " + first + " to " + last,
+                  first.equals(last) ? "Line " + first : "Lines " + first + " to " + last,
                   e.text(),
                   last),
           e.advice(),

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import tools.jackson.core.json.JsonReadFeature;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.TextLines;
@@ -48,6 +49,7 @@ final class ExportReader {
           Json.MAPPER
               .reader()
               .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+              .with(JsonReadFeature.ALLOW_YAML_COMMENTS) // from # to the end of the line
               .createParser(text);
     } catch (IOException e) {
       throw unreadable(e);

@@ -56,9 +56,13 @@ final class FileImport {
 
   private static final int MAX_CHECKED_BYTES = 16 << 20;
 
+  /** A time in 1973. Seconds since 1970 stay below it until the year 5138. */
+  private static final long LEAST_LIKELY_MILLIS = 100_000_000_000L;
+
   private final Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll;
   private final Function<KvRequest, CompletableFuture<KvAnswer>> exchange;
   private final boolean keepsExisting;
+  private final LineWarnings warnings;
   private final RandomGenerator stamps = new SecureRandom();
   private final List<Request<WriteResult>> batch = new ArrayList<>();
   private final List<Integer> lines = new ArrayList<>();
@@ -81,7 +85,9 @@ final class FileImport {
   FileImport(
       Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll,
       Function<KvRequest, CompletableFuture<KvAnswer>> exchange,
-      boolean keepsExisting) {
+      boolean keepsExisting,
+      LineWarnings warnings) {
+    this.warnings = warnings;
     this.exchange = exchange;
     this.executeAll = executeAll;
     this.keepsExisting = keepsExisting;
@@ -100,6 +106,9 @@ final class FileImport {
    */
   Counts read(@Nullable Path file, Supplier<InputStream> standardInput, boolean mayBePartial)
       throws IOException {
+    if (file != null) {
+      refuseOtherSources(file);
+    }
     try (InputStream in = ValueInput.open(file, standardInput)) {
       if (mayBePartial) {
         return write(in, true);
@@ -122,6 +131,19 @@ final class FileImport {
     }
   }
 
+  private static void refuseOtherSources(Path file) {
+    if (Files.isDirectory(file)) {
+      throw CommandFailure.failed(
+          file + " is a folder, not an export.", "For a backup, see flotilla restore.");
+    }
+    String name = file.toString();
+    if (name.matches("(rediss?|https?|s3):/.*") && !Files.exists(file)) {
+      throw CommandFailure.failed(
+          "Expected a file, found a URL.",
+          "A Redis is named with --redis, and an etcd with --etcd. For a backup, see flotilla restore.");
+    }
+  }
+
   private static void requireComplete(InputStream in) {
     Optional<String> problem = ExportReader.whyIncomplete(in);
     if (problem.isPresent()) {
@@ -136,8 +158,13 @@ final class FileImport {
   }
 
   private Counts write(InputStream in, boolean mayBePartial) {
+    ExportReader reader;
     try {
-      ExportReader reader = new ExportReader(in);
+      reader = new ExportReader(in);
+    } catch (ExportReader.UnreadableException e) {
+      throw CommandFailure.failed(e.getMessage() + ".", "Nothing was written.", e);
+    }
+    try {
       for (Optional<JsonNode> next = reader.next(); next.isPresent(); next = reader.next()) {
         if (!ExportMarks.isEmptyExport(next.get())) {
           add(reader.line(), next.get());
@@ -165,7 +192,8 @@ final class FileImport {
     }
     return CommandFailure.failed(
         problem + ".",
-        "All lines before are written. Fix the input and run the command again.",
+        (written + kept == 0 ? "Nothing was written." : "All lines before are written.")
+            + " Fix the input and run the command again.",
         cause);
   }
 
@@ -190,6 +218,7 @@ final class FileImport {
 
   private void add(int line, ExportedKey exported, long nowMillis) {
     byte[] key = exported.key();
+    checkExpiry(line, exported.expiresAtMillis());
     if (exported.expiresBeyondTtl(nowMillis)) {
       List<Element> value = List.of(new Element.Value(ByteString.copyFrom(exported.value())));
       CollectionWriter writer =
@@ -214,6 +243,7 @@ final class FileImport {
   private void add(int line, ExportedPiece piece, long nowMillis) {
     CollectionImport collection = unfinished;
     if (collection == null) {
+      checkExpiry(line, piece.expiresAtMillis());
       CollectionWriter writer = writer(piece.key(), piece.type(), piece.expiresAtMillis());
       Optional<KvRequest> whole = parse(line, () -> whole(piece, writer, nowMillis));
       if (whole.isPresent()) {
@@ -234,6 +264,15 @@ final class FileImport {
     collection.add(piece, line, System::currentTimeMillis);
     if (!piece.more()) {
       finishCollection();
+    }
+  }
+
+  private void checkExpiry(int line, OptionalLong expiresAtMillis) {
+    if (expiresAtMillis.orElse(Long.MAX_VALUE) < LEAST_LIKELY_MILLIS) {
+      warnings.add(
+          line,
+          "The key has expired, because expires_at_millis counts milliseconds since 1970."
+              + " Multiply seconds by 1000, or leave it out for a key that does not expire.");
     }
   }
 

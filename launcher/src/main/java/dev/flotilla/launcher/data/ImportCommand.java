@@ -93,10 +93,11 @@ public final class ImportCommand implements Callable<Integer> {
 
   private int readFile() throws IOException {
     try (FlotillaClient client = options.connect();
-        ExchangeConnection exchange = options.exchange()) {
+        ExchangeConnection exchange = options.exchange();
+        LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
       terminal.whenInterrupted("Some keys may be written. The same command may run again.");
       FileImport.Counts keys =
-          new FileImport(client::executeAll, exchange::send, ifAbsent)
+          new FileImport(client::executeAll, exchange::send, ifAbsent, warnings)
               .read(file, ValueInput::standardInput, partial);
       options.print(
           terminal,

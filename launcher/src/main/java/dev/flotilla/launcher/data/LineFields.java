@@ -48,6 +48,10 @@ final class LineFields {
     ObjectNode line = Json.MAPPER.createObjectNode();
     for (Map.Entry<String, JsonNode> field : json.properties()) {
       String name = SPELLINGS.getOrDefault(field.getKey(), field.getKey());
+      if (!names.contains(name) && (json.has("op") || json.has("ops"))) {
+        throw new IllegalArgumentException(
+            "it has an operation, which flotilla batch --json and flotilla txn read");
+      }
       if (!names.contains(name)) {
         throw new IllegalArgumentException(
             "there is no field "
@@ -68,8 +72,16 @@ final class LineFields {
     if (line.has("expires_at_millis")) {
       throw new IllegalArgumentException("it has both ttl and expires_at_millis");
     }
+    JsonNode ttl = line.path("ttl");
+    // Redis and memcached say so that a key does not expire.
+    if (ttl.isNull() || ttl.asString("").matches("0|-1")) {
+      throw new IllegalArgumentException(
+          "ttl is " + ttl + "; leave it out for a key that does not expire");
+    }
     try {
-      return OptionalLong.of(nowMillis + Durations.parseTtlMillis(text(line, "ttl")));
+      // A number is refused too, but for what it lacks most: its unit.
+      String text = ttl.isNumber() ? ttl.toString() : text(line, "ttl");
+      return OptionalLong.of(nowMillis + Durations.parseTtlMillis(text));
     } catch (InvalidValueException e) {
       throw new IllegalArgumentException(
           "ttl is not a duration such as 30s, 2h or 7d, " + e.found(), e);

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -33,6 +34,7 @@ import tools.jackson.databind.node.ObjectNode;
       "A line is an operation of POST /v1/kv:txn, as for flotilla batch --json. A transaction also has",
       "the op check, and the fields if_change_revision and keep_ttl. Blank lines and those that begin",
       "with # are skipped. Up to 1000 operations run in order, and each sees the writes before it.",
+      "The route's whole body, {\"ops\":[...]}, is read too.",
       "",
       "It prints the result of each line. Exit code 4 if a condition or a bound does not hold; the",
       "message names the line. In flotilla shell, a transaction is written between begin and commit."
@@ -43,7 +45,7 @@ import tools.jackson.databind.node.ObjectNode;
       "  echo '{\"op\":\"check\",\"key\":\"lock\",\"if_absent\":true}' | flotilla txn"
     })
 public final class TxnCommand implements Callable<Integer> {
-  private static final int MAX_OPERATIONS = 1_000;
+  private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
 
   @Mixin private ClientOptions options = new ClientOptions();
 
@@ -82,7 +84,7 @@ public final class TxnCommand implements Callable<Integer> {
     HttpApi api = options.client();
     List<BatchLine> lines;
     try (InputStream in = ValueInput.open(file, standardInput)) {
-      lines = read(new TextLines(in, BatchLine.MAX_BYTES));
+      lines = read(new OperationReader(in, BatchLine.Form.TRANSACTION));
     } catch (IOException e) {
       throw CommandFailure.failed(
           "The input cannot be read: " + e.getMessage() + ".", "Nothing was sent.", e);
@@ -112,36 +114,28 @@ public final class TxnCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  private static List<BatchLine> read(TextLines input) throws IOException {
+  private static List<BatchLine> read(OperationReader input) throws IOException {
     List<BatchLine> lines = new ArrayList<>();
     long bytes = 0;
-    try {
-      for (Optional<String> text = input.next(); text.isPresent(); text = input.next()) {
-        BatchLine line = BatchLine.parseOfTransaction(input.number(), text.get()).orElse(null);
-        if (line == null) {
-          continue;
-        }
-        bytes += line.json().getBytes(StandardCharsets.UTF_8).length + 1;
-        if (!line.canBeSent()) {
-          throw unsent(input, line.problem());
-        }
-        if (lines.size() == MAX_OPERATIONS) {
-          throw unsent(input, "A transaction has " + MAX_OPERATIONS + " operations at most.");
-        }
-        if (bytes > BatchLine.MAX_BYTES) {
-          throw unsent(
-              input, "A transaction has 4 MiB of keys and values at most, in 8 MiB of JSON.");
-        }
-        lines.add(line);
+    for (Optional<BatchLine> next = input.next(); next.isPresent(); next = input.next()) {
+      BatchLine line = next.get();
+      bytes += line.json().getBytes(StandardCharsets.UTF_8).length + 1;
+      if (!line.canBeSent()) {
+        throw unsent(line, line.problem());
       }
-    } catch (TextLines.BadLineException e) {
-      throw unsent(input, "It " + e.problem() + ".");
+      if (lines.size() == MAX_OPERATIONS) {
+        throw unsent(line, "A transaction has " + MAX_OPERATIONS + " operations at most.");
+      }
+      if (bytes > BatchLine.MAX_BYTES) {
+        throw unsent(line, "A transaction has 4 MiB of keys and values at most, in 8 MiB of JSON.");
+      }
+      lines.add(line);
     }
     return lines;
   }
 
-  private static CommandFailure unsent(TextLines input, String problem) {
-    return CommandFailure.failed("Line " + input.number() + ": " + problem, "Nothing was sent.");
+  private static CommandFailure unsent(BatchLine line, String problem) {
+    return CommandFailure.failed(line.title() + ": " + problem, "Nothing was sent.");
   }
 
   /** The balancer counts operations from 0, and its user counts lines from 1. */
@@ -149,16 +143,15 @@ public final class TxnCommand implements Callable<Integer> {
     return new CommandFailure(
         status == 412 ? ExitCode.COMPARE_FAILED : ExitCode.FAILED,
         HttpApi.problemText(problem, status)
-            .replaceFirst("^operation \\d+", "Line " + line.number()),
+            .replaceFirst("^operation \\d+", line.title()),
         "No other line had an effect either.");
   }
 
   private void report(BatchLine line, ObjectNode result) {
     if (options.json()) {
-      ObjectNode document = Json.MAPPER.createObjectNode().put("line", line.number());
-      terminal.line(document.setAll(result).toString());
+      terminal.line(line.document(result));
     } else {
-      terminal.line(line.number() + ": " + line.describe(result, true));
+      terminal.line(line.place() + ": " + line.describe(result, true));
     }
   }
 }

@@ -29,6 +29,9 @@ final class ValueInput {
     if (file == null || isStandardInput(file)) {
       return standardInput.get();
     }
+    if (Files.isDirectory(file)) {
+      throw CommandFailure.failed(file + " is a folder, not a file.", "");
+    }
     try {
       return Files.newInputStream(file);
     } catch (NoSuchFileException e) {

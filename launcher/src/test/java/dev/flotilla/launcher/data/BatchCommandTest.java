@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.server.json.Json;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
@@ -186,5 +187,86 @@ class BatchCommandTest {
     assertThat(batch("", file.toString())).isEqualTo(ExitCode.FAILED);
     assertThat(run.outLines().getFirst()).startsWith("1: failed: It is not UTF-8 text");
     assertThat(balancer.values).containsOnlyKeys("b");
+  }
+
+  @Test
+  void optionsOfRedisStayInTheValueWithAWarningWhoseLineWorks() {
+    assertThat(batch("GET a\nSET session:1 tok EX 60\n")).isEqualTo(ExitCode.DONE);
+
+    assertThat(balancer.text("session:1")).isEqualTo("tok EX 60");
+    assertThat(run.err().lines())
+        .singleElement()
+        .asString()
+        .startsWith("warning: Line 2: ")
+        .contains("--json", "{\"op\":\"put\",\"key\":\"session:1\",\"value\":\"tok\",\"ttl\":\"60s\"}");
+  }
+
+  @Test
+  void quotesStayInKeyAndValueWithAWarning() {
+    assertThat(batch("SET \"user 1\" \"Ann Lee\"\n", "-o", "json")).isEqualTo(ExitCode.DONE);
+
+    assertThat(balancer.text("\"user")).isEqualTo("1\" \"Ann Lee\"");
+    assertThat(Json.MAPPER.readTree(run.err()).path("warning").asString(""))
+        .contains("Line 1", "{\"op\":\"put\",\"key\":\"user 1\",\"value\":\"Ann Lee\"}");
+  }
+
+  @Test
+  void manyWarningsAreCounted() {
+    assertThat(batch("SET a 1 NX\n".repeat(13))).isEqualTo(ExitCode.DONE);
+
+    assertThat(run.err().lines()).hasSize(11).last().asString().contains("3 more lines");
+  }
+
+  @Test
+  void delDeletes() {
+    balancer.put("a", "1");
+    balancer.put("b", "1");
+
+    assertThat(batch("DEL a\nunlink b\n")).isEqualTo(ExitCode.DONE);
+
+    assertThat(balancer.values).isEmpty();
+  }
+
+  @Test
+  void theBodyOfTheRouteRunsAndEachOperationHasItsPlace() {
+    String lines =
+        """
+        {"ops":[{"op":"put","key":"a","value":"}"},{"op":"get","key":"a"}]}
+        [
+          {"op":"get","key":"b"},
+          # a note
+          {
+            "op": "get",
+            "key": "c"
+          }
+        ]
+        """;
+
+    assertThat(batch(lines, "--json")).isEqualTo(ExitCode.DONE);
+
+    assertThat(run.outLines())
+        .containsExactly(
+            "1.1: created, revision 1",
+            "1.2: found, revision 1, value }",
+            "3: absent",
+            "5: absent");
+  }
+
+  @Test
+  void aLineThatWasCutOffDoesNotTakeTheNextWithIt() {
+    String get = "{\"op\":\"get\",\"key\":\"a\"}\n";
+
+    assertThat(batch("{\"op\":\"get\",\n" + get + "{\"op\":\"ge\n" + get + "{", "--json"))
+        .isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.outLines()).hasSize(5).contains("2: absent", "4: absent");
+    assertThat(run.err()).contains("3 of 5 lines failed: 1, 3, 5.");
+  }
+
+  @Test
+  void aFolderIsNamedAsOne() {
+    assertThat(batch("", temp.toString())).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.err()).contains("is a folder");
   }
 }

@@ -16,8 +16,8 @@ class BatchLineFuzzTest {
   @Test
   void textLines() {
     Fuzzer.of("batch lines")
-        .examples("SET a 1", "get \u00fc", "  Delete \t a  ", "# SET a 1")
-        .run(input -> accept(BatchLine.parse(7, new String(input, StandardCharsets.UTF_8), false)));
+        .examples("SET a 1", "get \u00fc", "  Delete \t a  ", "# SET a 1", "SET \"a b\" 'c' EX 60 NX", "INCRBY a 5")
+        .run(input -> acceptAll(input, BatchLine.Form.TEXT));
   }
 
   @Test
@@ -26,8 +26,9 @@ class BatchLineFuzzTest {
         .examples(
             "{\"op\":\"put\",\"key\":\"a\",\"value\":\"\\u00fc\",\"ttl\":\"5m\"}",
             "{\"op\":\"get\",\"key_base64\":\"YWI=\"}",
-            "{\"op\":\"delete\",\"key\":\"a\",\"if_revision\":3}")
-        .run(input -> accept(BatchLine.parse(7, new String(input, StandardCharsets.UTF_8), true)));
+            "{\"op\":\"delete\",\"key\":\"a\",\"if_revision\":3}",
+            "{\"ops\":[{\"op\":\"get\",\"key\":\"a\"},\n{\"op\":\"get\",\"key\":\"b\"}]}")
+        .run(input -> acceptAll(input, BatchLine.Form.JSON));
   }
 
   @Test
@@ -51,11 +52,12 @@ class BatchLineFuzzTest {
         });
   }
 
-  private static void accept(Optional<BatchLine> parsed) {
-    if (parsed.isEmpty()) {
-      return;
-    }
-    BatchLine line = parsed.get();
+  private static void acceptAll(byte[] input, BatchLine.Form form) {
+    BatchLine.parse(7, new String(input, StandardCharsets.UTF_8), form).forEach(BatchLineFuzzTest::accept);
+  }
+
+  private static void accept(BatchLine line) {
+    assertThat(line.warning().chars()).noneMatch(Character::isISOControl);
     if (line.canBeSent()) {
       assertThat(Json.MAPPER.readTree(line.json()).isObject()).isTrue();
     } else {

@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.data;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;
@@ -7,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class BatchLineTest {
   private static Optional<BatchLine> parse(boolean json, String line) {
-    return BatchLine.parse(7, line, json);
+    return BatchLine.parse(7, line, json ? BatchLine.Form.JSON : BatchLine.Form.TEXT).stream().findFirst();
   }
 
   /** What is sent for a line, or why it is not. */
@@ -83,5 +86,66 @@ class BatchLineTest {
     BatchLine text = parse(true, "{\"op\":\"get\",\"key\":\"\u00fc\"}").orElseThrow();
     BatchLine bytes = parse(true, "{\"op\":\"get\",\"key_base64\":\"w7w=\"}").orElseThrow();
     assertThat(text.key()).isEqualTo(bytes.key());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '~',
+      textBlock =
+          """
+          set k v px 500 nx       | {"op":"put","key":"k","value":"v","ttl":"500ms","if_absent":true}
+          SET k "a b" XX          | {"op":"put","key":"k","value":"a b","if_present":true}
+          SET k {"a": 1} EX 5     | {"op":"put","key":"k","value":"{\\"a\\": 1}","ttl":"5s"}
+          SET k 'it'              | {"op":"put","key":"k","value":"it"}
+          SET k ""                | {"op":"put","key":"k","value":""}
+          SET k v KEEPTTL         | redis-cli
+          SET k v EXAT 1800000000 | redis-cli
+          SET k "\\xff"           | redis-cli
+          GET "k"                 | {"op":"get","key":"k"}
+          DEL 'k'                 | {"op":"delete","key":"k"}
+          """)
+  void aLineThatRedisWouldReadDifferentlyIsSentWithAWarning(String line, String way) {
+    BatchLine parsed = parse(false, line).orElseThrow();
+
+    assertThat(parsed.canBeSent()).isTrue();
+    assertThat(parsed.warning()).contains(way);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SET k two words",
+        "SET k {\"a\":\"b\"}",
+        "SET k \"hi\" she said",
+        "SET o'brien it's",
+        "SET k what you see is what you get",
+        "SET k NX",
+        "SET k EX 60",
+        "GET o'brien"
+      })
+  void anOrdinaryLineHasNoWarning(String line) {
+    assertThat(parse(false, line).orElseThrow().warning()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '~',
+      textBlock =
+          """
+          SETEX k 60 v   | {"op":"put","key":"k","value":"v","ttl":"60s"}
+          SETNX k v      | {"op":"put","key":"k","value":"v","if_absent":true}
+          DECRBY k 2     | {"op":"add","key":"k","delta":-2}
+          PEXPIRE k 5    | {"op":"touch","key":"k","ttl":"5ms"}
+          DEL "user 1"   | {"op":"delete","key":"user 1"}
+          DEL a b        | a line for each key
+          MSET a 1 b 2   | a SET for each key
+          PUT a 1        | write SET
+          MULTI          | flotilla txn
+          HSET h f v     | redis-cli
+          """)
+  void anotherCommandOfRedisIsRefusedWithWhatTakesItsPlace(String line, String way) {
+    assertThat(parse(false, line).orElseThrow().problem()).contains(way).doesNotContain("you mean");
   }
 }

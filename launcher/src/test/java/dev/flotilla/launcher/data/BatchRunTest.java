@@ -53,7 +53,7 @@ class BatchRunTest {
   private void lines(String... lines) {
     for (String line : lines) {
       number++;
-      BatchLine.parse(number, line, false).ifPresent(run::add);
+      BatchLine.parse(number, line, BatchLine.Form.TEXT).forEach(run::add);
     }
   }
 
@@ -136,7 +136,7 @@ class BatchRunTest {
   @Test
   void fewerResultsThanOperationsAreAnUnknownOutcome() {
     BatchRun silent = new BatchRun((document, results) -> Optional.empty(), (line, result) -> {});
-    silent.add(BatchLine.parse(3, "SET a 1", false).orElseThrow());
+    silent.add(BatchLine.parse(3, "SET a 1", BatchLine.Form.TEXT).getFirst());
     assertThatExceptionOfType(CommandFailure.class)
         .isThrownBy(silent::flush)
         .withMessageStartingWith("Line 3: ")

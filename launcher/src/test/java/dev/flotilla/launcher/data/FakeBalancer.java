@@ -39,6 +39,8 @@ public final class FakeBalancer implements AutoCloseable {
   /** The bodies of the batches. */
   final List<String> batches = new ArrayList<>();
 
+  String lastBody = "";
+
   /** Done before the next PUTs, one each: what others do in between. */
   final Deque<Runnable> beforePut = new ArrayDeque<>();
 
@@ -100,6 +102,7 @@ public final class FakeBalancer implements AutoCloseable {
 
   private synchronized void handle(HttpExchange exchange) throws IOException {
     String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+    lastBody = body;
     String method = exchange.getRequestMethod();
     String path = exchange.getRequestURI().getRawPath();
     requests.add(method + " " + exchange.getRequestURI());

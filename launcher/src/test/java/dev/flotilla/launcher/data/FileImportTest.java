@@ -1,5 +1,9 @@
 package dev.flotilla.launcher.data;
 
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.Map;
+import dev.flotilla.launcher.exit.CommandFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,10 +37,11 @@ class FileImportTest {
       };
 
   private final List<Request<WriteResult>> sent = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
 
   private static void importOneKey(Outcome<WriteResult> outcome) throws IOException {
     byte[] line = "{\"key\":\"a\",\"value\":\"b\"}".getBytes(StandardCharsets.UTF_8);
-    new FileImport(_ -> List.of(outcome), NO_EXCHANGE, false)
+    new FileImport(_ -> List.of(outcome), NO_EXCHANGE, false, new LineWarnings(_ -> {}))
         .read(null, () -> new ByteArrayInputStream(line), false);
   }
 
@@ -49,7 +54,7 @@ class FileImportTest {
                   batch.size(), new Outcome.Applied<>(new WriteResult(1, false)));
             },
             NO_EXCHANGE,
-            false);
+            false, new LineWarnings(warnings::add));
     return importer.read(null, () -> new ByteArrayInputStream(input), partial).written();
   }
 
@@ -136,6 +141,13 @@ class FileImportTest {
           {"key":"a","value":"b","value_base64":""}   | both value and value_base64
           {"key":"a","value":"b","ttl":"soon"}        | ttl is not a duration
           {"key":"\\ud83d","value":"b"}               | half of a surrogate pair
+          {"key":"a","value":"b","ttl":3600}          | "3600s"
+          {"key":"a","value":"b","ttl":"3600"}        | "3600s"
+          {"key":"a","value":"b","ttl":-1}            | leave it out
+          {"key":"a","value":"b","ttl":null}          | leave it out
+          {"key":"a","value":NaN}                     | NaN is not a number that JSON allows
+          {"op":"put","key":"a","value":"b"}          | flotilla batch --json
+          {"ops":[]}                                  | flotilla batch --json
           {"key":"a","size":70000}                    | only up to 64 KiB
           [{"key":"a","value":"b"}]                   | begins a JSON array
           {"key":"a" "value":"b"}                     | (line 2, column 12)
@@ -143,6 +155,43 @@ class FileImportTest {
   void aBadLineIsRefusedWithItsCause(String line, String cause) {
     assertThatThrownBy(() -> written("\n" + line)).hasMessageContainingAll("Line 2", cause);
     assertThat(sent).isEmpty();
+  }
+
+  @Test
+  void commentsAreSkippedAndCountAsLines() throws IOException {
+    assertThat(written("# from staging\n" + export(2, 1) + "  # it's \"done\"")).isEqualTo(2);
+    assertThat(written("{\"key\":\"#a\",\"value\":\"# b\"}")).isEqualTo(1);
+    assertThatThrownBy(() -> written("# a note\n{\"key\":\"a\"}")).hasMessageContaining("Line 2");
+    assertThatThrownBy(() -> written("# a note\n")).hasMessageContaining("incomplete");
+  }
+
+  @Test
+  void aDumpOfRedisIsNamedAndNothingIsSaidToBeWritten() {
+    byte[] dump = "REDIS0011\u00fa\tredis-ver\u00057.2.4".getBytes(StandardCharsets.ISO_8859_1);
+    assertThatThrownBy(() -> written(dump, false))
+        .hasMessageContainingAll("RDB", "flotilla import --redis")
+        .hasMessageNotContaining("UTF-8")
+        .isInstanceOfSatisfying(
+            CommandFailure.class, e -> assertThat(e.advice()).isEqualTo("Nothing was written."));
+  }
+
+  @Test
+  void anExpiryInSecondsStillExpiresTheKeyButWithAWarning() throws IOException {
+    String line = "{\"key\":\"a\",\"value\":\"b\",\"expires_at_millis\":%d}\n";
+
+    assertThat(written(line.formatted(1_000_000_000_000L) + line.formatted(4_000_000_000L))).isZero();
+
+    assertThat(warnings).singleElement().asString().contains("Line 2", "seconds");
+  }
+
+  @Test
+  void aSourceThatIsNoFileLeadsToItsCommand() {
+    FileImport importer = new FileImport(_ -> List.of(), NO_EXCHANGE, false, new LineWarnings(_ -> {}));
+    Map.of(".", "flotilla restore", "redis://127.0.0.1:1", "--redis")
+        .forEach((source, advice) ->
+            assertThatThrownBy(() -> importer.read(Path.of(source), InputStream::nullInputStream, false))
+                .isInstanceOfSatisfying(
+                    CommandFailure.class, e -> assertThat(e.advice()).contains(advice)));
   }
 
   @Test
@@ -171,7 +220,7 @@ class FileImportTest {
                       : new Outcome.Applied<>(new WriteResult(1, false)));
             },
             NO_EXCHANGE,
-            false);
+            false, new LineWarnings(warnings::add));
     assertThatThrownBy(() -> importer.read(null, () -> new ByteArrayInputStream(input), false))
         .hasMessageStartingWith("The key of line 2 may or may not");
     assertThat(sent).hasSize(2);

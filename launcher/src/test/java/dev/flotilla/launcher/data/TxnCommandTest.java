@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,6 +60,95 @@ final class TxnCommandTest {
 
     assertThat(run.err()).contains("Line 2: There is no field keep_tl", "keep_ttl", "Line 1001");
     assertThat(balancer.requests).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'ops':[%s,%s]}",
+        "# a note\r\n{\r\n  'ops': [\r\n    %s,\r\n\r\n    %s\r\n  ]\r\n}\r\n",
+        "[%s,\n%s]"
+      })
+  void theBodyOfTheRouteIsSentAsItIs(String form) {
+    String get = GET.strip();
+    balancer.answerNext("POST", 200, json("{'results':[{'status':404},{'status':404}]}"));
+
+    assertThat(txn(json(form).formatted(get, get))).as(run::err).isEqualTo(ExitCode.DONE);
+
+    assertThat(balancer.lastBody).isEqualTo(json("{'ops':[%s,%s]}").formatted(get, get));
+    assertThat(run.outLines()).hasSize(2);
+  }
+
+  @Test
+  void aFailureNamesItsOperationWithinALine() {
+    balancer.answerNext(
+        "POST",
+        412,
+        json("{'op':1,'outcome':'not_applied','detail':'operation 1 (get): changed'}"));
+
+    assertThat(txn(json("{'ops':[%s,%s]}").formatted(GET.strip(), GET.strip())))
+        .isEqualTo(ExitCode.COMPARE_FAILED);
+
+    assertThat(run.err()).contains("Line 1, operation 2 (get): changed.");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '~',
+      textBlock =
+          """
+          {"op":"add","key":"a","delta":NaN}       | NaN is not a number that JSON allows
+          {"op":"add","key":"a","delta":-Infinity} | -Infinity is not a number
+          {"op":"add","key":"a","delta":+1}        | plus sign
+          {"op":"get","key":"a"} {"op":"get"}      | follows
+          {"op":"get","key":"a"} // why            | comment
+          {"op":"get","key":"a"]                   | expected '}'
+          {"op":"get","key":"a",}                  | column 23
+          {'op':'get'}                             | double-quote
+          {"op":"get","key":"a                     | end-of-input
+          {"ops":[],"id":"x"}                      | ops and no other
+          {"ops":{}}                               | array
+          {"ops":[{"op":"get","kei":"a"}]}         | did you mean key?
+          {"key":"a","value":"1","revision":3}     | flotilla import
+          SET a 1                                  | {"op":"put","key":"a","value":"1"}
+          """)
+  void aWrongLineIsExplainedWithoutTheParsersSettings(String line, String words) {
+    assertThat(txn(GET + line)).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.err())
+        .contains("Line 2", words)
+        .doesNotContain("`", "Feature", "enable", "VALUE_", "Source", "did you mean op?");
+    assertThat(balancer.requests).isEmpty();
+  }
+
+  @Test
+  void aMistakeInABodyOfManyLinesHasItsOwnLine() {
+    assertThat(txn(json("\n{'ops':[\n{'op':'get','key':'a'},\n{'op':'add','delta':NaN}\n]}")))
+        .isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.err()).contains("Line 4: ", "NaN");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "set k v EX 60, --ttl 60s",
+    "set k v nx px 500, --if-absent --ttl 500ms",
+    "multi, begin",
+    "hset h f v, redis-cli"
+  })
+  void theShellSaysWhatTakesThePlaceOfRedissWords(String line, String advice) {
+    assertThat(shell(line)).isEqualTo(ExitCode.USAGE);
+
+    assertThat(run.err()).contains(advice);
+  }
+
+  @Test
+  void theShellStoresWhatShWouldAndWarns() {
+    assertThat(shell("set k user:'ann'\n")).isEqualTo(ExitCode.DONE);
+
+    assertThat(balancer.text("k")).isEqualTo("user:ann");
+    assertThat(run.err()).startsWith("warning: ").contains("user:ann");
   }
 
   @Test

@@ -1,0 +1,39 @@
+package dev.flotilla.launcher.data;
+
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import java.util.function.Consumer;
+
+/** Warns of lines that run, but hardly as they were meant. After the first few, it only counts. */
+final class LineWarnings implements AutoCloseable {
+  private static final int MAX_PRINTED = 10;
+
+  private final Consumer<String> print;
+  private long count;
+
+  LineWarnings(Consumer<String> print) {
+    this.print = print;
+  }
+
+  static LineWarnings onStandardError(Terminal terminal, ClientOptions options) {
+    return new LineWarnings(text ->
+        terminal.problem(
+            options.json() ? Json.text(Json.object("warning", text)) : "warning: " + text));
+  }
+
+  void add(long line, String warning) {
+    if (++count <= MAX_PRINTED) {
+      print.accept("Line " + line + ": " + warning);
+    }
+  }
+
+  @Override
+  public void close() {
+    long more = count - MAX_PRINTED;
+    if (more > 0) {
+      print.accept(
+          "%,d more %s such a warning.".formatted(more, more == 1 ? "line has" : "lines have"));
+    }
+  }
+}
