@@ -1,7 +1,5 @@
 package dev.flotilla.client;
 
-import java.util.OptionalLong;
-import dev.flotilla.proto.operation.DecimalCounter;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.proto.kv.v1.Add;
@@ -9,10 +7,12 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.proto.operation.DecimalCounter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** What a {@link Transaction} has read of one key, and the writes that it keeps for its commit. */
@@ -109,7 +109,8 @@ final class BufferedKey {
                 refused(Outcome.Reason.INVALID, "the key's value is not a decimal 64-bit integer"));
     long sum =
         DecimalCounter.sum(counter, add)
-            .orElseThrow(() -> refused(Outcome.Reason.CONDITION, "the sum would be outside 64 bits"));
+            .orElseThrow(
+                () -> refused(Outcome.Reason.CONDITION, "the sum would be outside 64 bits"));
     return unwritten(DecimalCounter.toBytes(sum), before, add.getTtlMillis());
   }
 

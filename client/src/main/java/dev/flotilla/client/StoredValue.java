@@ -1,12 +1,12 @@
 package dev.flotilla.client;
 
-import java.util.OptionalLong;
-import dev.flotilla.proto.operation.DecimalCounter;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.proto.operation.DecimalCounter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The value of a key at the time of the call.

@@ -507,10 +507,11 @@ final class TransactionLoopTest {
   void aReadAfterAnAddRefusesWhatTheCommitWould() {
     for (String value : List.of("+5", "\u0665", "00000000000000000005", " 5", "")) {
       store("n", value);
-      assertThatThrownBy(() -> loop.run(tx -> {
-            tx.add("n", 1);
-            return tx.get("n");
-          }))
+      assertThatThrownBy(() ->
+              loop.run(tx -> {
+                tx.add("n", 1);
+                return tx.get("n");
+              }))
           .as(value)
           .hasMessageContaining("not a decimal 64-bit integer");
     }

@@ -25,7 +25,8 @@ public final class ForeignFormats {
           compressed("\\xfd7zX", "xz"),
           compressed("\\x04\\x22\\x4d\\x18", "lz4"),
           compressed("7z\\xbc\\xaf", "7z"),
-          format("PK\\x03\\x04", "a compressed ZIP archive or a workbook; unpack or convert it first"),
+          format(
+              "PK\\x03\\x04", "a compressed ZIP archive or a workbook; unpack or convert it first"),
           format(".{257}ustar(\\x00|  \\x00)", "a tar archive; unpack it first"),
           format("(REDIS\\d{4}|VALKEY\\d{3})[\\xf5-\\xff]", "a dump of Redis (RDB). " + FROM_REDIS),
           format(

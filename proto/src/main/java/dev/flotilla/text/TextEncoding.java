@@ -1,7 +1,5 @@
 package dev.flotilla.text;
 
-import java.util.Optional;
-import java.util.Arrays;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -11,7 +9,9 @@ import java.io.Reader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Optional;
 
 /** Recognises Unicode's encodings by the first bytes of a text. */
 public final class TextEncoding {
@@ -58,7 +58,9 @@ public final class TextEncoding {
       super(in);
     }
 
-    /** The first bytes, as far as they have come. A pipe may wait for an answer to its first line. */
+    /**
+     * The first bytes, as far as they have come. A pipe may wait for an answer to its first line.
+     */
     byte[] head() throws IOException {
       mark(MARK_BYTES);
       var unused = readNBytes(MARK_BYTES);

@@ -1,6 +1,5 @@
 package dev.flotilla.text;
 
-import java.util.regex.Pattern;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Reads the lines of a text in any {@link TextEncoding}. A line ends with LF or CR LF. A lone CR

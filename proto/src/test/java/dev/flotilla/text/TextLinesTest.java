@@ -1,9 +1,5 @@
 package dev.flotilla.text;
 
-import java.io.SequenceInputStream;
-import java.io.InputStream;
-import java.util.HexFormat;
-import org.junit.jupiter.params.provider.CsvSource;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -12,11 +8,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.Charset;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class TextLinesTest {
@@ -90,9 +90,7 @@ final class TextLinesTest {
   })
   void aFileOfAnotherKindIsNamedAndNotTakenForAnEncoding(int offset, String hex, String words) {
     byte[] file = HexFormat.of().parseHex("00".repeat(offset) + hex);
-    assertThatThrownBy(() -> text(file))
-        .hasMessageContaining(words)
-        .hasMessageNotContaining("UTF");
+    assertThatThrownBy(() -> text(file)).hasMessageContaining(words).hasMessageNotContaining("UTF");
   }
 
   @ParameterizedTest

@@ -1,6 +1,5 @@
 package dev.flotilla.backup.plugins;
 
-import software.amazon.awssdk.core.exception.RetryableException;
 import dev.flotilla.backup.storage.TargetException;
 import dev.flotilla.backup.storage.TargetException.Kind;
 import java.io.IOException;
@@ -20,13 +19,16 @@ import javax.net.ssl.SSLException;
 import org.apache.hc.client5.http.ConnectTimeoutException;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** What the errors of Amazon and of the services that imitate it mean. */
 final class S3Failures {
   private static final int MAX_CAUSES = 16;
 
-  /** These come with a status that otherwise blames the request. The SDK knows those of throttling. */
+  /**
+   * These come with a status that otherwise blames the request. The SDK knows those of throttling.
+   */
   private static final Set<String> PASSING =
       Set.of(
           "RequestTimeout",
@@ -78,7 +80,8 @@ final class S3Failures {
 
   private static boolean isFull(AwsServiceException e) {
     return e.statusCode() == 507
-        || (!e.isThrottlingException() && mentions(e, "quotaexceeded|storagefull|storage cap exceeded"));
+        || (!e.isThrottlingException()
+            && mentions(e, "quotaexceeded|storagefull|storage cap exceeded"));
   }
 
   static String describe(AwsServiceException e) {

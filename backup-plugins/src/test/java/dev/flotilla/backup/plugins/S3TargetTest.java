@@ -1,9 +1,5 @@
 package dev.flotilla.backup.plugins;
 
-import dev.flotilla.backup.storage.TargetException;
-import software.amazon.awssdk.core.exception.RetryableException;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +9,7 @@ import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.format.Retries;
 import dev.flotilla.backup.plugin.S3Settings;
 import dev.flotilla.backup.storage.Target;
+import dev.flotilla.backup.storage.TargetException;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.testing.MockS3;
@@ -29,6 +26,9 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.core.exception.RetryableException;
 
 /** The answers in which real services differ, from a mock on loopback. Pauses take no time. */
 final class S3TargetTest {
@@ -151,7 +151,8 @@ final class S3TargetTest {
   void whatTheSdkItselfFindsWorthAnotherAttemptPasses() {
     assertThat(S3Failures.of(RetryableException.create("The checksum differs."), true))
         .isInstanceOfSatisfying(
-            TargetException.class, e -> assertThat(e.kind()).isEqualTo(TargetException.Kind.PASSING));
+            TargetException.class,
+            e -> assertThat(e.kind()).isEqualTo(TargetException.Kind.PASSING));
   }
 
   @Test

@@ -1,20 +1,20 @@
 package dev.flotilla.launcher.archive;
 
-import dev.flotilla.text.ForeignFormats;
-import java.util.Optional;
-import java.io.InputStream;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.restore.ArchiveSource;
 import dev.flotilla.backup.restore.Floor;
 import dev.flotilla.backup.restore.RestoreSource;
 import dev.flotilla.backup.restore.SnapshotSource;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.text.ForeignFormats;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -82,9 +82,11 @@ public final class RestoreOptions {
     try (InputStream in = Files.newInputStream(file)) {
       head = in.readNBytes(ForeignFormats.HEAD_BYTES);
     }
-    Optional<String> kind = ForeignFormats.describe(head).filter(words -> !words.equals(ForeignFormats.SNAPSHOT));
+    Optional<String> kind =
+        ForeignFormats.describe(head).filter(words -> !words.equals(ForeignFormats.SNAPSHOT));
     if (kind.isPresent()) {
-      throw CommandFailure.failed(file + " is no snapshot of Flotilla. It is " + kind.get() + ".", "");
+      throw CommandFailure.failed(
+          file + " is no snapshot of Flotilla. It is " + kind.get() + ".", "");
     }
   }
 

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.archive;
 
-import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
 import java.io.IOException;

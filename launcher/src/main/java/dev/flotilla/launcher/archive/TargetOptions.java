@@ -1,9 +1,5 @@
 package dev.flotilla.launcher.archive;
 
-import dev.flotilla.launcher.terminal.OneLine;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
-import java.nio.file.Files;
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.plugin.BackupPlugins;
@@ -12,8 +8,10 @@ import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.launcher.terminal.OneLine;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +22,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** How to reach and decrypt a backup target. The command itself takes the folder or URL. */
 public final class TargetOptions {
@@ -155,7 +155,8 @@ public final class TargetOptions {
       }
       warn(
           "The local folder %s is used, because it has backups. A new one would be refused: %s %s"
-              .formatted(workingFolder.resolve(target).toAbsolutePath(), doubt.text(), doubt.advice()));
+              .formatted(
+                  workingFolder.resolve(target).toAbsolutePath(), doubt.text(), doubt.advice()));
     }
     return new FolderTarget(workingFolder.resolve(target));
   }

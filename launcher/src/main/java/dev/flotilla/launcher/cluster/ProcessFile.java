@@ -189,7 +189,9 @@ public record ProcessFile(
       throw CommandFailure.failed(
           file
               + " cannot be read: "
-              + (e instanceof IOException io ? TextFile.why(io) : "it is not the JSON that Flotilla writes")
+              + (e instanceof IOException io
+                  ? TextFile.why(io)
+                  : "it is not the JSON that Flotilla writes")
               + ".",
           "It describes a running cluster and is rewritten at each start; delete it if none"
               + " runs.",

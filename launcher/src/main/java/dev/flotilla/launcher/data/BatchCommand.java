@@ -5,8 +5,6 @@ import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.server.json.Json;
-import dev.flotilla.text.TextLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -15,7 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -102,7 +99,8 @@ public final class BatchCommand implements Callable<Integer> {
   private void send(InputStream in, BatchRun run) {
     long number = 0;
     try (LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
-      OperationReader input = new OperationReader(in, json ? BatchLine.Form.JSON : BatchLine.Form.TEXT);
+      OperationReader input =
+          new OperationReader(in, json ? BatchLine.Form.JSON : BatchLine.Form.TEXT);
       for (Optional<BatchLine> next = input.next(); next.isPresent(); next = input.next()) {
         BatchLine line = next.get();
         if (!line.warning().isEmpty()) {

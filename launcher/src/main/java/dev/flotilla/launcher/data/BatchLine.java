@@ -1,30 +1,30 @@
 package dev.flotilla.launcher.data;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.core.TokenStreamLocation;
-import tools.jackson.core.JsonToken;
-import tools.jackson.core.JsonParser;
-import java.util.ArrayList;
-import java.util.Map;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * An operation of {@code flotilla batch} or {@code flotilla txn}. Only its form is checked here; the
- * balancer validates the operation.
+ * An operation of {@code flotilla batch} or {@code flotilla txn}. Only its form is checked here;
+ * the balancer validates the operation.
  *
  * @param number of the line on which it begins, from 1
  * @param position among the operations of that line, from 1; 0 if it is the only one
@@ -34,7 +34,14 @@ import tools.jackson.databind.node.ObjectNode;
  * @param problem why it cannot be sent; empty when it can
  * @param warning why it may not do what its writer means; usually empty
  */
-record BatchLine(long number, int position, String verb, String key, String json, String problem, String warning) {
+record BatchLine(
+    long number,
+    int position,
+    String verb,
+    String key,
+    String json,
+    String problem,
+    String warning) {
   /** How the lines of an input are written. */
   enum Form {
     TEXT,
@@ -184,7 +191,8 @@ record BatchLine(long number, int position, String verb, String key, String json
     if (value == null) {
       return refused(number, "SET needs a value; for an empty one put a blank after the key.");
     }
-    return ofOperation(number, operation.put("value", value), RedisLine.warning(line, verb, key, value));
+    return ofOperation(
+        number, operation.put("value", value), RedisLine.warning(line, verb, key, value));
   }
 
   private static String unknownVerb(String line, String verb) {
@@ -246,7 +254,9 @@ record BatchLine(long number, int position, String verb, String key, String json
 
   /** The parser also counts a lone CR, which is a blank within a line here. */
   private static long lineOf(TokenStreamLocation at, long firstLine, String text) {
-    return at.getLineNr() > 1 && text.indexOf('\n') >= 0 ? firstLine + at.getLineNr() - 1 : firstLine;
+    return at.getLineNr() > 1 && text.indexOf('\n') >= 0
+        ? firstLine + at.getLineNr() - 1
+        : firstLine;
   }
 
   private static BatchLine notJson(long number, String text, JacksonException failure) {
@@ -279,7 +289,8 @@ record BatchLine(long number, int position, String verb, String key, String json
     }
     return TRANSACTION_FIELDS.contains(field)
         ? "There is no field " + field + " in a batch; see flotilla txn."
-        : "There is no field %s%s.".formatted(OneLine.of(field, null), DidYouMean.hint(field, fields));
+        : "There is no field %s%s."
+            .formatted(OneLine.of(field, null), DidYouMean.hint(field, fields));
   }
 
   private static BatchLine ofOperation(long number, ObjectNode operation, String warning) {

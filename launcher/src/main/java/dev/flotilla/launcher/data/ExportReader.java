@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import tools.jackson.core.json.JsonReadFeature;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.TextLines;
@@ -14,6 +13,7 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.json.JsonReadFeature;
 import tools.jackson.databind.JsonNode;
 
 /** Reads the JSON values of an export one by one, and finds out whether they are all of it. */

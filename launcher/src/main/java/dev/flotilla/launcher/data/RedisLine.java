@@ -28,6 +28,9 @@ final class RedisLine {
   private static final Pattern OPTIONS =
       Pattern.compile("(?i)(?:[ \t]+(?:[EP]X(?:AT)?[ \t]+\\d+|[NX]X|KEEPTTL|GET))+[ \t]*\\z");
 
+  private static final String QUOTES =
+      "Quotes are part of the key or value here, and a key ends at its first blank. To quote, ";
+
   private RedisLine() {}
 
   /**
@@ -45,8 +48,10 @@ final class RedisLine {
     if (key.contains("\"") || key.contains("'") || (value != null && isQuoted(value))) {
       List<String> words = words(line);
       if (words.size() == (value == null ? 2 : 3 + options.size())) {
-        return "Quotes are part of the key or value here, and a key ends at its first blank. To quote, "
-            + wayToSay(words);
+        return QUOTES + wayToSay(words);
+      }
+      if (isQuoted(key) && (key + value).indexOf(key.charAt(0), 1) > 0) {
+        return QUOTES + "use --json.";
       }
     }
     if (value == null || options.isEmpty()) {
@@ -128,8 +133,10 @@ final class RedisLine {
           .map(options -> put(key, words.get(2), options));
     }
     String third = words.size() > 2 ? words.get(2) : "";
-    Optional<Long> number = Optional.of(third).filter(n -> n.matches("-?\\d{1,18}")).map(Long::valueOf);
-    Optional<String> ttl = number.filter(n -> n > 0).map(n -> n + (name.startsWith("P") ? "ms" : "s"));
+    Optional<Long> number =
+        Optional.of(third).filter(n -> n.matches("-?\\d{1,18}")).map(Long::valueOf);
+    Optional<String> ttl =
+        number.filter(n -> n > 0).map(n -> n + (name.startsWith("P") ? "ms" : "s"));
     return switch (name + "/" + words.size()) {
       case "GET/2" -> Optional.of(of("get", key));
       case "DELETE/2", "DEL/2", "UNLINK/2" -> Optional.of(of("delete", key));

@@ -1,13 +1,11 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.server.json.Json;
-import dev.flotilla.text.TextLines;
+import dev.flotilla.proto.operation.TxnLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -142,8 +140,7 @@ public final class TxnCommand implements Callable<Integer> {
   private static CommandFailure failure(BatchLine line, int status, ObjectNode problem) {
     return new CommandFailure(
         status == 412 ? ExitCode.COMPARE_FAILED : ExitCode.FAILED,
-        HttpApi.problemText(problem, status)
-            .replaceFirst("^operation \\d+", line.title()),
+        HttpApi.problemText(problem, status).replaceFirst("^operation \\d+", line.title()),
         "No other line had an effect either.");
   }
 

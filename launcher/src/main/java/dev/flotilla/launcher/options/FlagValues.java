@@ -1,15 +1,15 @@
 package dev.flotilla.launcher.options;
 
-import java.util.function.Predicate;
-import java.util.function.Consumer;
-import java.nio.file.Files;
 import dev.flotilla.text.Booleans;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
 import dev.flotilla.text.Sizes;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -37,9 +37,12 @@ public final class FlagValues {
     String inHome = "$HOME" + text.replaceFirst("^~[^/]*", "");
     Path literal = Path.of(".", text);
     if (!exists.test(literal)) {
-      throw new InvalidValueException("a path", text, "no shell has expanded the ~, so write " + inHome);
+      throw new InvalidValueException(
+          "a path", text, "no shell has expanded the ~, so write " + inHome);
     }
-    warn.accept("No shell has expanded the ~, so %s is used. Write that, or %s.".formatted(literal, inHome));
+    warn.accept(
+        "No shell has expanded the ~, so %s is used. Write that, or %s."
+            .formatted(literal, inHome));
     return literal;
   }
 

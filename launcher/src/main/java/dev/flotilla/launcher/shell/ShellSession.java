@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.shell;
 
-import java.util.Optional;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.TlsOptions;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -127,7 +127,8 @@ final class ShellSession {
         open.add(line.replace("\\\n", ""));
         return ExitCode.DONE;
       }
-      List<String> words = new ArrayList<>(ShellWords.split(line, text -> terminal.problem("warning: " + text)));
+      List<String> words =
+          new ArrayList<>(ShellWords.split(line, text -> terminal.problem("warning: " + text)));
       if (!words.isEmpty() && words.getFirst().matches("(\\./)?flotilla")) {
         words.removeFirst(); // pasted from the manual or from a message
       }
@@ -257,14 +258,18 @@ final class ShellSession {
   private static CommandFailure misuse(ParameterException wrong) {
     CommandSpec command = wrong.getCommandLine().getCommandSpec();
     List<String> surplus =
-        wrong instanceof CommandLine.UnmatchedArgumentException unknown ? unknown.getUnmatched() : List.of();
+        wrong instanceof CommandLine.UnmatchedArgumentException unknown
+            ? unknown.getUnmatched()
+            : List.of();
     if (command.parent() == null && !surplus.isEmpty()) {
       return CommandFailure.usage(
           "There is no command " + surplus.getFirst() + ".",
           RedisHints.forCommand(surplus.getFirst()).orElse("See: help"));
     }
     Optional<String> hint =
-        command.name().equals("set") && !surplus.isEmpty() ? RedisHints.forSet(surplus) : Optional.empty();
+        command.name().equals("set") && !surplus.isEmpty()
+            ? RedisHints.forSet(surplus)
+            : Optional.empty();
     return CommandFailure.usage(
         String.valueOf(wrong.getMessage()),
         hint.orElse("See: " + command.qualifiedName().replaceFirst("flotilla", "help")));

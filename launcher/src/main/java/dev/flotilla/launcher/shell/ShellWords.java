@@ -1,14 +1,14 @@
 package dev.flotilla.launcher.shell;
 
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
-import dev.flotilla.server.json.Json;
-import dev.flotilla.launcher.terminal.OneLine;
-import java.util.function.Consumer;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.terminal.OneLine;
+import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
 
 /**
  * Splits a line into words by the quoting rules of sh, and expands nothing. Where sh would drop
@@ -102,8 +102,7 @@ final class ShellWords {
     if (!line.startsWith("{", start) && !line.startsWith("[", start)) {
       return false;
     }
-    try (JsonParser parser =
-        Json.MAPPER.createParser(characters, start, line.length() - start)) {
+    try (JsonParser parser = Json.MAPPER.createParser(characters, start, line.length() - start)) {
       parser.nextToken();
       parser.skipChildren();
       int end = start + (int) parser.currentLocation().getCharOffset() + (isQuoted ? 1 : 0);
@@ -148,7 +147,10 @@ final class ShellWords {
         if (from != checkedForJson && beginsJson(from)) {
           refuse("A word would lose its quotes or backslashes. Nothing was run.", quoting());
         } else if (warning == null) {
-          String read = text.length() > MAX_SHOWN ? "" : ", and is read as " + OneLine.printable(text.toString());
+          String read =
+              text.length() > MAX_SHOWN
+                  ? ""
+                  : ", and is read as " + OneLine.printable(text.toString());
           warning = "A word loses its quotes or backslashes, as in sh" + read + ". " + quoting();
         }
         checkedForJson = from;

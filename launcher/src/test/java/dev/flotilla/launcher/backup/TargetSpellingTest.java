@@ -1,9 +1,5 @@
 package dev.flotilla.launcher.backup;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +9,9 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** No target here is ever called, and every endpoint is on loopback. */
@@ -134,7 +134,8 @@ final class TargetSpellingTest {
 
   @Test
   void aRestoreNamesAFileOfAnotherKind() throws IOException {
-    Path dump = Files.writeString(temp.resolve("dump.rdb"), "REDIS0011\u00fa", StandardCharsets.ISO_8859_1);
+    Path dump =
+        Files.writeString(temp.resolve("dump.rdb"), "REDIS0011\u00fa", StandardCharsets.ISO_8859_1);
     CommandRun run = CommandRun.quick();
 
     assertThat(run.run("restore", "--describe", dump.toString())).isEqualTo(ExitCode.FAILED);

@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.server.json.Json;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.server.json.Json;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -198,7 +198,8 @@ class BatchCommandTest {
         .singleElement()
         .asString()
         .startsWith("warning: Line 2: ")
-        .contains("--json", "{\"op\":\"put\",\"key\":\"session:1\",\"value\":\"tok\",\"ttl\":\"60s\"}");
+        .contains(
+            "--json", "{\"op\":\"put\",\"key\":\"session:1\",\"value\":\"tok\",\"ttl\":\"60s\"}");
   }
 
   @Test

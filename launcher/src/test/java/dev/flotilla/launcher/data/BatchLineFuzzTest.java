@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.testing.Fuzzer;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -16,7 +15,13 @@ class BatchLineFuzzTest {
   @Test
   void textLines() {
     Fuzzer.of("batch lines")
-        .examples("SET a 1", "get \u00fc", "  Delete \t a  ", "# SET a 1", "SET \"a b\" 'c' EX 60 NX", "INCRBY a 5")
+        .examples(
+            "SET a 1",
+            "get \u00fc",
+            "  Delete \t a  ",
+            "# SET a 1",
+            "SET \"a b\" 'c' EX 60 NX",
+            "INCRBY a 5")
         .run(input -> acceptAll(input, BatchLine.Form.TEXT));
   }
 
@@ -53,7 +58,8 @@ class BatchLineFuzzTest {
   }
 
   private static void acceptAll(byte[] input, BatchLine.Form form) {
-    BatchLine.parse(7, new String(input, StandardCharsets.UTF_8), form).forEach(BatchLineFuzzTest::accept);
+    BatchLine.parse(7, new String(input, StandardCharsets.UTF_8), form)
+        .forEach(BatchLineFuzzTest::accept);
   }
 
   private static void accept(BatchLine line) {

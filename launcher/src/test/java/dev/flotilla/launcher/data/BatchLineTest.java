@@ -1,16 +1,17 @@
 package dev.flotilla.launcher.data;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchLineTest {
   private static Optional<BatchLine> parse(boolean json, String line) {
-    return BatchLine.parse(7, line, json ? BatchLine.Form.JSON : BatchLine.Form.TEXT).stream().findFirst();
+    return BatchLine.parse(7, line, json ? BatchLine.Form.JSON : BatchLine.Form.TEXT).stream()
+        .findFirst();
   }
 
   /** What is sent for a line, or why it is not. */
@@ -102,6 +103,8 @@ class BatchLineTest {
           SET k v KEEPTTL         | redis-cli
           SET k v EXAT 1800000000 | redis-cli
           SET k "\\xff"           | redis-cli
+          SET "a b" {"c":1}       | --json
+          SET "a b" c d           | --json
           GET "k"                 | {"op":"get","key":"k"}
           DEL 'k'                 | {"op":"delete","key":"k"}
           """)

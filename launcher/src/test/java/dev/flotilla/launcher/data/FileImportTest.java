@@ -1,9 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import java.io.InputStream;
-import java.nio.file.Path;
-import java.util.Map;
-import dev.flotilla.launcher.exit.CommandFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,14 +8,18 @@ import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.json.Json;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -54,7 +54,8 @@ class FileImportTest {
                   batch.size(), new Outcome.Applied<>(new WriteResult(1, false)));
             },
             NO_EXCHANGE,
-            false, new LineWarnings(warnings::add));
+            false,
+            new LineWarnings(warnings::add));
     return importer.read(null, () -> new ByteArrayInputStream(input), partial).written();
   }
 
@@ -179,17 +180,20 @@ class FileImportTest {
   void anExpiryInSecondsStillExpiresTheKeyButWithAWarning() throws IOException {
     String line = "{\"key\":\"a\",\"value\":\"b\",\"expires_at_millis\":%d}\n";
 
-    assertThat(written(line.formatted(1_000_000_000_000L) + line.formatted(4_000_000_000L))).isZero();
+    assertThat(written(line.formatted(1_000_000_000_000L) + line.formatted(4_000_000_000L)))
+        .isZero();
 
     assertThat(warnings).singleElement().asString().contains("Line 2", "seconds");
   }
 
   @Test
   void aSourceThatIsNoFileLeadsToItsCommand() {
-    FileImport importer = new FileImport(_ -> List.of(), NO_EXCHANGE, false, new LineWarnings(_ -> {}));
+    FileImport importer =
+        new FileImport(_ -> List.of(), NO_EXCHANGE, false, new LineWarnings(_ -> {}));
     Map.of(".", "flotilla restore", "redis://127.0.0.1:1", "--redis")
         .forEach((source, advice) ->
-            assertThatThrownBy(() -> importer.read(Path.of(source), InputStream::nullInputStream, false))
+            assertThatThrownBy(
+                    () -> importer.read(Path.of(source), InputStream::nullInputStream, false))
                 .isInstanceOfSatisfying(
                     CommandFailure.class, e -> assertThat(e.advice()).contains(advice)));
   }
@@ -220,7 +224,8 @@ class FileImportTest {
                       : new Outcome.Applied<>(new WriteResult(1, false)));
             },
             NO_EXCHANGE,
-            false, new LineWarnings(warnings::add));
+            false,
+            new LineWarnings(warnings::add));
     assertThatThrownBy(() -> importer.read(null, () -> new ByteArrayInputStream(input), false))
         .hasMessageStartingWith("The key of line 2 may or may not");
     assertThat(sent).hasSize(2);

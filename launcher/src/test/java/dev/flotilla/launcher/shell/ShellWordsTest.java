@@ -1,15 +1,15 @@
 package dev.flotilla.launcher.shell;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.ArrayList;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.flotilla.launcher.exit.CommandFailure;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ShellWordsTest {
@@ -27,8 +27,7 @@ final class ShellWordsTest {
 
   @Test
   void aCommentBeginsOnlyAtAWord() {
-    assertThat(split("set a#1 '#2' # it's | ignored"))
-        .containsExactly("set", "a#1", "#2");
+    assertThat(split("set a#1 '#2' # it's | ignored")).containsExactly("set", "a#1", "#2");
     assertThat(split("# nothing")).isEmpty();
   }
 
@@ -42,8 +41,7 @@ final class ShellWordsTest {
       })
   void jsonThatWouldLoseItsQuotesIsRefusedWithAQuotingThatKeepsThem(String value) {
     CommandFailure refusal =
-        catchThrowableOfType(
-            CommandFailure.class, () -> split("set k " + value + " -o json"));
+        catchThrowableOfType(CommandFailure.class, () -> split("set k " + value + " -o json"));
 
     assertThat(refusal).isNotNull();
     assertThat(split(refusal.advice().split(": ", 2)[1])).containsExactly(value);
@@ -69,7 +67,8 @@ final class ShellWordsTest {
           ^\\d+\\.\\d+$     | ^d+.d+$
           """)
   void anyOtherWordIsReadAsInShWithAWarningWhoseQuotingKeepsAll(String typed, String read) {
-    assertThat(split("set k " + typed + " -o json")).containsExactly("set", "k", read, "-o", "json");
+    assertThat(split("set k " + typed + " -o json"))
+        .containsExactly("set", "k", read, "-o", "json");
 
     assertThat(split(warnings.getFirst().split("write: ", 2)[1])).containsExactly(typed);
     assertThat(warnings).hasSize(1);
@@ -77,13 +76,13 @@ final class ShellWordsTest {
 
   @Test
   void jsonIsRefusedAlsoBehindAWordWithAWarning() {
-    assertThatThrownBy(() -> split("cas user:'ann' {\"a\": 1} {\"a\": 2}")).isInstanceOf(CommandFailure.class);
+    assertThatThrownBy(() -> split("cas user:'ann' {\"a\": 1} {\"a\": 2}"))
+        .isInstanceOf(CommandFailure.class);
   }
 
   @Test
   void partsOfAWordMayBeQuotedWhereTheyNeedIt() {
-    assertThat(split("user/\"42\"/name a\"b c\"d"))
-        .containsExactly("user/42/name", "ab cd");
+    assertThat(split("user/\"42\"/name a\"b c\"d")).containsExactly("user/42/name", "ab cd");
     assertThat(
             split(
                 "'it'\\''s' 'a'\"'\"'b' {u}/\"a b\" --ttl=\"5s\" a\\\\b \\{\\\"a\\\":1\\} \"C:\\t\""))

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.text.ParserMessages;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.text.ParserMessages;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.api;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -49,17 +49,21 @@ final class MalformedRequestsTest {
 
   @Test
   void noRefusalOfJsonNamesTheParsersSettings() {
-    for (String value : List.of("NaN", "+1", "\u001e1", "\"cut", "[".repeat(600), "1".repeat(2_000))) {
+    for (String value :
+        List.of("NaN", "+1", "\u001e1", "\"cut", "[".repeat(600), "1".repeat(2_000))) {
       assertThat(refusal("/v1/kv:txn", "{\"ops\":[{\"key\":" + value))
           .doesNotContain("`", "Feature", "enabl", "VALUE_", "Constraints");
     }
-    assertThat(refusal("/v1/kv:txn", "{\"ops\":[{\"delta\":NaN}]}")).contains("NaN is not a number");
+    assertThat(refusal("/v1/kv:txn", "{\"ops\":[{\"delta\":NaN}]}"))
+        .contains("NaN is not a number");
   }
 
   @Test
   void aTimeToLiveWithoutAUnitIsShownWithOne() {
     for (String ttl : List.of("3600", "\"3600\"")) {
-      assertThat(refusal("/v1/kv:txn", "{\"ops\":[{\"op\":\"touch\",\"key\":\"a\",\"ttl\":" + ttl + "}]}"))
+      assertThat(
+              refusal(
+                  "/v1/kv:txn", "{\"ops\":[{\"op\":\"touch\",\"key\":\"a\",\"ttl\":" + ttl + "}]}"))
           .contains("3600s");
     }
   }

@@ -1,7 +1,7 @@
 package dev.flotilla.proto.operation;
 
-import dev.flotilla.proto.kv.v1.Add;
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Add;
 import java.util.OptionalLong;
 
 /**

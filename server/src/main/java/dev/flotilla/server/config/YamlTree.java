@@ -126,7 +126,9 @@ final class YamlTree {
               "not valid YAML: " + problem(yaml, text),
               e)
           : new ConfigException(
-              place(e.getLocation()), "not valid YAML: " + ParserMessages.plain(e.getOriginalMessage()), e);
+              place(e.getLocation()),
+              "not valid YAML: " + ParserMessages.plain(e.getOriginalMessage()),
+              e);
     }
   }
 
