@@ -43,9 +43,6 @@ final class EtcdCopy {
   private final EtcdEndpoint target;
   private final Consumer<String> notes;
 
-  private long sourceId;
-  private long sourceRevision;
-
   /** The target is compacted up to at least this revision. */
   private long compacted;
 
@@ -70,6 +67,7 @@ final class EtcdCopy {
     long changed;
 
     final List<String> examples = new ArrayList<>();
+    final List<String> leasedExamples = new ArrayList<>();
 
     boolean isEqual() {
       return extra + changed == 0;
@@ -108,7 +106,6 @@ final class EtcdCopy {
     if (from.getClusterId() == to.getClusterId() && isOneStore()) {
       throw new CopyException("%s and %s are the same store".formatted(source, target));
     }
-    sourceId = from.getClusterId();
     prunedUpTo = prune ? to.getRevision() : 0;
   }
 
@@ -135,11 +132,7 @@ final class EtcdCopy {
    * history is compacted.
    */
   long keepAhead() throws CopyException, InterruptedException {
-    ResponseHeader now = source.range(probe()).getHeader();
-    if (now.getClusterId() != sourceId || now.getRevision() < sourceRevision) {
-      throw new CopyException(source + " is now another store, or was restored from a backup");
-    }
-    sourceRevision = now.getRevision();
+    long sourceRevision = source.range(probe()).getHeader().getRevision();
     if (compacted < sourceRevision + HEADROOM / 4) {
       compacted = sourceRevision + HEADROOM / 2;
       if (!isCompactedAt(compacted)) {
@@ -240,7 +233,9 @@ final class EtcdCopy {
       }
       return;
     }
-    pass.leased += theirs == null ? 0 : 1;
+    if (theirs != null && ++pass.leased <= MAX_EXAMPLES) {
+      pass.leasedExamples.add(TargetWriter.shown(theirs.getKey()));
+    }
     if (ours == null || ours.getLease() != 0) {
       return;
     }

@@ -5,6 +5,7 @@ import dev.flotilla.proto.etcd.v3.AuthenticateRequest;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -58,6 +59,7 @@ final class EtcdEndpoint implements AutoCloseable {
   private final Consumer<String> notes;
   private @Nullable AuthenticateRequest password;
   private @Nullable String token;
+  private @Nullable ResponseHeader latest;
   private boolean hasAnswered;
 
   /**
@@ -102,8 +104,17 @@ final class EtcdEndpoint implements AutoCloseable {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
+  /** Fails if the store is not the one that has answered before, whose keys it may lack. */
   RangeResponse range(RangeRequest.Builder range) throws CopyException, InterruptedException {
-    return call(to -> KVGrpc.newBlockingV2Stub(to).range(range.build()));
+    RangeResponse response = call(to -> KVGrpc.newBlockingV2Stub(to).range(range.build()));
+    ResponseHeader now = response.getHeader();
+    if (latest != null
+        && (now.getClusterId() != latest.getClusterId()
+            || now.getRevision() < latest.getRevision())) {
+      throw new CopyException(url + " is now another store, or was restored from a backup");
+    }
+    latest = now;
+    return response;
   }
 
   <T> T call(Call<T> call) throws CopyException, InterruptedException {

@@ -100,6 +100,7 @@ public final class EtcdImport {
                 .formatted(last.revision));
       }
       warnOfDifferences(last, terminal);
+      warnOfLeases(last, terminal);
       if (json) {
         terminal.line(
             Json.text(document(initial, last, follower == null ? 0 : follower.changes())));
@@ -158,6 +159,14 @@ public final class EtcdImport {
               .formatted(pass.extra, pass.changed, String.join(", ", pass.examples)));
       terminal.problem(
           "         Unless programs use this cluster already, copy again with --prune and without --after.");
+    }
+  }
+
+  private static void warnOfLeases(EtcdCopy.Pass pass, Terminal terminal) {
+    if (pass.leased > 0) {
+      terminal.problem(
+          "warning: %,d keys with a lease are left out; their programs must create them again. For example: %s"
+              .formatted(pass.leased, String.join(", ", pass.leasedExamples)));
     }
   }
 

@@ -49,9 +49,12 @@ final class KeyPages {
     return keys.poll();
   }
 
-  private void add(RangeResponse response) {
+  private void add(RangeResponse response) throws CopyException {
     keys.addAll(response.getKvsList());
-    more = response.getMore() && !keys.isEmpty();
+    more = response.getMore();
+    if (more && keys.isEmpty()) {
+      throw new CopyException(store + " says that it has more keys, but sends none");
+    }
     if (more) {
       long fitting = keys.size() * PAGE_BYTES / response.getSerializedSize();
       page.setKey(keys.getLast().getKey().concat(ByteString.copyFrom(new byte[1])))

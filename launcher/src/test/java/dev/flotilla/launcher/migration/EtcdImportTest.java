@@ -145,6 +145,7 @@ class EtcdImportTest {
 
     assertThat(copyOnce("once/"))
         .startsWith("100 keys copied, as of revision " + revision + "; 1 with a lease");
+    assertThat(run.err()).contains("1 keys with a lease are left out", "once/alive");
 
     assertThat(copied("once/")).hasSize(100).contains("once/7=v7");
     assertThat(copied("else/")).isEmpty();
