@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.migration;
 
-import static dev.flotilla.launcher.migration.RedisLink.command;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.redis.resp.Reply;
@@ -10,9 +8,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
@@ -36,6 +36,9 @@ final class RedisCopy {
     long onlyHere;
     long deleted;
 
+    /** Why the source may have keys that were not seen, or newer ones. Any forbids deleting. */
+    final Set<String> doubts = new LinkedHashSet<>();
+
     private final Consumer<Omission> omissions;
     private final LongConsumer progress;
 
@@ -46,10 +49,7 @@ final class RedisCopy {
 
     private void omit(int database, ByteString key, String reason) {
       omitted++;
-      byte[] start = key.substring(0, Math.min(key.size(), MAX_SHOWN_KEY_BYTES)).toByteArray();
-      String shown =
-          OneLine.of(OneLine.utf8(start).orElse(null), Base64.getEncoder().encodeToString(start));
-      omissions.accept(new Omission(database, shown, reason));
+      omissions.accept(new Omission(database, shown(key), reason));
     }
 
     private void advance(int count) {
@@ -57,6 +57,9 @@ final class RedisCopy {
       progress.accept(keys);
     }
   }
+
+  /** The source's states at the start and at the end of a walk. */
+  record Span(SourceState before, SourceState after) {}
 
   /** Work that is safe to repeat from its start. */
   interface Step<T> {
@@ -73,11 +76,22 @@ final class RedisCopy {
   private final RedisScope scope;
   private final int maxValueBytes;
   private final Consumer<String> notes;
+  private final RedisSource inspector;
+
+  /** The source when the copy began. */
+  final SourceState first;
+
+  /** The source that has named the keys at hand, by a scan or by notifications. */
+  private SourceState naming;
+
+  /** Whether the source has turned out to be another one since then. */
+  private boolean isReplaced;
 
   RedisCopy(
       RedisEndpoint source,
       RedisEndpoint target,
       RedisScope scope,
+      SourceState first,
       int maxValueBytes,
       Consumer<String> notes) {
     this.source = source;
@@ -85,6 +99,9 @@ final class RedisCopy {
     this.scope = scope;
     this.maxValueBytes = maxValueBytes;
     this.notes = notes;
+    this.inspector = new RedisSource(source, scope);
+    this.first = first;
+    this.naming = first;
   }
 
   /** Repeats a step on new connections while a server restarts or has no leader. */
@@ -112,45 +129,62 @@ final class RedisCopy {
   /** The first database in which the target has a key of the scope, or -1. */
   int usedDatabase() throws CopyException, InterruptedException {
     for (int database : scope.targetDatabases()) {
-      if (!scan(target, database, keys -> false)) {
+      if (scan(target, database, keys -> false) < 0) {
         return database;
       }
     }
     return -1;
   }
 
-  void copyAll(Pass pass) throws CopyException, InterruptedException {
-    for (int database : sourceDatabases()) {
+  /** What the source has beside its keys, and this cluster lacks. */
+  List<String> missingFeatures() throws CopyException, InterruptedException {
+    return patiently(() -> MissingFeatures.ofServer(source.in(0), inspector.state()));
+  }
+
+  Span copyAll(Pass pass) throws CopyException, InterruptedException {
+    SourceState before = beginNaming();
+    for (int database : patiently(() -> inspector.databases(before))) {
+      boolean mayExpireFields = mayExpireFields(before, database);
       scan(
           source,
           database,
           keys -> {
-            copy(database, keys, pass);
+            conclude(database, keys, write(database, keys), mayExpireFields, pass);
             return true;
           });
     }
+    return new Span(before, patiently(inspector::state));
   }
 
   /** Makes these keys what they are in the source, which may not have them any more. */
-  void copy(int database, Collection<ByteString> keys, Pass pass)
+  void copyChanges(Map<Integer, Set<ByteString>> changes, Pass pass)
       throws CopyException, InterruptedException {
-    for (List<ByteString> batch : batches(List.copyOf(keys))) {
-      write(database, batch).forEach((key, reason) -> pass.omit(database, key, reason));
-      pass.advance(batch.size());
+    for (Map.Entry<Integer, Set<ByteString>> keys : changes.entrySet()) {
+      for (List<ByteString> batch : batches(List.copyOf(keys.getValue()))) {
+        conclude(keys.getKey(), batch, write(keys.getKey(), batch), false, pass);
+      }
+    }
+    if (isReplaced) {
+      beginNaming();
     }
   }
 
   /** Compares all keys of both sides, and copies those that differ again. */
-  void compareAll(Pass pass, boolean prune) throws CopyException, InterruptedException {
-    List<Integer> used = sourceDatabases();
+  Span compareAll(Pass pass, boolean prune) throws CopyException, InterruptedException {
+    patiently(inspector::awaitMaster).ifPresent(pass.doubts::add);
+    SourceState before = beginNaming();
+    List<Integer> used = patiently(() -> inspector.databases(before));
     for (int database : used) {
-      scan(
-          source,
-          database,
-          keys -> {
-            repair(database, keys, pass);
-            return true;
-          });
+      boolean mayExpireFields = mayExpireFields(before, database);
+      long seen =
+          scan(
+              source,
+              database,
+              keys -> {
+                conclude(database, keys, repair(database, keys, pass), mayExpireFields, pass);
+                return true;
+              });
+      patiently(() -> inspector.doubtOfScan(database, seen, before)).ifPresent(pass.doubts::add);
     }
     for (int database : scope.targetDatabases()) {
       scan(
@@ -159,8 +193,8 @@ final class RedisCopy {
           keys -> {
             // The source may refuse to select a database that it does not use.
             List<ByteString> extra =
-                used.contains(database) ? patiently(() -> absent(database, keys)) : keys;
-            if (prune) {
+                used.contains(database) ? patiently(() -> absent(database, keys, pass, prune)) : keys;
+            if (prune && !extra.isEmpty() && mayDelete(pass)) {
               pass.deleted += patiently(() -> delete(database, extra));
             } else {
               pass.onlyHere += patiently(() -> lasting(database, extra));
@@ -168,26 +202,67 @@ final class RedisCopy {
             return true;
           });
     }
+    return new Span(before, inspect(pass));
   }
 
-  private void repair(int database, List<ByteString> keys, Pass pass)
+  private SourceState beginNaming() throws CopyException, InterruptedException {
+    naming = patiently(inspector::state);
+    isReplaced = false;
+    return naming;
+  }
+
+  private SourceState inspect(Pass pass) throws CopyException, InterruptedException {
+    SourceState now = patiently(inspector::state);
+    patiently(() -> inspector.doubt(now)).ifPresent(pass.doubts::add);
+    return now;
+  }
+
+  /** After a restart or a failover, this cluster may have the only copy of a key. */
+  private boolean mayDelete(Pass pass) throws CopyException, InterruptedException {
+    return inspect(pass).continues(first) && pass.doubts.isEmpty();
+  }
+
+  private boolean mayExpireFields(SourceState state, int database)
+      throws CopyException, InterruptedException {
+    return patiently(() -> MissingFeatures.mayExpireFields(source.in(database), state, database));
+  }
+
+  /** Counts a batch that is written, and names its keys that do not work here. */
+  private void conclude(
+      int database,
+      List<ByteString> keys,
+      Map<ByteString, String> problems,
+      boolean mayExpireFields,
+      Pass pass)
+      throws CopyException, InterruptedException {
+    problems.forEach((key, reason) -> pass.omit(database, key, reason));
+    if (mayExpireFields) {
+      List<ByteString> rest = keys.stream().filter(key -> !problems.containsKey(key)).toList();
+      patiently(() -> MissingFeatures.expiringFields(source.in(database), rest))
+          .forEach((key, reason) -> pass.omit(database, key, reason));
+    }
+    pass.advance(keys.size());
+  }
+
+  /** Returns why keys still differ. */
+  private Map<ByteString, String> repair(int database, List<ByteString> keys, Pass pass)
       throws CopyException, InterruptedException {
     List<ByteString> wrong =
         new ArrayList<>(
             database < CommandContext.DATABASES
                 ? patiently(() -> differing(database, keys))
                 : keys);
-    if (!wrong.isEmpty()) {
-      Map<ByteString, String> problems = write(database, wrong);
-      problems.forEach((key, reason) -> pass.omit(database, key, reason));
-      wrong.removeIf(problems::containsKey);
+    if (wrong.isEmpty()) {
+      return Map.of();
     }
-    if (!wrong.isEmpty()) {
+    Map<ByteString, String> problems = new LinkedHashMap<>(write(database, wrong));
+    wrong.removeIf(problems::containsKey);
+    if (!wrong.isEmpty() && !isReplaced) {
       List<ByteString> still = patiently(() -> differing(database, wrong));
-      still.forEach(key -> pass.omit(database, key, "it differs again after each copy"));
+      still.forEach(key -> problems.put(key, "it differs again after each copy"));
       pass.repaired += wrong.size() - still.size();
     }
-    pass.advance(keys.size());
+    return problems;
   }
 
   private Map<ByteString, String> write(int database, List<ByteString> keys)
@@ -196,9 +271,15 @@ final class RedisCopy {
       String reason = "this cluster has the databases 0 to " + (CommandContext.DATABASES - 1);
       return keys.stream().distinct().collect(Collectors.toMap(key -> key, _ -> reason));
     }
-    return patiently(() ->
-        RedisWrites.copy(
-            ScannedKey.open(source.in(database), keys), target.in(database), maxValueBytes));
+    return patiently(() -> {
+      List<ScannedKey> read = ScannedKey.open(source.in(database), keys);
+      // A key that one source has named and the next one lacks was lost, not deleted.
+      if (read.stream().anyMatch(ScannedKey::isAbsent) && !inspector.state().continues(naming)) {
+        isReplaced = true;
+        read = read.stream().filter(key -> !key.isAbsent()).toList();
+      }
+      return RedisWrites.copy(read, target.in(database), maxValueBytes);
+    });
   }
 
   private List<ByteString> differing(int database, List<ByteString> keys)
@@ -207,20 +288,25 @@ final class RedisCopy {
     List<ScannedKey> ours = ScannedKey.open(target.in(database), keys);
     List<ByteString> differing = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
-      if (theirs.get(i).hasConsumerGroups() || !theirs.get(i).matches(ours.get(i))) {
+      if (!theirs.get(i).matches(ours.get(i)) || theirs.get(i).caveat() != null) {
         differing.add(keys.get(i));
       }
     }
     return differing;
   }
 
-  private List<ByteString> absent(int database, List<ByteString> keys)
+  private List<ByteString> absent(int database, List<ByteString> keys, Pass pass, boolean prune)
       throws IOException, CopyException {
-    List<Reply> replies = source.in(database).pipeline(each("EXISTS", keys));
+    List<Reply> types = source.in(database).each("TYPE", keys);
     List<ByteString> absent = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
-      if (replies.get(i).equals(Reply.ZERO)) {
+      String type = RedisReplies.text(types.get(i));
+      if (type.equals("none")) {
         absent.add(keys.get(i));
+      } else if (prune && types.get(i) instanceof Reply.Failure && pass.doubts.isEmpty()) {
+        pass.doubts.add(
+            "The source does not tell whether it has %s in database %d (%s). Use a user who may read all keys, or --prefix."
+                .formatted(shown(keys.get(i)), database, type));
       }
     }
     return absent;
@@ -234,44 +320,39 @@ final class RedisCopy {
 
   private long delete(int database, List<ByteString> keys) throws IOException, CopyException {
     long deleted = 0;
-    for (Reply reply : target.in(database).pipeline(each("DEL", keys))) {
+    for (Reply reply : target.in(database).each("DEL", keys)) {
       deleted += RedisReplies.integer(reply);
     }
     return deleted;
   }
 
-  private static List<List<ByteString>> each(String name, List<ByteString> keys) {
-    return keys.stream().map(key -> command(name, key)).toList();
+  private static String shown(ByteString key) {
+    byte[] start = key.substring(0, Math.min(key.size(), MAX_SHOWN_KEY_BYTES)).toByteArray();
+    return OneLine.of(OneLine.utf8(start).orElse(null), Base64.getEncoder().encodeToString(start));
   }
 
-  private List<Integer> sourceDatabases() throws CopyException, InterruptedException {
-    return patiently(source::info).keySet().stream()
-        .filter(field -> field.matches("db\\d{1,9}"))
-        .map(field -> Integer.valueOf(field.substring(2)))
-        .filter(scope::has)
-        .sorted()
-        .toList();
-  }
-
-  /** Returns false if the visitor has ended it. */
-  private boolean scan(RedisEndpoint server, int database, Visitor visitor)
+  /** Returns how many keys the server has shown; -1 if the visitor has ended the scan. */
+  private long scan(RedisEndpoint server, int database, Visitor visitor)
       throws CopyException, InterruptedException {
+    long seen = 0;
     String cursor = CopiedType.START;
     do {
       Object[] scan = {"SCAN", cursor, "MATCH", scope.pattern(), "COUNT", BATCH_KEYS};
       Reply page = patiently(() -> server.in(database).call(scan));
+      List<ByteString> all = RedisReplies.strings(RedisReplies.item(page, 1));
+      seen += all.size();
       List<ByteString> keys =
-          RedisReplies.strings(RedisReplies.item(page, 1)).stream()
+          all.stream()
               .filter(key -> database >= CommandContext.DATABASES || scope.has(database, key))
               .toList();
       for (List<ByteString> batch : batches(keys)) {
         if (!visitor.visit(batch)) {
-          return false;
+          return -1;
         }
       }
       cursor = RedisReplies.text(RedisReplies.item(page, 0));
     } while (!cursor.equals(CopiedType.START));
-    return true;
+    return seen;
   }
 
   private static List<List<ByteString>> batches(List<ByteString> keys) {

@@ -1,11 +1,10 @@
 package dev.flotilla.launcher.migration;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +18,7 @@ final class RedisEndpoint implements AutoCloseable {
   private int maxStringBytes = MIN_STRING_BYTES;
   private @Nullable RedisLink link;
   private int selected;
+  private long connections;
 
   RedisEndpoint(RedisAddress address, @Nullable SSLContext tls) {
     this.address = address;
@@ -46,22 +46,46 @@ final class RedisEndpoint implements AutoCloseable {
 
   /** The usual connection, with this database selected. */
   RedisLink in(int database) throws IOException, CopyException {
+    Optional<String> refusal = select(database);
+    if (refusal.isPresent()) {
+      throw new CopyException("%s refused SELECT: %s".formatted(address, refusal.get()));
+    }
+    return link();
+  }
+
+  /** Returns the server's error, if it refuses. */
+  Optional<String> select(int database) throws IOException, CopyException {
+    RedisLink open = link();
+    if (selected != database && open.ask("SELECT", database) instanceof Reply.Failure refusal) {
+      return Optional.of(RedisReplies.text(refusal));
+    }
+    selected = database;
+    return Optional.empty();
+  }
+
+  private RedisLink link() throws IOException, CopyException {
     RedisLink open = link;
     if (open == null) {
       open = connect();
       link = open;
       selected = 0;
-    }
-    if (selected != database) {
-      open.call("SELECT", database);
-      selected = database;
+      connections++;
     }
     return open;
   }
 
+  /** How often the usual connection was opened. */
+  long connections() {
+    return connections;
+  }
+
+  String clusterNodes() throws IOException, CopyException {
+    return RedisReplies.bytes(link().call("CLUSTER", "NODES")).toStringUtf8();
+  }
+
   Map<String, String> info() throws IOException, CopyException {
     Map<String, String> fields = new HashMap<>();
-    RedisReplies.bytes(in(0).call("INFO"))
+    RedisReplies.bytes(link().call("INFO"))
         .toStringUtf8()
         .lines()
         .map(line -> line.split(":", 2))
@@ -72,8 +96,7 @@ final class RedisEndpoint implements AutoCloseable {
 
   /** Null if the server does not tell, as many hosted ones do not. */
   @Nullable String setting(String name) throws IOException, CopyException {
-    List<ByteString> get = RedisLink.command("CONFIG", "GET", name);
-    return in(0).pipeline(List.of(get)).getFirst() instanceof Reply.Array pair
+    return link().ask("CONFIG", "GET", name) instanceof Reply.Array pair
             && pair.items().size() == 2
         ? RedisReplies.text(pair.items().getLast())
         : null;

@@ -103,12 +103,13 @@ public final class RedisImport {
       int maxValueBytes = checkTarget(target);
       source.expectStringsOf(maxValueBytes);
       target.expectStringsOf(maxValueBytes);
+      SourceState first = new SourceState(source.info(), source.connections());
       RedisScope scope =
-          new RedisScope(from.database(), options.prefix(), checkSource(source, terminal));
+          new RedisScope(from.database(), options.prefix(), checkSource(source, first));
       if (!options.once()) {
         checkNotifications(source, terminal);
       }
-      RedisCopy copy = new RedisCopy(source, target, scope, maxValueBytes, terminal::problem);
+      RedisCopy copy = new RedisCopy(source, target, scope, first, maxValueBytes, terminal::problem);
       int used = copy.usedDatabase();
       if (used >= 0 && !overwrite && !options.prune()) {
         throw CommandFailure.failed(
@@ -116,18 +117,16 @@ public final class RedisImport {
             "--overwrite replaces those that the source has too. --prune also deletes the others.");
       }
       terminal.whenInterrupted("Some keys may be copied. To begin again, add --overwrite.");
-      RedisMigration migration = new RedisMigration(copy, options.prune(), terminal, json);
+      RedisMigration migration = new RedisMigration(copy, scope, options.prune(), terminal, json);
       if (options.once()) {
         migration.copyAll(false);
-        return migration.conclude(migration.compareAll(), used >= 0);
+        return migration.finish(RedisChanges.Batch::new, used >= 0);
       }
       try (RedisChanges changes = new RedisChanges(source, scope)) {
         changes.subscribe();
         migration.copyAll(true);
         migration.follow(changes, signals.get());
-        RedisCopy.Pass last = migration.compareAll();
-        migration.checkIsQuiet(changes);
-        return migration.conclude(last, used >= 0);
+        return migration.finish(changes::take, used >= 0);
       }
     } catch (IOException e) {
       throw CommandFailure.failed(
@@ -138,11 +137,18 @@ public final class RedisImport {
       String message = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");
       throw CommandFailure.failed(
           "The copy failed: " + message + ".",
-          message.matches(".*(NOAUTH|NOPERM|login).*")
-              ? "The source takes a password in its URL, and this cluster a token or a certificate."
-              : "",
+          advice(message),
           e);
     }
+  }
+
+  private static String advice(String failure) {
+    if (failure.matches(".*refused (INFO|SELECT|SCAN).*")) {
+      return "A copy needs +@read +info +select at the source, and no proxy that withholds them.";
+    }
+    return failure.matches(".*(NOAUTH|NOPERM|login).*")
+        ? "The source takes a password in its URL, and this cluster a token or a certificate."
+        : "";
   }
 
   private static RedisEndpoint target(Target into) {
@@ -167,9 +173,9 @@ public final class RedisImport {
   }
 
   /** Returns its slots, if it is a part of a Redis Cluster. */
-  private @Nullable BitSet checkSource(RedisEndpoint source, Terminal terminal)
+  private @Nullable BitSet checkSource(RedisEndpoint source, SourceState state)
       throws IOException, CopyException {
-    Map<String, String> info = source.info();
+    Map<String, String> info = state.info();
     if (info.containsKey(OUR_FIELD)) {
       throw CommandFailure.failed(
           source + " is a Redis port of Flotilla.", "Copy its keys with flotilla export.");
@@ -177,16 +183,13 @@ public final class RedisImport {
     if ("sentinel".equals(info.get("redis_mode")) || "sentinel".equals(info.get("server_mode"))) {
       throw CommandFailure.failed(source + " is a Sentinel.", "Name the master that it watches.");
     }
-    if (info.values().stream()
-        .anyMatch(value -> value.matches(".*(subexpiry|volatile_items)=[1-9].*"))) {
-      terminal.problem("warning: fields of the source's hashes expire. Their copies will not.");
+    if (state.lacksItsMaster()) {
+      throw CommandFailure.failed(RedisSource.NO_MASTER, RedisSource.NO_MASTER_ADVICE);
     }
     if (!"1".equals(info.get("cluster_enabled"))) {
       return null;
     }
-    BitSet slots =
-        RedisScope.ownSlots(
-            RedisReplies.bytes(source.in(0).call("CLUSTER", "NODES")).toStringUtf8());
+    BitSet slots = RedisScope.ownSlots(source.clusterNodes());
     if (!shard || slots.isEmpty()) {
       throw CommandFailure.failed(
           "%s is one node of a Redis Cluster, with %,d of its 16,384 slots."

@@ -131,9 +131,19 @@ final class RedisLink implements AutoCloseable {
     return replies;
   }
 
+  /** The replies to one command for each key. */
+  List<Reply> each(String name, List<ByteString> keys) throws IOException, CopyException {
+    return pipeline(keys.stream().map(key -> command(name, key)).toList());
+  }
+
+  /** The reply to a command that the server may refuse. */
+  Reply ask(Object... words) throws IOException, CopyException {
+    return pipeline(List.of(command(words))).getFirst();
+  }
+
   /** The reply to a command without which the copy cannot go on. */
   Reply call(Object... words) throws IOException, CopyException {
-    Reply reply = pipeline(List.of(command(words))).getFirst();
+    Reply reply = ask(words);
     if (reply instanceof Reply.Failure) {
       throw new CopyException(
           "%s refused %s: %s".formatted(address, words[0], RedisReplies.text(reply)));

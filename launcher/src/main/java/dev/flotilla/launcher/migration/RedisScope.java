@@ -5,6 +5,7 @@ import dev.flotilla.redis.view.CommandContext;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,16 +21,25 @@ record RedisScope(@Nullable Integer database, String prefix, @Nullable BitSet sl
   /** The slots of the node that has answered CLUSTER NODES with this text. */
   static BitSet ownSlots(String nodes) {
     BitSet slots = new BitSet(SLOTS);
-    nodes
-        .lines()
-        .map(line -> List.of(line.split(" ", -1)))
-        .filter(words -> words.size() > 8 && words.get(2).contains("myself"))
-        .flatMap(words -> words.stream().skip(8))
+    ownWords(nodes)
         .filter(word -> word.matches("\\d{1,5}(-\\d{1,5})?"))
         .map(range -> range.split("-", -1))
         .forEach(ends ->
             slots.set(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]) + 1));
     return slots;
+  }
+
+  /** Whether that node has just these slots, and none is on its way to it or from it. */
+  static boolean keeps(String nodes, BitSet slots) {
+    return ownSlots(nodes).equals(slots) && ownWords(nodes).noneMatch(word -> word.startsWith("["));
+  }
+
+  private static Stream<String> ownWords(String nodes) {
+    return nodes
+        .lines()
+        .map(line -> List.of(line.split(" ", -1)))
+        .filter(words -> words.size() > 8 && words.get(2).contains("myself"))
+        .flatMap(words -> words.stream().skip(8));
   }
 
   /** The slot of Redis Cluster: a CRC16 of the key, or of its hash tag. */
@@ -52,6 +62,11 @@ record RedisScope(@Nullable Integer database, String prefix, @Nullable BitSet sl
         .filter(i -> key.byteAt(i) == wanted)
         .findFirst()
         .orElse(-1);
+  }
+
+  /** Whether all keys of the source belong to the copy. */
+  boolean isWhole() {
+    return database == null && prefix.isEmpty();
   }
 
   boolean has(int number) {

@@ -44,9 +44,9 @@ final class RedisWrites {
     }
     writes.flush();
     for (ScannedKey key : keys) {
-      if (key.hasConsumerGroups()) {
-        writes.problems.putIfAbsent(
-            key.name(), "its entries are copied, but there are no consumer groups here");
+      String caveat = key.caveat();
+      if (caveat != null) {
+        writes.problems.putIfAbsent(key.name(), caveat);
       }
     }
     return writes.problems;

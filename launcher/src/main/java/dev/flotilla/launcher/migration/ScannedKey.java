@@ -30,6 +30,7 @@ final class ScannedKey {
   private final Map<String, String> streamFacts = new HashMap<>();
   private @Nullable CopiedType type;
   private @Nullable String problem;
+  private boolean isHyperLogLog;
   private long ttlMillis = -1;
   private @Nullable String position = CopiedType.START;
   private int pageSize = FIRST_PAGE;
@@ -117,8 +118,16 @@ final class ScannedKey {
     return problem;
   }
 
-  boolean hasConsumerGroups() {
-    return !streamFacts.getOrDefault("groups", "0").equals("0");
+  /** Why a copy will not work as the key does. A string shows that once it is read. */
+  @Nullable String caveat() {
+    if (!streamFacts.getOrDefault("groups", "0").equals("0")) {
+      return "its entries are copied, but there are no consumer groups here";
+    }
+    return isHyperLogLog ? "its bytes are copied, but there are no HyperLogLogs here" : null;
+  }
+
+  boolean isAbsent() {
+    return type == null && problem == null;
   }
 
   boolean expires() {
@@ -154,9 +163,15 @@ final class ScannedKey {
       refused(reply);
       return null;
     }
+    isHyperLogLog = reply instanceof Reply.Bulk string && isHyperLogLog(string.value());
     CopiedType.Page page = kind.page(reply, from, pageSize);
     position = page.next();
     return page.elements();
+  }
+
+  /** Its header of 16 bytes begins with a word, one of two encodings, and three zeros. */
+  private static boolean isHyperLogLog(ByteString value) {
+    return value.size() >= 16 && value.substring(0, 8).toStringUtf8().matches("HYLL[\0\1]\0\0\0");
   }
 
   /** The command that gives a stream its last id and its counters. */

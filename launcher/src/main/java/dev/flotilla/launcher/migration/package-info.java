@@ -8,7 +8,9 @@
  *
  * <p>Redis has no revisions, so {@link dev.flotilla.launcher.migration.RedisCopy} writes a key
  * whole whenever {@link dev.flotilla.launcher.migration.RedisChanges} names it. Notifications only
- * shorten the end: a comparison of all keys decides whether the copy is right.
+ * shorten the end: a comparison of all keys decides whether the copy is right. It counts only if
+ * {@link dev.flotilla.launcher.migration.RedisSource} has no doubt that the source was seen whole
+ * and is current, and if the source has rested meanwhile.
  */
 @NullMarked
 package dev.flotilla.launcher.migration;
