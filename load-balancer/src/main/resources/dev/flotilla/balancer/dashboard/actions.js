@@ -28,6 +28,7 @@ const FAULT = {
 };
 
 const OLD = 'The page shows old data; the cluster may have changed.';
+const CHANGED = 'The cluster has changed while this question was open.';
 
 /** The text of the confirmation dialog for a fault. Pure. */
 export function faultLines(action, node, snapshot, isLive) {
@@ -45,6 +46,23 @@ export function faultLines(action, node, snapshot, isLive) {
   return isLive ? lines : [...lines, OLD];
 }
 
+/**
+ * A yes counts only for what the user has read. A quorum may come to be at stake meanwhile.
+ *
+ * @param question as for {@link ask}, with a function that gives the current lines
+ */
+async function askUntilCurrent(question) {
+  for (let preface = []; ; preface = [CHANGED]) {
+    const lines = question.lines();
+    if (!(await ask({ ...question, lines: [...preface, ...lines] }))) {
+      return false;
+    }
+    if (question.lines().every((line) => lines.includes(line))) {
+      return true;
+    }
+  }
+}
+
 export class Actions {
   #state;
   #isLive;
@@ -59,15 +77,17 @@ export class Actions {
   }
 
   async stepDown(groupName) {
-    const group = this.#state.group(groupName);
-    if (group === null || group.leader === null) {
+    const leader = () => this.#state.group(groupName)?.leader ?? null;
+    if (leader() === null) {
       toast(`${groupName} has no leader.`, 'warn');
       return;
     }
-    const lines = [`${group.leader} transfers leadership to its most up-to-date follower. Writes pause for a moment.`];
-    const title = `Step down the leader of ${groupName}?`;
+    const lines = () => [
+      `${leader() ?? 'Its next leader'} transfers leadership to its most up-to-date follower. Writes pause for a moment.`,
+      ...(this.#isLive() ? [] : [OLD]),
+    ];
     await this.#confirmAndRun(
-      { title, lines: this.#isLive() ? lines : [...lines, OLD], verb: 'Step down', danger: false },
+      { title: `Step down the leader of ${groupName}?`, lines, verb: 'Step down', danger: false },
       `step down ${groupName}`,
       async () => {
         const answer = await post('/api/step-down', { group: groupName });
@@ -80,12 +100,11 @@ export class Actions {
   }
 
   async fault(action, node) {
-    const { snapshot } = this.#state;
-    if (snapshot === null || !Object.hasOwn(FAULT, action)) {
+    if (this.#state.snapshot === null || !Object.hasOwn(FAULT, action)) {
       return;
     }
     const { verb } = FAULT[action];
-    const lines = faultLines(action, node, snapshot, this.#isLive());
+    const lines = () => faultLines(action, node, this.#state.snapshot, this.#isLive());
     await this.#confirmAndRun(
       { title: `${verb} ${node}?`, lines, verb, danger: FAULT[action].stopsNode },
       `${action} ${node}`,
@@ -103,7 +122,7 @@ export class Actions {
     }
     this.#running.add(name);
     try {
-      if (await ask(question)) {
+      if (await askUntilCurrent(question)) {
         await act();
       }
     } catch (error) {

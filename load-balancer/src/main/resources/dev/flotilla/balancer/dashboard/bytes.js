@@ -66,6 +66,10 @@ export function fromBase64(text) {
   }
 }
 
+export function toBase64(bytes) {
+  return window.btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+}
+
 /** A hex dump of up to `limit` bytes, 16 per line: offset, hex, printable ASCII. */
 export function hexDump(bytes, limit) {
   const lines = [];

@@ -157,7 +157,7 @@ export class KeyPanel {
       setText(byId('key-size'), found ? size(loaded.bytes) : NONE);
     }
     setText(byId('key-note'), found ? (permitted ? loaded.note : `${loaded.note} You may only read this key.`.trim()) : '');
-    const losesTtl = found && loaded.expiresAt !== null;
+    const losesTtl = found && Number.isFinite(loaded.expiresAt);
     setText(
       byId('key-ttl-note'),
       losesTtl ? 'Saving without one removes the expiry.' : 'Without one, the key stays until it is deleted.',

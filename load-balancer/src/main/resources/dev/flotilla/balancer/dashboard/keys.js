@@ -6,7 +6,7 @@ import { ElementsView } from './elements.js';
 import { clock } from './format.js';
 import { describe, Failure } from './http.js';
 import { KeyPanel } from './keypanel.js';
-import { get, put, remove, revisionIn } from './kv.js';
+import { get, put, putKeepingExpiry, remove, revisionIn } from './kv.js';
 import { mayWrite } from './session.js';
 import { collectionLook, conflictSentence, valueLook, writeObstacle } from './value.js';
 
@@ -131,17 +131,14 @@ export class KeyEditor {
     this.#forget();
   }
 
-  #millisLeft() {
-    return Math.max(1, this.#loaded.expiresAt - Date.now());
-  }
-
   #offerTtl() {
-    this.#offeredTtl = Number.isFinite(this.#loaded.expiresAt) ? `${Math.ceil(this.#millisLeft() / 1000)}s` : '';
+    const { expiresAt } = this.#loaded;
+    this.#offeredTtl = Number.isFinite(expiresAt) ? `${Math.max(1, Math.ceil((expiresAt - Date.now()) / 1000))}s` : '';
     this.#panel.ttl = this.#offeredTtl;
   }
 
   #keepsExpiry() {
-    return this.#offeredTtl !== '' && this.#panel.ttl === this.#offeredTtl;
+    return this.#loaded !== null && this.#loaded.found && this.#panel.ttl === this.#offeredTtl;
   }
 
   #forget() {
@@ -239,7 +236,8 @@ export class KeyEditor {
 
   async #write(condition) {
     const key = this.#key();
-    const ttl = this.#keepsExpiry() ? `${this.#millisLeft()}ms` : this.#panel.ttl;
+    const ttl = this.#panel.ttl;
+    const store = this.#keepsExpiry() ? putKeepingExpiry : put;
     if (this.#writing || this.#lacksKey(key) || this.#mayNotWrite()) {
       return;
     }
@@ -247,7 +245,7 @@ export class KeyEditor {
     const eol = this.#panel.eol;
     const bytes = utf8(fromTextarea(text, eol));
     await this.#runWrite(key, 'Not saved', async (isShown) => {
-      const answer = await put(key, bytes, condition, ttl);
+      const answer = await store(key, bytes, condition, ttl);
       const revision = revisionIn(answer.etag);
       if (isShown()) {
         this.#loaded = {

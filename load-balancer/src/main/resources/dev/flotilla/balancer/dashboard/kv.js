@@ -1,6 +1,6 @@
 // Client for the REST API /v1/kv: one function for each operation on keys. No DOM.
 
-import { fromBase64, percentEncoded, textOf, utf8 } from './bytes.js';
+import { fromBase64, percentEncoded, textOf, toBase64, utf8 } from './bytes.js';
 import { Failure, json, send } from './http.js';
 
 /**
@@ -119,6 +119,55 @@ export async function put(key, value, condition, ttl) {
     group: headers.get('X-Flotilla-Group'),
     readAt,
   };
+}
+
+/**
+ * As {@link put}, but a present key keeps the expiry that it has at that instant. The revision
+ * cannot guard the expiry, because a touch or EXPIRE does not raise it.
+ *
+ * @param condition {etag}, or {} for none
+ * @param ttl for a key that is absent
+ */
+export async function putKeepingExpiry(key, value, condition, ttl) {
+  const op = JSON.stringify({
+    op: 'put',
+    key_base64: toBase64(key),
+    value_base64: toBase64(value),
+    keep_ttl: true,
+    ttl: ttl === '' ? undefined : ttl,
+  });
+  // Revisions are written and read as text, because they may exceed a safe integer.
+  const guard = condition.etag ? `"if_revision":${revisionIn(condition.etag)},` : '';
+  let answer;
+  try {
+    answer = await send('POST', '/v1/kv:txn', {
+      headers: { 'Content-Type': 'application/json' },
+      body: `{"ops":[{${guard}${op.slice(1)}]}`,
+    });
+  } catch (error) {
+    if (error instanceof Failure && error.outcome === 'not_applied' && error.detail.includes('needs level')) {
+      return put(key, value, condition, await currentTtl(key, ttl));
+    }
+    throw error;
+  }
+  const readAt = Date.now();
+  const text = textOf(answer.body);
+  return {
+    created: JSON.parse(text).results[0].status === 201,
+    etag: `"${/"revision":(\d+)/.exec(text)[1]}"`,
+    expiresAt: await askExpiry(key),
+    group: answer.headers.get('X-Flotilla-Group'),
+    readAt,
+  };
+}
+
+/** The nearest thing to keeping the expiry, until an upgrade has brought transactions. */
+async function currentTtl(key, ifAbsent) {
+  const now = await get(key);
+  if (!now.found) {
+    return ifAbsent;
+  }
+  return now.expiresAt === null ? '' : `${Math.max(1, now.expiresAt - now.readAt)}ms`;
 }
 
 /**

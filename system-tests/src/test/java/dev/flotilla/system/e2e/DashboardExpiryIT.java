@@ -7,6 +7,8 @@ import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +18,18 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class DashboardExpiryIT {
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  /** Refuses transactions as a cluster does whose upgrade from 0.3 is not finalized. */
+  private static final String BEFORE_TRANSACTIONS =
+      """
+      const real = fetch;
+      const problem = JSON.stringify({ detail: 'a transaction needs level 5', outcome: 'not_applied' });
+      const answer = { status: 503, headers: { 'Content-Type': 'application/problem+json' } };
+      window.fetch = async (path, options) =>
+        path === '/v1/kv:txn' ? new Response(problem, answer) : real(path, options);
+      """;
+
   @Test
   void anEditKeepsTheExpiryUnlessItsFieldIsEmptied(@TempDir Path directory) throws Exception {
     ChromeDriver browser = Browser.open();
@@ -34,6 +48,76 @@ final class DashboardExpiryIT {
     } finally {
       browser.quit();
     }
+  }
+
+  @Test
+  void anEditKeepsTheExpiryThatWasSetMeanwhile(@TempDir Path directory) throws Exception {
+    ChromeDriver browser = Browser.open();
+    try (InJvmCluster cluster = ClusterBuilder.in(directory).upInThisJvm(1, 1)) {
+      browser.get("http://" + cluster.config().balancer().advertise() + "/ui/keys");
+      SoftAssertions softly = new SoftAssertions();
+      for (String query : List.of("?ttl=600s", "")) {
+        send(browser, "PUT", query);
+        open(browser, cluster);
+        send(browser, "POST", "?touch=1d");
+        expiryAfterAnEdit(browser);
+        softly.assertThat(timeLeft(browser)).as("read with " + query).isGreaterThan(HOUR);
+      }
+
+      send(browser, "PUT", "?ttl=600s");
+      open(browser, cluster);
+      send(browser, "PUT", "?ttl=1d");
+      overwrite(browser);
+      softly.assertThat(timeLeft(browser)).as("overwritten").isGreaterThan(HOUR);
+
+      // By this clock the key has expired, so what is left of its old time would end it at once.
+      open(browser, cluster);
+      browser.executeScript("const now = Date.now; Date.now = () => now() + 2 * 86_400_000");
+      send(browser, "DELETE", "");
+      overwrite(browser);
+      softly.assertThat(timeLeft(browser)).as("created again").isGreaterThan(HOUR);
+
+      send(browser, "PUT", "?ttl=600s");
+      open(browser, cluster);
+      browser.executeScript(BEFORE_TRANSACTIONS);
+      send(browser, "POST", "?touch=1d");
+      expiryAfterAnEdit(browser);
+      softly.assertThat(timeLeft(browser)).as("below level 5").isGreaterThan(HOUR);
+      softly.assertAll();
+    } finally {
+      browser.quit();
+    }
+  }
+
+  private static void open(ChromeDriver browser, InJvmCluster cluster) {
+    browser.get("http://" + cluster.config().balancer().advertise() + "/ui/keys?key=session");
+    awaitResult(browser, "Read at");
+  }
+
+  private static void overwrite(ChromeDriver browser) {
+    DashboardWindow window = new DashboardWindow(browser);
+    window.click("#key-save");
+    awaitResult(browser, "Somebody else changed");
+    window.click("#key-overwrite");
+    window.click("#confirm-ok");
+    awaitResult(browser, ": revision");
+  }
+
+  /** As an application would, past the editor. */
+  private static void send(ChromeDriver browser, String method, String query) {
+    String script =
+        "return fetch('/v1/kv/session' + arguments[1], {method: arguments[0]}).then((r) => r.ok)";
+    assertThat(browser.executeScript(script, method, query)).isEqualTo(true);
+  }
+
+  /** Zero if the key is absent or does not expire. */
+  private static Duration timeLeft(ChromeDriver browser) {
+    String script =
+        """
+        return fetch('/v1/kv/session', {method: 'HEAD', cache: 'no-store'})
+          .then(({ headers }) => parseInt(headers.get('X-Flotilla-Expires-In') ?? '0'));
+        """;
+    return Duration.ofMillis((Long) browser.executeScript(script));
   }
 
   private static String expiryAfterAnEdit(ChromeDriver browser) {
