@@ -127,7 +127,8 @@ final class MissingFeatures {
       ByteString key = questions.get(i).get(1);
       String error = RedisReplies.text(replies.get(i));
       if (replies.get(i) instanceof Reply.Array times) {
-        if (times.items().stream().anyMatch(t -> t instanceof Reply.Int left && left.value() >= 0)) {
+        if (times.items().stream()
+            .anyMatch(t -> t instanceof Reply.Int left && left.value() >= 0)) {
           found.put(key, EXPIRING);
         }
       } else if (replies.get(i) instanceof Reply.Failure && !error.startsWith("WRONGTYPE")) {

@@ -193,7 +193,9 @@ final class RedisCopy {
           keys -> {
             // The source may refuse to select a database that it does not use.
             List<ByteString> extra =
-                used.contains(database) ? patiently(() -> absent(database, keys, pass, prune)) : keys;
+                used.contains(database)
+                    ? patiently(() -> absent(database, keys, pass, prune))
+                    : keys;
             if (prune && !extra.isEmpty() && mayDelete(pass)) {
               pass.deleted += patiently(() -> delete(database, extra));
             } else {

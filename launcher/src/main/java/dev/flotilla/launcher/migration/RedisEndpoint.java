@@ -96,8 +96,7 @@ final class RedisEndpoint implements AutoCloseable {
 
   /** Null if the server does not tell, as many hosted ones do not. */
   @Nullable String setting(String name) throws IOException, CopyException {
-    return link().ask("CONFIG", "GET", name) instanceof Reply.Array pair
-            && pair.items().size() == 2
+    return link().ask("CONFIG", "GET", name) instanceof Reply.Array pair && pair.items().size() == 2
         ? RedisReplies.text(pair.items().getLast())
         : null;
   }

@@ -109,7 +109,8 @@ public final class RedisImport {
       if (!options.once()) {
         checkNotifications(source, terminal);
       }
-      RedisCopy copy = new RedisCopy(source, target, scope, first, maxValueBytes, terminal::problem);
+      RedisCopy copy =
+          new RedisCopy(source, target, scope, first, maxValueBytes, terminal::problem);
       int used = copy.usedDatabase();
       if (used >= 0 && !overwrite && !options.prune()) {
         throw CommandFailure.failed(
@@ -135,10 +136,7 @@ public final class RedisImport {
           e);
     } catch (CopyException e) {
       String message = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");
-      throw CommandFailure.failed(
-          "The copy failed: " + message + ".",
-          advice(message),
-          e);
+      throw CommandFailure.failed("The copy failed: " + message + ".", advice(message), e);
     }
   }
 

@@ -55,7 +55,8 @@ final class RedisMigration {
   void copyAll(boolean announce) throws CopyException, InterruptedException {
     Pass pass = pass("copied", announce ? this::announce : _ -> {});
     if (announce) {
-      copy.missingFeatures().forEach(missing -> terminal.problem("warning: cannot copy " + missing));
+      copy.missingFeatures()
+          .forEach(missing -> terminal.problem("warning: cannot copy " + missing));
     }
     SourceState after = copy.copyAll(pass).after();
     hasLostKeys = !after.continues(copy.first) && after.keys() < copy.first.lastingKeys();

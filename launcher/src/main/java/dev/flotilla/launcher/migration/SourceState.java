@@ -46,7 +46,9 @@ record SourceState(Map<String, String> info, long connection) {
    * only an unbroken connection shows that.
    */
   boolean continues(SourceState earlier) {
-    return (info.containsKey("run_id") ? agrees(earlier, "run_id") : connection == earlier.connection)
+    return (info.containsKey("run_id")
+            ? agrees(earlier, "run_id")
+            : connection == earlier.connection)
         && agrees(earlier, "role")
         && (!isReplica() || agrees(earlier, "master_replid"));
   }
@@ -95,12 +97,15 @@ record SourceState(Map<String, String> info, long connection) {
 
   OptionalLong number(String field) {
     String value = info.getOrDefault(field, "");
-    return value.matches("\\d{1,18}") ? OptionalLong.of(Long.parseLong(value)) : OptionalLong.empty();
+    return value.matches("\\d{1,18}")
+        ? OptionalLong.of(Long.parseLong(value))
+        : OptionalLong.empty();
   }
 
   private Optional<Long> count(int database, String name) {
     Matcher count =
-        Pattern.compile("\\b" + name + "=(\\d{1,18})").matcher(info.getOrDefault("db" + database, ""));
+        Pattern.compile("\\b" + name + "=(\\d{1,18})")
+            .matcher(info.getOrDefault("db" + database, ""));
     return count.find() ? Optional.of(Long.valueOf(count.group(1))) : Optional.empty();
   }
 

@@ -159,7 +159,8 @@ final class RedisSourceTest {
     RedisProxy single = closed(new RedisProxy(start("--databases", "1")));
     single.on("SELECT", (_, _) -> Reply.OK);
     single.editInfo(info -> info.replaceAll("(?m)^db\\d+:.*\r\n", ""));
-    try (RespSocket through = new RespSocket(new Socket(), RedisAddress.parse("", single.url()).port())) {
+    try (RespSocket through =
+        new RespSocket(new Socket(), RedisAddress.parse("", single.url()).port())) {
       write(through, "SET a 1");
     }
 
@@ -376,7 +377,8 @@ final class RedisSourceTest {
     for (int i = 0; i < 600; i++) {
       write(source, "HSET large f%d 1".formatted(i));
     }
-    proxy.editInfo(info -> info.replaceAll("(?m)^(db0:[^\r]*?)(,subexpiry=0)?\r", "$1,subexpiry=2\r"));
+    proxy.editInfo(
+        info -> info.replaceAll("(?m)^(db0:[^\r]*?)(,subexpiry=0)?\r", "$1,subexpiry=2\r"));
     proxy.on(
         "HTTL",
         (command, _) ->
@@ -398,7 +400,6 @@ final class RedisSourceTest {
     copy(DONE, proxy.url(), "--prune");
   }
 
-
   @Test
   void aHyperLogLogIsNamed() throws IOException {
     write(source, "PFADD visitors ann bob", "SET word HYLL-is-only-the-start-of-this-text");
@@ -413,7 +414,8 @@ final class RedisSourceTest {
     write(source, "SET app:a 1", "ACL SETUSER ann on >secret ~* +@read +info +select");
     source.write(RespSocket.command("FUNCTION", "LOAD", LIBRARY)).read();
 
-    assertThat(copy(FAILED, redis.url()).err()).contains("not copied: the function charge", "billing");
+    assertThat(copy(FAILED, redis.url()).err())
+        .contains("not copied: the function charge", "billing");
     assertThat(copy(FAILED, redis.url() + "/0", "--prune", "-o=json").out())
         .contains("the function charge", "\"equal\":false");
     assertThat(copy(FAILED, redis.url().replace("//", "//ann:secret@"), "--prune").err())
