@@ -49,8 +49,8 @@ final class StreamInfo {
     TreeStream stream = open(context, arguments);
     StreamHeader header = StreamHeader.decode(stream.header());
     List<TreeStream.Item> first = stream.range(0, 1);
-    // There is no radix tree, but clients expect its fields. They count the blocks of trimming.
-    Reply blocks = Reply.integer(Math.ceilDiv(stream.size(), Trimming.BLOCK));
+    // There is no radix tree, but clients expect its fields. They count blocks of small entries.
+    Reply blocks = Reply.integer(Math.ceilDiv(stream.size(), TreeStream.BLOCK_ENTRIES));
     List<Reply> info = new ArrayList<>();
     put(info, "length", Reply.integer(stream.size()));
     put(info, "radix-tree-keys", blocks);

@@ -10,13 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The options with which XADD and XTRIM remove a stream's oldest entries. */
 final class Trimming {
-  /**
-   * With {@code ~}, entries go in blocks of this size, as in a Redis with its default settings. So
-   * most XADDs to a full stream leave its first pages alone.
-   */
-  static final long BLOCK = 100;
-
-  private static final long DEFAULT_LIMIT = 100 * BLOCK;
+  private static final long DEFAULT_LIMIT = 100L * TreeStream.BLOCK_ENTRIES;
   private static final long NOT_GIVEN = -1;
 
   private long maxLength = NOT_GIVEN;
@@ -70,7 +64,7 @@ final class Trimming {
   /**
    * Returns the number of removed entries.
    *
-   * @param entriesAdded in the stream's life, which tells where its blocks begin
+   * @param entriesAdded in the stream's life
    */
   long apply(TreeStream stream, long entriesAdded) {
     if (!isGiven()) {
@@ -79,8 +73,9 @@ final class Trimming {
     long count = minId == null ? stream.size() - maxLength : stream.countBelow(minId, false);
     if (approximate) {
       count = limit == 0 ? count : Math.min(count, limit == NOT_GIVEN ? DEFAULT_LIMIT : limit);
-      if (count < stream.size()) {
-        count -= Math.floorMod(entriesAdded - stream.size() + count, BLOCK);
+      // Only whole blocks go, so most XADDs to a full stream do not write its first pages.
+      if (count > 0 && count < stream.size() && !stream.incomplete()) {
+        count = stream.startOfBlock(count, entriesAdded);
       }
     }
     if (count <= 0 || stream.incomplete()) {

@@ -7,8 +7,11 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import java.util.List;
 
-/** A stream: payloads by id, and a small header. Both mean nothing to the tree. */
+/** A stream: payloads by id, and a small header. */
 public final class TreeStream extends StoredCollection<TreeStream.Item> {
+  /** The most entries in one of the blocks that trimming with {@code ~} removes. */
+  public static final int BLOCK_ENTRIES = 100;
+
   /** Both numbers are unsigned. */
   public record Id(long millis, long sequence) implements Comparable<Id> {
     public static final Id MIN = new Id(0, 0);
@@ -87,6 +90,15 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     }
     TreePath path = tree.find(key(id));
     return path.rank() + (orEqual && path.found ? 1 : 0);
+  }
+
+  /**
+   * The rank of the first entry in the {@linkplain StreamBlocks block} that has this one.
+   *
+   * @param entriesAdded in the stream's life
+   */
+  public long startOfBlock(long rank, long entriesAdded) {
+    return StreamBlocks.startOfBlock(tree, rank, entriesAdded - size());
   }
 
   /** Reads only the leaves at the ends of the range. */

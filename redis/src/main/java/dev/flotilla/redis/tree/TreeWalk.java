@@ -14,6 +14,11 @@ final class TreeWalk {
   interface EntryVisitor {
     /** False ends the walk. */
     boolean visit(long rank, Page leaf, int index);
+
+    /** For an element that the walk {@linkplain #passingOver does not read}. False ends it. */
+    default boolean passOver() {
+      return true;
+    }
   }
 
   private final Tree tree;
@@ -32,6 +37,7 @@ final class TreeWalk {
    */
   private byte[] buffer = PageBytes.NONE;
 
+  private long maxElementBytes = Long.MAX_VALUE;
   private long passedBytes;
   private boolean missed;
 
@@ -40,6 +46,12 @@ final class TreeWalk {
     this.from = from;
     this.to = to;
     this.visitor = visitor;
+  }
+
+  /** Leaves out the elements that have more bytes. Each is alone in its leaf. */
+  TreeWalk passingOver(long elementBytes) {
+    maxElementBytes = elementBytes;
+    return this;
   }
 
   /** For a visitor that takes the whole range. */
@@ -85,6 +97,13 @@ final class TreeWalk {
       }
       if (passedBytes >= maxBytes) {
         return false;
+      }
+      if (elements == 1 && page.childBytes(index) > maxElementBytes) {
+        passedBytes += tree.store.sizes.pageBytes();
+        if (!missed && !visitor.passOver()) {
+          return false;
+        }
+        continue;
       }
       Page child = tree.store.peek(tree.form, page, index, buffer);
       if (child == null) {

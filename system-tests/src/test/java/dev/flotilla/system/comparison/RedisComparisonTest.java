@@ -139,6 +139,33 @@ class RedisComparisonTest {
     }
   }
 
+  /** Entries that never fit a block by the hundred, of several sizes, names and kinds of values. */
+  @ParameterizedTest
+  @ValueSource(ints = {20, 200, 1500, 6000, 40_000})
+  void approximateTrimmingKeepsWhatRedisKeeps(int mostBytes) throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED * 10 + mostBytes);
+    try (ServerPair servers = connect(2)) {
+      long millis = 0;
+      for (int i = 0; i < 40 * ROUNDS; i++) {
+        List<List<String>> pipeline = new ArrayList<>();
+        for (int entry = 0; entry < 20; entry++) {
+          millis += 1 + random.nextLong(1L << random.nextInt(34));
+          String id = millis + "-" + random.nextInt(200);
+          String name = random.nextInt(5) == 0 ? "other" : "number";
+          String number = Long.toString(random.nextLong() >> random.nextInt(64));
+          String text = "x".repeat(30 + random.nextInt(mostBytes));
+          pipeline.add(List.of("XADD", "s", "MAXLEN", "~", "30", id, name, number, "text", text));
+          pipeline.add(List.of("XLEN", "s"));
+        }
+        if (i % 8 == 7) {
+          pipeline.add(List.of("XTRIM", "s", "MINID", "~", "" + millis, "LIMIT", "" + i % 50));
+        }
+        servers.run(pipeline);
+      }
+      servers.assertAgreed(SEED);
+    }
+  }
+
   /** Builds the type's first key again if it has lost half of its elements. */
   private static void fill(ServerPair servers, String type) throws IOException {
     String key = type + 0;
