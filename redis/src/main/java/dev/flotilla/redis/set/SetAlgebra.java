@@ -127,9 +127,12 @@ final class SetAlgebra {
       limit =
           Arguments.integer(arguments.get(i + 1), 0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
     }
+    List<TreeMembers> sets = open(context, arguments.subList(2, options));
+    long most = limit == 0 ? Long.MAX_VALUE : limit;
     return Reply.integer(
-        intersection(context, arguments.subList(2, options), limit == 0 ? Long.MAX_VALUE : limit)
-            .size());
+        sets.size() == 1
+            ? Math.min(most, sets.getFirst().size())
+            : intersection(context, sets, most).size());
   }
 
   /** Checks the type of every key, and opens a key that is named twice only once. */
@@ -166,12 +169,12 @@ final class SetAlgebra {
   }
 
   private static List<ByteString> intersection(CommandContext context, List<ByteString> keys) {
-    return intersection(context, keys, Long.MAX_VALUE);
+    return intersection(context, open(context, keys), Long.MAX_VALUE);
   }
 
   private static List<ByteString> intersection(
-      CommandContext context, List<ByteString> keys, long limit) {
-    List<TreeMembers> others = new ArrayList<>(open(context, keys));
+      CommandContext context, List<TreeMembers> sets, long limit) {
+    List<TreeMembers> others = new ArrayList<>(sets);
     others.sort(Comparator.comparingLong(TreeMembers::size));
     TreeMembers smallest = others.removeFirst();
     long size = smallest.size();

@@ -6,6 +6,7 @@ import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
@@ -14,6 +15,7 @@ import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyType;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -88,9 +90,16 @@ public final class BitCommands {
     return offset < value.size() * 8L && (value.byteAt((int) (offset >> 3)) & mask(offset)) != 0;
   }
 
-  static void setBit(byte[] bytes, long offset, boolean set) {
-    int index = (int) (offset >> 3);
-    bytes[index] = (byte) (set ? bytes[index] | mask(offset) : bytes[index] & ~mask(offset));
+  /** With the lowest bits of a number from an offset on, which end within the string. */
+  static ByteString withBits(ByteString value, long offset, int width, long number) {
+    int first = (int) (offset >> 3);
+    byte[] bytes = value.substring(first, (int) ((offset + width - 1) >> 3) + 1).toByteArray();
+    for (int i = 0; i < width; i++) {
+      int index = (int) ((offset + i) >> 3) - first;
+      boolean set = ((number >> (width - 1 - i)) & 1) != 0;
+      bytes[index] = (byte) (set ? bytes[index] | mask(offset + i) : bytes[index] & ~mask(offset + i));
+    }
+    return Strings.replaced(value, first, UnsafeByteOperations.unsafeWrap(bytes));
   }
 
   private static int mask(long offset) {
@@ -109,9 +118,8 @@ public final class BitCommands {
     ByteString old = Strings.getOrEmpty(context, arguments.get(1));
     boolean wasSet = bit(old, offset);
     if (set != wasSet || offset >= old.size() * 8L) {
-      byte[] value = Strings.grown(context, old, offset >> 3, 1);
-      setBit(value, offset, set);
-      Strings.update(context, arguments.get(1), value);
+      ByteString value = Strings.grown(context, old, offset >> 3, 1);
+      context.update(arguments.get(1), KeyType.STRING, withBits(value, offset, 1, set ? 1 : 0));
     }
     return Reply.flag(wasSet);
   }
@@ -130,17 +138,16 @@ public final class BitCommands {
       return Reply.ZERO;
     }
     Span span = Span.of(value, start, end, unit(arguments, 4));
-    ByteBuffer words = value.asReadOnlyByteBuffer();
     long count = 0;
     for (long at = span.from; at < span.to; ) {
       if (span.hasByteAt(at) && at + Long.SIZE <= span.to) {
-        count += Long.bitCount(words.getLong(words.position() + (int) (at >> 3)));
+        count += Long.bitCount(span.bytes.getLong(span.indexOf(at)));
         at += Long.SIZE;
       } else if (span.hasByteAt(at)) {
-        count += Integer.bitCount(value.byteAt((int) (at >> 3)) & 0xff);
+        count += Integer.bitCount(span.byteAt(at) & 0xff);
         at += 8;
       } else {
-        count += bit(value, at++) ? 1 : 0;
+        count += span.bit(at++) ? 1 : 0;
       }
     }
     return Reply.integer(count);
@@ -164,9 +171,9 @@ public final class BitCommands {
     boolean hasEnd = arguments.size() > 4;
     Span span = Span.of(value, start, hasEnd ? Arguments.integer(arguments.get(4)) : -1, unit);
     for (long at = span.from; at < span.to; ) {
-      if (span.hasByteAt(at) && value.byteAt((int) (at >> 3)) == (set ? 0 : -1)) {
+      if (span.hasByteAt(at) && span.byteAt(at) == (set ? 0 : -1)) {
         at += 8;
-      } else if (bit(value, at) == set) {
+      } else if (span.bit(at) == set) {
         return Reply.integer(at);
       } else {
         at++;
@@ -184,13 +191,29 @@ public final class BitCommands {
     };
   }
 
-  /** The bits from {@code from} up to but without {@code to}. */
-  private record Span(long from, long to) {
+  /** The bits from {@code from} up to but without {@code to}, and the bytes that hold them. */
+  private record Span(long from, long to, ByteBuffer bytes) {
     static Span of(ByteString value, long start, long end, int unit) {
       long length = value.size() * 8L / unit;
       long first = Math.min(Strings.fromStart(start, length), length);
       long last = Math.min(Strings.fromStart(end, length), length - 1);
-      return new Span(first * unit, (last + 1) * unit);
+      long from = first * unit;
+      long to = (last + 1) * unit;
+      ByteString bytes =
+          from < to ? value.substring((int) (from >> 3), (int) ((to + 7) >> 3)) : ByteString.EMPTY;
+      return new Span(from, to, bytes.asReadOnlyByteBuffer().slice());
+    }
+
+    int indexOf(long offset) {
+      return (int) ((offset >> 3) - (from >> 3));
+    }
+
+    byte byteAt(long offset) {
+      return bytes.get(indexOf(offset));
+    }
+
+    boolean bit(long offset) {
+      return (byteAt(offset) & mask(offset)) != 0;
     }
 
     boolean hasByteAt(long offset) {

@@ -1,14 +1,15 @@
 package dev.flotilla.redis.string;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** BITFIELD and BITFIELD_RO. */
 final class BitFields {
@@ -49,12 +50,6 @@ final class BitFields {
       }
       return wrap(bits);
     }
-
-    void write(byte[] bytes, long number) {
-      for (int i = 0; i < width; i++) {
-        BitCommands.setBit(bytes, offset + i, ((number >> (width - 1 - i)) & 1) != 0);
-      }
-    }
   }
 
   private record Step(Action action, Field field, long operand, Overflow overflow) {}
@@ -73,36 +68,43 @@ final class BitFields {
       throw new CommandError("ERR BITFIELD_RO only supports the GET subcommand");
     }
     ByteString old = Strings.getOrEmpty(context, arguments.get(1));
-    byte[] bytes = lastWritten < 0 ? new byte[0] : Strings.grown(context, old, lastWritten >> 3, 1);
-    // It shares the array, so that each step sees those before it.
-    ByteString value = lastWritten < 0 ? old : UnsafeByteOperations.unsafeWrap(bytes);
+    ByteString value = lastWritten < 0 ? old : Strings.grown(context, old, lastWritten >> 3, 1);
+    boolean changed = value.size() > old.size();
     List<Reply> replies = new ArrayList<>(steps.size());
     for (Step step : steps) {
       long before = step.field.read(value);
-      replies.add(step.action == Action.GET ? Reply.integer(before) : write(step, before, bytes));
+      OptionalLong result =
+          step.action == Action.GET ? OptionalLong.of(before) : result(step, before);
+      long after = result.orElse(before);
+      if (after != before) {
+        value = BitCommands.withBits(value, step.field.offset, step.field.width, after);
+        changed = true;
+      }
+      replies.add(
+          result.isEmpty() ? Reply.NULL : Reply.integer(step.action == Action.SET ? before : after));
     }
-    if (!value.equals(old)) {
-      Strings.update(context, arguments.get(1), bytes);
+    if (changed) {
+      context.update(arguments.get(1), KeyType.STRING, value);
     }
     return Reply.array(replies);
   }
 
-  private static Reply write(Step step, long before, byte[] bytes) {
+  /** The field's new number. Empty if it overflows, and the step is to fail then. */
+  private static OptionalLong result(Step step, long before) {
     Field field = step.field;
     long base = step.action == Action.SET ? 0 : before;
     long after = base + step.operand;
     boolean wrapped = (after < base) != (step.operand < 0);
     if (wrapped || after < field.min() || after > field.max()) {
       if (step.overflow == Overflow.FAIL) {
-        return Reply.NULL;
+        return OptionalLong.empty();
       }
       // An unsigned SET takes a negative number for a very large one.
       boolean tooLarge = step.operand > 0 || (step.action == Action.SET && !field.signed);
       after =
           step.overflow == Overflow.WRAP ? field.wrap(after) : tooLarge ? field.max() : field.min();
     }
-    field.write(bytes, after);
-    return Reply.integer(step.action == Action.SET ? before : after);
+    return OptionalLong.of(after);
   }
 
   private static List<Step> steps(List<ByteString> arguments) {

@@ -376,9 +376,8 @@ public final class StringCommands {
     if (part.isEmpty()) {
       return Reply.integer(old.size());
     }
-    byte[] value = Strings.grown(context, old, offset, part.size());
-    part.copyTo(value, (int) offset);
-    Strings.update(context, arguments.get(1), value);
-    return Reply.integer(value.length);
+    ByteString value = Strings.grown(context, old, offset, part.size());
+    context.update(arguments.get(1), KeyType.STRING, Strings.replaced(value, (int) offset, part));
+    return Reply.integer(value.size());
   }
 }

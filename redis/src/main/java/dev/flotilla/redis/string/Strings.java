@@ -8,8 +8,11 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a key's string, and copies it for a change in place. */
+/** Reads a key's string, and changes parts of it. */
 final class Strings {
+  /** A longer string shares its bytes with the one before a change. */
+  private static final int MAX_COPIED_BYTES = 4096;
+
   private Strings() {}
 
   /** Null if the key is absent. */
@@ -23,8 +26,8 @@ final class Strings {
     return value == null ? ByteString.EMPTY : value;
   }
 
-  /** A copy that zeros fill up, so that it has {@code length} bytes from the offset on. */
-  static byte[] grown(CommandContext context, ByteString value, long offset, int length) {
+  /** Filled up with zeros, so that it has {@code length} bytes from the offset on. */
+  static ByteString grown(CommandContext context, ByteString value, long offset, int length) {
     // The view checks the size too, but only after the memory has been spent.
     if (offset > context.maxValueBytes() - length) {
       throw new CommandError(
@@ -32,14 +35,21 @@ final class Strings {
               + context.maxValueBytes()
               + ")");
     }
-    byte[] bytes = new byte[Math.max(value.size(), (int) offset + length)];
-    value.copyTo(bytes, 0);
-    return bytes;
+    int missing = (int) offset + length - value.size();
+    return missing > 0 ? value.concat(UnsafeByteOperations.unsafeWrap(new byte[missing])) : value;
   }
 
-  /** Stores bytes that the caller no longer changes, and keeps the key's expiry. */
-  static void update(CommandContext context, ByteString key, byte[] value) {
-    context.update(key, KeyType.STRING, UnsafeByteOperations.unsafeWrap(value));
+  /**
+   * With other bytes from an offset on, which end within it. So a script or a pipeline of many
+   * changes to a large bitmap does not copy it for each.
+   */
+  static ByteString replaced(ByteString value, int offset, ByteString part) {
+    if (value.size() > MAX_COPIED_BYTES) {
+      return value.substring(0, offset).concat(part).concat(value.substring(offset + part.size()));
+    }
+    byte[] bytes = value.toByteArray();
+    part.copyTo(bytes, offset);
+    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   /** An index of a range: a negative one counts from the end, and stops at the start. */

@@ -5,8 +5,10 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
+import dev.flotilla.redis.view.KeyView;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,10 +45,12 @@ final class Combination {
   }
 
   private final List<Input> inputs = new ArrayList<>();
+  private final Map<ByteString, Operand> opened = new HashMap<>();
   private Aggregate aggregate = Aggregate.SUM;
 
-  void add(Operand set) {
-    inputs.add(new Input(set, 1));
+  /** A key that is named twice is opened once. */
+  void add(KeyView view, ByteString key) {
+    inputs.add(new Input(opened.computeIfAbsent(key, _ -> Operand.open(view, key)), 1));
   }
 
   /** Takes one argument for each input. */
@@ -110,6 +114,15 @@ final class Combination {
     return result;
   }
 
+  /**
+   * @param limit 0 = none
+   */
+  long sizeOfIntersection(long limit) {
+    return opened.size() == 1
+        ? Math.min(inputs.getFirst().set.size(), limit == 0 ? Long.MAX_VALUE : limit)
+        : intersection(limit).size();
+  }
+
   private @Nullable Double scoreInAll(List<Input> ordered, Scored inFirst) {
     double score = ordered.getFirst().weighted(inFirst.score());
     for (int i = 1; i < ordered.size(); i++) {
@@ -125,13 +138,25 @@ final class Combination {
     return score;
   }
 
+  /** Of each further input and the result so far, it goes through the smaller. */
   List<Scored> difference() {
-    limitLookups(inputs.getFirst().set.size());
-    List<Scored> result = new ArrayList<>(inputs.getFirst().all());
-    for (Input other : inputs.subList(1, inputs.size())) {
-      result.removeIf(scored -> other.set.score(scored.member()) != null);
+    Operand first = inputs.getFirst().set;
+    List<Operand> others = inputs.stream().skip(1).map(Input::set).distinct().toList();
+    if (others.contains(first)) {
+      return new ArrayList<>();
     }
-    return result;
+    ReplyLimit.require(
+        others.stream().mapToLong(other -> Math.min(other.size(), first.size())).sum(), 0);
+    Map<ByteString, Scored> result = new LinkedHashMap<>();
+    inputs.getFirst().all().forEach(scored -> result.put(scored.member(), scored));
+    for (Operand other : others) {
+      if (other.size() < result.size() && other.bytes() <= first.bytes()) {
+        other.range(0, other.size()).forEach(scored -> result.remove(scored.member()));
+      } else {
+        result.keySet().removeIf(member -> other.score(member) != null);
+      }
+    }
+    return new ArrayList<>(result.values());
   }
 
   private void limitLookups(long members) {

@@ -108,7 +108,7 @@ final class ZSetAlgebra {
     int keys = numberOfKeys(arguments, next++);
     Combination combination = new Combination();
     for (int i = 0; i < keys; i++) {
-      combination.add(Operand.open(context, arguments.get(next++)));
+      combination.add(context, arguments.get(next++));
     }
     boolean weighs = operation != Operation.DIFF && output != Output.COUNT;
     boolean withScores = false;
@@ -131,15 +131,15 @@ final class ZSetAlgebra {
         throw Errors.syntax();
       }
     }
+    if (output == Output.COUNT) {
+      return Reply.integer(combination.sizeOfIntersection(limit));
+    }
     List<Scored> members =
         switch (operation) {
           case UNION -> combination.union();
-          case INTER -> combination.intersection(limit);
+          case INTER -> combination.intersection(0);
           case DIFF -> combination.difference();
         };
-    if (output == Output.COUNT) {
-      return Reply.integer(members.size());
-    }
     members.sort(BY_SCORE);
     return output == Output.STORE
         ? ScoreSyntax.store(context, arguments.get(1), members)

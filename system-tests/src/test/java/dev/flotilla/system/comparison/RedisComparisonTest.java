@@ -166,6 +166,35 @@ class RedisComparisonTest {
     }
   }
 
+  /** Within a pipeline a large string consists of the pieces that its changes have left. */
+  @Test
+  void aLargeStringIsChangedAsInRedis() throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED);
+    try (ServerPair servers = connect(2)) {
+      for (int round = 0; round < 5 * ROUNDS; round++) {
+        List<List<String>> pipeline = new ArrayList<>();
+        for (int i = 0; i < 400; i++) {
+          int bit = 8 * 4000 + random.nextInt(3000 + 100 * round);
+          int end = bit + random.nextInt(-8, 300);
+          int width = random.nextInt(1, 64);
+          String line =
+              switch (random.nextInt(6)) {
+                case 0 -> "SETBIT k %d %d".formatted(bit, i % 2);
+                case 1 -> "SETRANGE k %d %d".formatted(bit / 8, end);
+                case 2 -> "BITFIELD k INCRBY u%d %d 99 SET i9 %d -3".formatted(width, bit, end);
+                case 3 -> "BITCOUNT k %d %d BIT".formatted(bit, end);
+                case 4 -> "BITPOS k %d %d %d BIT".formatted(i % 2, bit, end);
+                default -> "GETRANGE k %d %d".formatted(bit / 8, end / 8);
+              };
+          pipeline.add(List.of(line.split(" ", -1)));
+        }
+        pipeline.add(List.of("GET", "k"));
+        servers.run(pipeline);
+      }
+      servers.assertAgreed(SEED);
+    }
+  }
+
   /** Builds the type's first key again if it has lost half of its elements. */
   private static void fill(ServerPair servers, String type) throws IOException {
     String key = type + 0;
