@@ -27,26 +27,16 @@ public final class Pops {
      * @param end the word for its end
      */
     public static Several parse(List<ByteString> arguments, int index, String start, String end) {
-      long keys =
-          Arguments.integer(
-              arguments.get(index), 1, Long.MAX_VALUE, "ERR numkeys should be greater than 0");
-      if (keys >= arguments.size() - index - 1) {
-        throw Errors.syntax();
-      }
-      int side = index + 1 + (int) keys;
-      boolean fromEnd = isEnd(arguments.get(side), start, end);
-      int next = side + 1;
-      long count = 1;
-      if (next + 1 < arguments.size() && Arguments.is(arguments.get(next), "COUNT")) {
-        count =
-            Arguments.integer(
-                arguments.get(next + 1), 1, Long.MAX_VALUE, "ERR count should be greater than 0");
-        next += 2;
-      }
-      if (next < arguments.size()) {
-        throw Errors.syntax();
-      }
-      return new Several(arguments.subList(index + 1, side), fromEnd, count);
+      Options options = new Options(arguments, index);
+      List<ByteString> keys =
+          options.next(options.integer(1, Long.MAX_VALUE, "ERR numkeys should be greater than 0"));
+      boolean fromEnd = isEnd(options.next(), start, end);
+      long count =
+          options.take("COUNT")
+              ? options.integer(1, Long.MAX_VALUE, "ERR count should be greater than 0")
+              : 1;
+      options.end();
+      return new Several(keys, fromEnd, count);
     }
   }
 

@@ -12,6 +12,7 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.LongDouble;
@@ -163,8 +164,9 @@ public final class HashCommands {
     }
     TreeHash hash = open(context, arguments);
     long added = 0;
-    for (int i = 2; i < arguments.size(); i += 2) {
-      added += put(context, hash, arguments.get(i), arguments.get(i + 1)) ? 1 : 0;
+    Options pairs = new Options(arguments, 2);
+    while (pairs.hasNext()) {
+      added += put(context, hash, pairs.next(), pairs.next()) ? 1 : 0;
     }
     hash.save();
     return added;
@@ -188,8 +190,8 @@ public final class HashCommands {
   private static Reply hdel(CommandContext context, List<ByteString> arguments) {
     TreeHash hash = open(context, arguments);
     long removed = 0;
-    for (int i = 2; i < arguments.size(); i++) {
-      removed += hash.remove(arguments.get(i)) ? 1 : 0;
+    for (ByteString field : new Options(arguments, 2).rest()) {
+      removed += hash.remove(field) ? 1 : 0;
     }
     hash.save();
     return Reply.integer(removed);
@@ -238,8 +240,8 @@ public final class HashCommands {
     TreeHash hash = open(context, arguments);
     List<Reply> values = new ArrayList<>(arguments.size() - 2);
     long bytes = 0;
-    for (int i = 2; i < arguments.size(); i++) {
-      ByteString value = hash.get(arguments.get(i));
+    for (ByteString field : new Options(arguments, 2).rest()) {
+      ByteString value = hash.get(field);
       bytes += value == null ? 0 : value.size();
       ReplyLimit.require(arguments.size() - 2, bytes);
       values.add(Reply.bulk(value));

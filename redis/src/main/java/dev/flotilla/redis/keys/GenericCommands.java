@@ -11,6 +11,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeCopy;
@@ -116,16 +117,16 @@ public final class GenericCommands {
 
   private static Reply delete(CommandContext context, List<ByteString> arguments) {
     int count = 0;
-    for (int i = 1; i < arguments.size(); i++) {
-      count += context.delete(arguments.get(i)) ? 1 : 0;
+    for (ByteString key : new Options(arguments, 1).rest()) {
+      count += context.delete(key) ? 1 : 0;
     }
     return Reply.integer(count);
   }
 
   private static Reply exists(CommandContext context, List<ByteString> arguments) {
     int count = 0;
-    for (int i = 1; i < arguments.size(); i++) {
-      count += context.get(arguments.get(i)) != null ? 1 : 0;
+    for (ByteString key : new Options(arguments, 1).rest()) {
+      count += context.get(key) != null ? 1 : 0;
     }
     return Reply.integer(count);
   }
@@ -137,10 +138,9 @@ public final class GenericCommands {
 
   /** A root knows the bytes below it, so nothing has to be sampled. */
   private static Reply usage(CommandContext context, List<ByteString> arguments) {
-    for (int i = 3; i < arguments.size(); i += 2) {
-      if (!Arguments.is(arguments.get(i), "SAMPLES")
-          || i + 1 == arguments.size()
-          || Arguments.integer(arguments.get(i + 1)) < 0) {
+    Options options = new Options(arguments, 3);
+    while (options.hasNext()) {
+      if (options.expect("SAMPLES").integer() < 0) {
         throw Errors.syntax();
       }
     }
@@ -181,13 +181,12 @@ public final class GenericCommands {
   private static Reply copy(CommandContext context, List<ByteString> arguments) {
     int database = context.database();
     boolean replace = false;
-    for (int i = 3; i < arguments.size(); i++) {
-      if (Arguments.is(arguments.get(i), "REPLACE")) {
-        replace = true;
-      } else if (Arguments.is(arguments.get(i), "DB") && i + 1 < arguments.size()) {
-        database = Arguments.database(arguments.get(++i));
-      } else {
-        throw Errors.syntax();
+    Options options = new Options(arguments, 3);
+    while (options.hasNext()) {
+      switch (options.keyword()) {
+        case "REPLACE" -> replace = true;
+        case "DB" -> database = Arguments.database(options.next());
+        default -> throw Errors.syntax();
       }
     }
     ByteString from = arguments.get(1);

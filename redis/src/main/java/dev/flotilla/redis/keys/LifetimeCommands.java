@@ -10,6 +10,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -168,12 +169,13 @@ public final class LifetimeCommands {
 
   private static Set<Condition> conditions(List<ByteString> arguments) {
     Set<Condition> conditions = EnumSet.noneOf(Condition.class);
-    for (ByteString argument : arguments.subList(3, arguments.size())) {
-      String word = Arguments.keyword(argument);
-      switch (word) {
-        case "NX", "XX", "GT", "LT" -> conditions.add(Condition.valueOf(word));
-        default -> throw Errors.quoting("ERR Unsupported option ", argument, "");
+    Options options = new Options(arguments, 3);
+    while (options.hasNext()) {
+      Condition condition = options.takeOneOf(List.of(Condition.values()));
+      if (condition == null) {
+        throw Errors.quoting("ERR Unsupported option ", options.next(), "");
       }
+      conditions.add(condition);
     }
     if (conditions.contains(Condition.NX) && conditions.size() > 1) {
       throw new CommandError("ERR NX and XX, GT or LT options at the same time are not compatible");

@@ -12,6 +12,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeList;
@@ -102,8 +103,8 @@ public final class ListCommands {
     if (!create && !list.exists()) {
       return Reply.ZERO;
     }
-    for (int i = 2; i < arguments.size(); i++) {
-      add(list, StoredCollection.requireStorable(context, arguments.get(i)), atEnd);
+    for (ByteString element : new Options(arguments, 2).rest()) {
+      add(list, StoredCollection.requireStorable(context, element), atEnd);
     }
     list.save();
     return Reply.integer(list.size());

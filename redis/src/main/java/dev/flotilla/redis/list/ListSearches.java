@@ -10,6 +10,7 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.ReplyLimit;
@@ -99,16 +100,12 @@ final class ListSearches {
     long rank = 1;
     long count = -1;
     long compared = 0;
-    for (int i = 3; i < arguments.size(); i += 2) {
-      if (i + 1 == arguments.size()) {
-        throw Errors.syntax();
-      }
-      ByteString value = arguments.get(i + 1);
-      switch (Arguments.keyword(arguments.get(i))) {
-        case "RANK" -> rank = rank(value);
-        case "COUNT" -> count = Arguments.integer(value, 0, ALL, "ERR COUNT can't be negative");
-        case "MAXLEN" ->
-            compared = Arguments.integer(value, 0, ALL, "ERR MAXLEN can't be negative");
+    Options options = new Options(arguments, 3);
+    while (options.hasNext()) {
+      switch (options.keyword()) {
+        case "RANK" -> rank = rank(options.integer());
+        case "COUNT" -> count = options.integer(0, ALL, "ERR COUNT can't be negative");
+        case "MAXLEN" -> compared = options.integer(0, ALL, "ERR MAXLEN can't be negative");
         default -> throw Errors.syntax();
       }
     }
@@ -123,8 +120,7 @@ final class ListSearches {
     return found.isEmpty() ? Reply.NULL : Reply.integer(found.getFirst());
   }
 
-  private static long rank(ByteString argument) {
-    long rank = Arguments.integer(argument);
+  private static long rank(long rank) {
     if (rank == 0) {
       throw new CommandError(
           "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or"

@@ -6,11 +6,10 @@ import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.KeyPositions.ALL;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.StoredCollection;
@@ -112,22 +111,17 @@ final class SetAlgebra {
   }
 
   private static Reply sintercard(CommandContext context, List<ByteString> arguments) {
-    long keys =
-        Arguments.integer(
-            arguments.get(1), 1, Long.MAX_VALUE, "ERR numkeys should be greater than 0");
-    if (keys > arguments.size() - 2) {
+    Options options = new Options(arguments, 1);
+    long count = options.integer(1, Long.MAX_VALUE, "ERR numkeys should be greater than 0");
+    if (count > options.remaining()) {
       throw new CommandError("ERR Number of keys can't be greater than number of args");
     }
-    int options = 2 + (int) keys;
+    List<ByteString> keys = options.next(count);
     long limit = 0;
-    for (int i = options; i < arguments.size(); i += 2) {
-      if (i + 1 == arguments.size() || !Arguments.is(arguments.get(i), "LIMIT")) {
-        throw Errors.syntax();
-      }
-      limit =
-          Arguments.integer(arguments.get(i + 1), 0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
+    while (options.hasNext()) {
+      limit = options.expect("LIMIT").integer(0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
     }
-    List<TreeMembers> sets = open(context, arguments.subList(2, options));
+    List<TreeMembers> sets = open(context, keys);
     long most = limit == 0 ? Long.MAX_VALUE : limit;
     return Reply.integer(
         sets.size() == 1

@@ -13,6 +13,7 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.CollectionScan;
 import dev.flotilla.redis.tree.TreeMembers;
@@ -104,8 +105,8 @@ public final class SetMemberCommands {
   private static Reply sadd(CommandContext context, List<ByteString> arguments) {
     TreeMembers set = open(context, arguments);
     long added = 0;
-    for (int i = 2; i < arguments.size(); i++) {
-      added += set.add(requireStorable(context, arguments.get(i))) ? 1 : 0;
+    for (ByteString member : new Options(arguments, 2).rest()) {
+      added += set.add(requireStorable(context, member)) ? 1 : 0;
     }
     set.save();
     return Reply.integer(added);
@@ -114,8 +115,8 @@ public final class SetMemberCommands {
   private static Reply srem(CommandContext context, List<ByteString> arguments) {
     TreeMembers set = open(context, arguments);
     long removed = 0;
-    for (int i = 2; i < arguments.size(); i++) {
-      removed += set.remove(arguments.get(i)) ? 1 : 0;
+    for (ByteString member : new Options(arguments, 2).rest()) {
+      removed += set.remove(member) ? 1 : 0;
     }
     set.save();
     return Reply.integer(removed);
@@ -168,8 +169,8 @@ public final class SetMemberCommands {
   private static Reply smismember(CommandContext context, List<ByteString> arguments) {
     TreeMembers set = open(context, arguments);
     List<Reply> present = new ArrayList<>(arguments.size() - 2);
-    for (int i = 2; i < arguments.size(); i++) {
-      present.add(Reply.flag(set.contains(arguments.get(i))));
+    for (ByteString member : new Options(arguments, 2).rest()) {
+      present.add(Reply.flag(set.contains(member)));
     }
     return Reply.array(present);
   }

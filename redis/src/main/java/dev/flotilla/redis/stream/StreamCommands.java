@@ -6,10 +6,10 @@ import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.StoredCollection;
@@ -110,20 +110,16 @@ public final class StreamCommands {
     Trimming trimming = new Trimming();
     boolean create = true;
     Wanted wanted = null;
-    int next = 2;
-    while (wanted == null && next < arguments.size()) {
-      int after = trimming.takeOption(arguments, next);
-      if (after > next) {
-        next = after;
-      } else if (Arguments.is(arguments.get(next), "NOMKSTREAM")) {
+    Options options = new Options(arguments, 2);
+    while (wanted == null && options.hasNext()) {
+      if (options.take("NOMKSTREAM")) {
         create = false;
-        next++;
-      } else {
-        wanted = Wanted.parse(arguments.get(next++));
+      } else if (!trimming.take(options)) {
+        wanted = Wanted.parse(options.next());
       }
     }
     trimming.check(false);
-    List<ByteString> fields = arguments.subList(next, arguments.size());
+    List<ByteString> fields = options.rest();
     if (wanted == null || fields.isEmpty() || fields.size() % 2 != 0) {
       throw Errors.arity("xadd");
     }
@@ -146,13 +142,11 @@ public final class StreamCommands {
 
   private static Reply xtrim(CommandContext context, List<ByteString> arguments) {
     Trimming trimming = new Trimming();
-    int next = 2;
-    while (next < arguments.size()) {
-      int after = trimming.takeOption(arguments, next);
-      if (after == next) {
+    Options options = new Options(arguments, 2);
+    while (options.hasNext()) {
+      if (!trimming.take(options)) {
         throw Errors.syntax();
       }
-      next = after;
     }
     trimming.check(true);
     TreeStream stream = TreeStream.open(context, arguments.get(1));
@@ -210,16 +204,17 @@ public final class StreamCommands {
     Id last = StreamIds.parse(arguments.get(2), 0);
     long added = -1;
     Id deleted = Id.MIN;
-    for (int i = 3; i < arguments.size(); i += 2) {
-      switch (i + 1 < arguments.size() ? Arguments.keyword(arguments.get(i)) : "") {
+    Options options = new Options(arguments, 3);
+    while (options.hasNext()) {
+      switch (options.keyword()) {
         case "ENTRIESADDED" -> {
-          added = Arguments.integer(arguments.get(i + 1));
+          added = options.integer();
           if (added < 0) {
             throw new CommandError("ERR entries_added must be positive");
           }
         }
         case "MAXDELETEDID" -> {
-          deleted = StreamIds.parse(arguments.get(i + 1), 0);
+          deleted = StreamIds.parse(options.next(), 0);
           if (last.compareTo(deleted) < 0) {
             throw new CommandError(
                 "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id");

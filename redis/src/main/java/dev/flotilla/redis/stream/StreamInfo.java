@@ -3,10 +3,10 @@ package dev.flotilla.redis.stream;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
@@ -77,11 +77,12 @@ final class StreamInfo {
   }
 
   private static long countOfFull(List<ByteString> arguments) {
-    boolean counted = arguments.size() == 6 && Arguments.is(arguments.get(4), "COUNT");
-    if (!Arguments.is(arguments.get(3), "FULL") || (arguments.size() > 4 && !counted)) {
+    Options options = new Options(arguments, 3);
+    if (!options.take("FULL")
+        || (options.hasNext() && (options.remaining() != 2 || !options.take("COUNT")))) {
       throw Errors.subcommandSyntax(arguments);
     }
-    long count = counted ? Arguments.integer(arguments.get(5)) : DEFAULT_COUNT;
+    long count = options.hasNext() ? options.integer() : DEFAULT_COUNT;
     if (count == 0) {
       return Long.MAX_VALUE;
     }

@@ -6,11 +6,11 @@ import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.STREAMS;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.ReplyLimit;
@@ -82,11 +82,9 @@ final class StreamReads {
     Bound start = Bound.parse(arguments.get(reverse ? 3 : 2), false);
     Bound end = Bound.parse(arguments.get(reverse ? 2 : 3), true);
     long count = ALL;
-    for (int i = 4; i < arguments.size(); i += 2) {
-      if (i + 1 == arguments.size() || !Arguments.is(arguments.get(i), "COUNT")) {
-        throw Errors.syntax();
-      }
-      count = Arguments.integer(arguments.get(i + 1));
+    Options options = new Options(arguments, 4);
+    while (options.hasNext()) {
+      count = options.expect("COUNT").integer();
     }
     TreeStream stream = TreeStream.open(context, arguments.get(1));
     if (stream.exists() && count <= 0) {
@@ -108,58 +106,55 @@ final class StreamReads {
 
   /**
    * @param count 0 if none is given
-   * @param firstKey its index among the arguments
    */
-  private record ReadOptions(long count, long timeoutMillis, int firstKey) {
+  private record ReadOptions(long count, long timeoutMillis, List<ByteString> keys, List<ByteString> ids) {
     static ReadOptions parse(List<ByteString> arguments, boolean inScript) {
       long count = 0;
       long timeout = DOES_NOT_BLOCK;
-      for (int i = 1; i < arguments.size(); i += 2) {
-        String option = Arguments.keyword(arguments.get(i));
-        int remaining = arguments.size() - i - 1;
-        if (option.equals("BLOCK") && remaining > 0) {
+      Options options = new Options(arguments, 1);
+      while (!options.take("STREAMS", 1)) {
+        if (options.take("BLOCK", 1)) {
           if (inScript) {
             throw Errors.quoting(
                 "ERR ",
                 arguments.getFirst(),
                 " command is not allowed with BLOCK option from scripts");
           }
-          timeout = Pops.timeoutOfMillis(arguments.get(i + 1));
-        } else if (option.equals("COUNT") && remaining > 0) {
-          count = Math.max(0, Arguments.integer(arguments.get(i + 1)));
-        } else if (option.equals("STREAMS") && remaining > 0) {
-          if (remaining % 2 != 0) {
-            throw new CommandError(
-                "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be"
-                    + " specified.");
-          }
-          return new ReadOptions(count, timeout, i + 1);
-        } else if (option.equals("NOACK") || (option.equals("GROUP") && remaining > 1)) {
-          throw new CommandError(
-              "ERR The "
-                  + option
-                  + " option is only supported by XREADGROUP. You called XREAD instead.");
+          timeout = Pops.timeoutOfMillis(options.next());
+        } else if (options.take("NOACK")) {
+          throw onlyForGroups("NOACK");
+        } else if (options.take("GROUP", 2)) {
+          throw onlyForGroups("GROUP");
         } else {
-          break;
+          count = Math.max(0, options.expect("COUNT").integer());
         }
       }
-      throw Errors.syntax();
+      if (options.remaining() % 2 != 0) {
+        throw new CommandError(
+            "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be"
+                + " specified.");
+      }
+      return new ReadOptions(count, timeout, options.next(options.remaining() / 2), options.rest());
+    }
+
+    private static CommandError onlyForGroups(String option) {
+      return new CommandError(
+          "ERR The " + option + " option is only supported by XREADGROUP. You called XREAD instead.");
     }
   }
 
   private static Reply xread(CommandContext context, List<ByteString> arguments) {
     ReadOptions options = ReadOptions.parse(arguments, context.inScript());
-    int firstId = (options.firstKey + arguments.size()) / 2;
-    List<ByteString> keys = arguments.subList(options.firstKey, firstId);
+    List<ByteString> keys = options.keys;
     long count = options.count > 0 ? options.count : context.isRetry() ? COUNT_AFTER_WAITING : ALL;
-    List<ByteString> again = new ArrayList<>(arguments.subList(0, firstId));
+    List<ByteString> again = new ArrayList<>(arguments.subList(0, arguments.size() - keys.size()));
     News news = new News();
     for (int i = 0; i < keys.size(); i++) {
       ByteString key = keys.get(i);
       TreeStream stream =
           Pops.isPresent(context, key, KeyType.STREAM) ? TreeStream.open(context, key) : null;
       Id last = StreamHeader.decode(stream == null ? ByteString.EMPTY : stream.header()).lastId();
-      Id after = parseAfter(arguments.get(firstId + i), last);
+      Id after = parseAfter(options.ids.get(i), last);
       again.add(ByteString.copyFromUtf8(after.toString()));
       if (stream != null && after.compareTo(last) < 0) {
         news.add(

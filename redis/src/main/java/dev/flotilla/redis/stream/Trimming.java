@@ -2,10 +2,10 @@ package dev.flotilla.redis.stream;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandError;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The options with which XADD and XTRIM remove a stream's oldest entries. */
@@ -18,34 +18,29 @@ final class Trimming {
   private boolean approximate;
   private long limit = NOT_GIVEN;
 
-  /** Returns the index after the option, which is {@code index} if none is there. */
-  int takeOption(List<ByteString> arguments, int index) {
-    if (index + 1 == arguments.size()) {
-      return index;
+  /** Tells whether one of these options came next. */
+  boolean take(Options options) {
+    if (options.take("LIMIT", 1)) {
+      limit = notNegative(options.next(), "LIMIT");
+    } else if (options.take("MAXLEN", 1)) {
+      maxLength = notNegative(threshold(options), "MAXLEN");
+    } else if (options.take("MINID", 1)) {
+      minId = StreamIds.parse(threshold(options), 0);
+    } else {
+      return false;
     }
-    ByteString option = arguments.get(index);
-    int next = index + 1;
-    if (Arguments.is(option, "LIMIT")) {
-      limit = notNegative(arguments.get(next), "LIMIT");
-      return next + 1;
-    }
-    boolean byLength = Arguments.is(option, "MAXLEN");
-    if (!byLength && !Arguments.is(option, "MINID")) {
-      return index;
-    }
+    return true;
+  }
+
+  private ByteString threshold(Options options) {
     if (isGiven()) {
       throw syntax("MAXLEN and MINID options at the same time are not compatible");
     }
-    if (next + 1 < arguments.size()) {
-      approximate = StreamIds.is(arguments.get(next), '~');
-      next += approximate || StreamIds.is(arguments.get(next), '=') ? 1 : 0;
+    approximate = options.take("~", 1);
+    if (!approximate) {
+      options.take("=", 1);
     }
-    if (byLength) {
-      maxLength = notNegative(arguments.get(next), "MAXLEN");
-    } else {
-      minId = StreamIds.parse(arguments.get(next), 0);
-    }
-    return next + 1;
+    return options.next();
   }
 
   /** Refuses options that do not go together. */

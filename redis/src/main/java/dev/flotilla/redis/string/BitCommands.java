@@ -12,6 +12,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -129,15 +130,16 @@ public final class BitCommands {
     if (value == null) {
       return Reply.ZERO;
     }
-    if (arguments.size() == 3 || arguments.size() > 5) {
+    Options range = new Options(arguments, 2);
+    if (range.remaining() == 1 || range.remaining() > 3) {
       throw Errors.syntax();
     }
-    long start = arguments.size() > 2 ? Arguments.integer(arguments.get(2)) : 0;
-    long end = arguments.size() > 2 ? Arguments.integer(arguments.get(3)) : -1;
+    long start = range.hasNext() ? range.integer() : 0;
+    long end = range.hasNext() ? range.integer() : -1;
     if (start < 0 && start > end) {
       return Reply.ZERO;
     }
-    Span span = Span.of(value, start, end, unit(arguments, 4));
+    Span span = Span.of(value, start, end, unit(range));
     long count = 0;
     for (long at = span.from; at < span.to; ) {
       if (span.hasByteAt(at) && at + Long.SIZE <= span.to) {
@@ -163,13 +165,15 @@ public final class BitCommands {
     if (value == null) {
       return Reply.integer(set ? -1 : 0);
     }
-    if (arguments.size() > 6) {
+    Options range = new Options(arguments, 3);
+    if (range.remaining() > 3) {
       throw Errors.syntax();
     }
-    long start = arguments.size() > 3 ? Arguments.integer(arguments.get(3)) : 0;
-    int unit = unit(arguments, 5);
-    boolean hasEnd = arguments.size() > 4;
-    Span span = Span.of(value, start, hasEnd ? Arguments.integer(arguments.get(4)) : -1, unit);
+    long start = range.hasNext() ? range.integer() : 0;
+    // Redis looks at the unit before it reads the end.
+    ByteString end = range.hasNext() ? range.next() : null;
+    int unit = unit(range);
+    Span span = Span.of(value, start, end == null ? -1 : Arguments.integer(end), unit);
     for (long at = span.from; at < span.to; ) {
       if (span.hasByteAt(at) && span.byteAt(at) == (set ? 0 : -1)) {
         at += 8;
@@ -180,11 +184,11 @@ public final class BitCommands {
       }
     }
     // Without an end, the string counts as followed by zeros.
-    return Reply.integer(set || hasEnd || span.from >= span.to ? -1 : span.to);
+    return Reply.integer(set || end != null || span.from >= span.to ? -1 : span.to);
   }
 
-  private static int unit(List<ByteString> arguments, int index) {
-    return switch (index < arguments.size() ? Arguments.keyword(arguments.get(index)) : "BYTE") {
+  private static int unit(Options range) {
+    return switch (range.hasNext() ? range.keyword() : "BYTE") {
       case "BYTE" -> 8;
       case "BIT" -> 1;
       default -> throw Errors.syntax();

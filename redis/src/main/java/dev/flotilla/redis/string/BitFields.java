@@ -3,6 +3,7 @@ package dev.flotilla.redis.string;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -15,6 +16,8 @@ import java.util.OptionalLong;
 final class BitFields {
   private static final String BAD_ENCODING =
       "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";
+
+  private static final List<Action> ACTIONS = List.of(Action.values());
 
   private enum Action {
     GET,
@@ -110,27 +113,19 @@ final class BitFields {
   private static List<Step> steps(List<ByteString> arguments) {
     List<Step> steps = new ArrayList<>();
     Overflow overflow = Overflow.WRAP;
-    for (int i = 2; i < arguments.size(); ) {
-      String word = Arguments.keyword(arguments.get(i));
-      int length =
-          switch (word) {
-            case "OVERFLOW" -> 2;
-            case "GET" -> 3;
-            case "SET", "INCRBY" -> 4;
-            default -> throw Errors.syntax();
-          };
-      if (i + length > arguments.size()) {
+    Options options = new Options(arguments, 2);
+    while (options.hasNext()) {
+      if (options.take("OVERFLOW")) {
+        overflow = overflow(options.next());
+        continue;
+      }
+      Action action = options.takeOneOf(ACTIONS);
+      if (action == null) {
         throw Errors.syntax();
       }
-      if (word.equals("OVERFLOW")) {
-        overflow = overflow(arguments.get(i + 1));
-      } else {
-        Action action = Action.valueOf(word);
-        Field field = field(arguments.get(i + 1), arguments.get(i + 2));
-        long operand = action == Action.GET ? 0 : Arguments.integer(arguments.get(i + 3));
-        steps.add(new Step(action, field, operand, overflow));
-      }
-      i += length;
+      options.require(action == Action.GET ? 2 : 3);
+      Field field = field(options.next(), options.next());
+      steps.add(new Step(action, field, action == Action.GET ? 0 : options.integer(), overflow));
     }
     return steps;
   }

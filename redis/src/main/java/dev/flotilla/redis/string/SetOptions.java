@@ -3,6 +3,7 @@ package dev.flotilla.redis.string;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.view.CommandContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -47,14 +48,15 @@ final class SetOptions {
 
   static SetOptions ofSet(List<ByteString> arguments) {
     SetOptions options = new SetOptions();
-    for (int i = 3; i < arguments.size(); i++) {
-      String word = Arguments.keyword(arguments.get(i));
+    Options words = new Options(arguments, 3);
+    while (words.hasNext()) {
+      String word = words.keyword();
       switch (word) {
         case "NX" -> options.choose(Condition.IF_ABSENT);
         case "XX" -> options.choose(Condition.IF_PRESENT);
         case "GET" -> options.returnsOld = true;
         case "KEEPTTL" -> options.choose(Expiry.KEEPTTL);
-        default -> options.chooseTime(word, arguments, ++i);
+        default -> options.chooseTime(word, words.next());
       }
     }
     return options;
@@ -62,26 +64,24 @@ final class SetOptions {
 
   static SetOptions ofGetex(List<ByteString> arguments) {
     SetOptions options = new SetOptions();
-    for (int i = 2; i < arguments.size(); i++) {
-      String word = Arguments.keyword(arguments.get(i));
+    Options words = new Options(arguments, 2);
+    while (words.hasNext()) {
+      String word = words.keyword();
       if (word.equals("PERSIST")) {
         options.choose(Expiry.PERSIST);
       } else {
-        options.chooseTime(word, arguments, ++i);
+        options.chooseTime(word, words.next());
       }
     }
     return options;
   }
 
-  private void chooseTime(String word, List<ByteString> arguments, int index) {
+  private void chooseTime(String word, ByteString time) {
     switch (word) {
       case "EX", "PX", "EXAT", "PXAT" -> choose(Expiry.valueOf(word));
       default -> throw Errors.syntax();
     }
-    if (index == arguments.size()) {
-      throw Errors.syntax();
-    }
-    amount = arguments.get(index);
+    amount = time;
   }
 
   private void choose(Condition chosen) {

@@ -14,6 +14,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.PlainSet;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.string.SetOptions.Condition;
 import dev.flotilla.redis.string.SetOptions.Expiry;
@@ -275,8 +276,8 @@ public final class StringCommands {
 
   private static Reply mget(CommandContext context, List<ByteString> arguments) {
     List<Reply> values = new ArrayList<>(arguments.size() - 1);
-    for (int i = 1; i < arguments.size(); i++) {
-      Item item = context.get(arguments.get(i));
+    for (ByteString key : new Options(arguments, 1).rest()) {
+      Item item = context.get(key);
       values.add(
           item != null && item.knownType() == KeyType.STRING
               ? Reply.bulk(item.value())
@@ -289,8 +290,9 @@ public final class StringCommands {
     if (arguments.size() % 2 == 0) {
       throw Errors.arity("mset");
     }
-    for (int i = 1; i < arguments.size(); i += 2) {
-      context.put(arguments.get(i), KeyType.STRING, arguments.get(i + 1), 0);
+    Options pairs = new Options(arguments, 1);
+    while (pairs.hasNext()) {
+      context.put(pairs.next(), KeyType.STRING, pairs.next(), 0);
     }
     return Reply.OK;
   }
@@ -299,8 +301,9 @@ public final class StringCommands {
     if (arguments.size() % 2 == 0) {
       throw Errors.arity("msetnx");
     }
-    for (int i = 1; i < arguments.size(); i += 2) {
-      if (context.get(arguments.get(i)) != null) {
+    Options pairs = new Options(arguments, 1);
+    while (pairs.hasNext()) {
+      if (context.get(pairs.next(2).getFirst()) != null) {
         return Reply.ZERO;
       }
     }

@@ -1,8 +1,8 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.syntax.Integers;
@@ -58,10 +58,11 @@ public final class CollectionScan {
     }
     long count = DEFAULT_COUNT;
     Glob pattern = null;
-    for (int i = 3; i < arguments.size(); i += 2) {
-      switch (i + 1 < arguments.size() ? Arguments.keyword(arguments.get(i)) : "") {
-        case "MATCH" -> pattern = Glob.of(arguments.get(i + 1));
-        case "COUNT" -> count = Arguments.integer(arguments.get(i + 1));
+    Options options = new Options(arguments, 3);
+    while (options.hasNext()) {
+      switch (options.keyword()) {
+        case "MATCH" -> pattern = Glob.of(options.next());
+        case "COUNT" -> count = options.integer();
         default -> throw Errors.syntax();
       }
       if (count < 1) {

@@ -2,7 +2,7 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
-import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.view.CommandError;
 import java.util.HashMap;
 import java.util.List;
@@ -46,11 +46,10 @@ public final class Picks {
    * @param arguments at least three
    */
   public static long count(List<ByteString> arguments, String option) {
-    long count = Arguments.integer(arguments.get(2), -Long.MAX_VALUE, Long.MAX_VALUE);
-    if (arguments.size() > 3) {
-      if (arguments.size() > 4 || !Arguments.is(arguments.get(3), option)) {
-        throw Errors.syntax();
-      }
+    Options options = new Options(arguments, 2);
+    long count = Arguments.integer(options.next(), -Long.MAX_VALUE, Long.MAX_VALUE);
+    if (options.hasNext()) {
+      options.expect(option).end();
       if (Math.abs(count) > Long.MAX_VALUE / 2) {
         throw new CommandError("ERR value is out of range");
       }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.zset;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeZSet;
@@ -29,26 +30,29 @@ final class ScoreUpdate {
 
   static Reply run(CommandContext context, List<ByteString> arguments, boolean increments) {
     ScoreUpdate update = new ScoreUpdate(increments);
-    int first = 2;
-    while (first < arguments.size() && update.takeOption(arguments.get(first))) {
-      first++;
-    }
-    return update.apply(context, arguments.get(1), arguments.subList(first, arguments.size()));
+    Options options = new Options(arguments, 2);
+    update.read(options);
+    return update.apply(context, arguments.get(1), options.rest());
   }
 
-  private boolean takeOption(ByteString argument) {
-    switch (Arguments.keyword(argument)) {
-      case "NX" -> onlyNew = true;
-      case "XX" -> onlyPresent = true;
-      case "GT" -> onlyGreater = true;
-      case "LT" -> onlyLess = true;
-      case "CH" -> countsChanges = true;
-      case "INCR" -> increments = true;
-      default -> {
-        return false;
+  private void read(Options options) {
+    while (options.hasNext()) {
+      if (options.take("NX")) {
+        onlyNew = true;
+      } else if (options.take("XX")) {
+        onlyPresent = true;
+      } else if (options.take("GT")) {
+        onlyGreater = true;
+      } else if (options.take("LT")) {
+        onlyLess = true;
+      } else if (options.take("CH")) {
+        countsChanges = true;
+      } else if (options.take("INCR")) {
+        increments = true;
+      } else {
+        return;
       }
     }
-    return true;
   }
 
   private Reply apply(CommandContext context, ByteString key, List<ByteString> pairs) {

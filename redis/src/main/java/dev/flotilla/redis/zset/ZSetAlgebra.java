@@ -7,9 +7,9 @@ import static dev.flotilla.redis.command.KeyPositions.counted;
 import static dev.flotilla.redis.command.KeyPositions.firstAndCounted;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
@@ -104,29 +104,26 @@ final class ZSetAlgebra {
 
   private static Reply run(
       CommandContext context, List<ByteString> arguments, Operation operation, Output output) {
-    int next = output == Output.STORE ? 2 : 1;
-    int keys = numberOfKeys(arguments, next++);
-    Combination combination = new Combination();
-    for (int i = 0; i < keys; i++) {
-      combination.add(context, arguments.get(next++));
+    Options options = new Options(arguments, output == Output.STORE ? 2 : 1);
+    long keys = options.integer();
+    if (keys < 1) {
+      throw new CommandError(
+          "ERR at least 1 input key is needed for '" + name(operation, output) + "' command");
     }
+    Combination combination = new Combination();
+    options.next(keys).forEach(key -> combination.add(context, key));
     boolean weighs = operation != Operation.DIFF && output != Output.COUNT;
     boolean withScores = false;
     long limit = 0;
-    while (next < arguments.size()) {
-      String option = Arguments.keyword(arguments.get(next++));
-      int remaining = arguments.size() - next;
-      if (option.equals("WEIGHTS") && weighs && remaining >= keys) {
-        combination.weigh(arguments.subList(next, next + keys));
-        next += keys;
-      } else if (option.equals("AGGREGATE") && weighs && remaining > 0) {
-        combination.aggregateBy(arguments.get(next++));
-      } else if (option.equals("WITHSCORES") && output == Output.REPLY) {
+    while (options.hasNext()) {
+      if (weighs && options.take("WEIGHTS")) {
+        combination.weigh(options.next(keys));
+      } else if (weighs && options.take("AGGREGATE")) {
+        combination.aggregateBy(options.next());
+      } else if (output == Output.REPLY && options.take("WITHSCORES")) {
         withScores = true;
-      } else if (option.equals("LIMIT") && output == Output.COUNT && remaining > 0) {
-        limit =
-            Arguments.integer(
-                arguments.get(next++), 0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
+      } else if (output == Output.COUNT && options.take("LIMIT")) {
+        limit = options.integer(0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
       } else {
         throw Errors.syntax();
       }
@@ -146,15 +143,13 @@ final class ZSetAlgebra {
         : ScoreSyntax.reply(members, withScores);
   }
 
-  private static int numberOfKeys(List<ByteString> arguments, int index) {
-    long keys = Arguments.integer(arguments.get(index));
-    if (keys < 1) {
-      String name = Arguments.keyword(arguments.getFirst()).toLowerCase(Locale.ROOT);
-      throw new CommandError("ERR at least 1 input key is needed for '" + name + "' command");
-    }
-    if (keys >= arguments.size() - index) {
-      throw Errors.syntax();
-    }
-    return (int) keys;
+  private static String name(Operation operation, Output output) {
+    String ending =
+        switch (output) {
+          case REPLY -> "";
+          case STORE -> "store";
+          case COUNT -> "card";
+        };
+    return "z" + operation.name().toLowerCase(Locale.ROOT) + ending;
   }
 }

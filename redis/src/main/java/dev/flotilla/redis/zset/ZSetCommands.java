@@ -9,6 +9,7 @@ import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.DoubleText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.CollectionScan;
@@ -107,8 +108,8 @@ public final class ZSetCommands {
   private static Reply zrem(CommandContext context, List<ByteString> arguments) {
     TreeZSet set = TreeZSet.open(context, arguments.get(1));
     long removed = 0;
-    for (int i = 2; i < arguments.size(); i++) {
-      removed += set.remove(arguments.get(i)) ? 1 : 0;
+    for (ByteString member : new Options(arguments, 2).rest()) {
+      removed += set.remove(member) ? 1 : 0;
     }
     set.save();
     return Reply.integer(removed);
@@ -125,8 +126,8 @@ public final class ZSetCommands {
   private static Reply zmscore(CommandContext context, List<ByteString> arguments) {
     TreeZSet set = TreeZSet.open(context, arguments.get(1));
     List<Reply> scores = new ArrayList<>(arguments.size() - 2);
-    for (int i = 2; i < arguments.size(); i++) {
-      scores.add(ScoreSyntax.reply(set.score(arguments.get(i))));
+    for (ByteString member : new Options(arguments, 2).rest()) {
+      scores.add(ScoreSyntax.reply(set.score(member)));
     }
     return Reply.array(scores);
   }

@@ -8,10 +8,10 @@ import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
@@ -187,19 +187,18 @@ final class ZSetRanges {
     }
 
     private By parseOptions(List<ByteString> arguments) {
-      int next = 3;
-      while (next < arguments.size()) {
-        String option = Arguments.keyword(arguments.get(next++));
-        if (option.equals("WITHSCORES") && !stores) {
+      Options options = new Options(arguments, 3);
+      while (options.hasNext()) {
+        if (!stores && options.take("WITHSCORES")) {
           withScores = true;
-        } else if (option.equals("LIMIT") && next + 1 < arguments.size()) {
-          offset = Arguments.integer(arguments.get(next++));
-          limit = Arguments.integer(arguments.get(next++));
-        } else if (option.equals("REV") && choosesDirection && !reverse) {
+        } else if (options.take("LIMIT", 2)) {
+          offset = options.integer();
+          limit = options.integer();
+        } else if (choosesDirection && !reverse && options.take("REV")) {
           reverse = true;
-        } else if (option.equals("BYSCORE") && by == null) {
+        } else if (by == null && options.take("BYSCORE")) {
           by = By.SCORE;
-        } else if (option.equals("BYLEX") && by == null) {
+        } else if (by == null && options.take("BYLEX")) {
           by = By.LEX;
         } else {
           throw Errors.syntax();
