@@ -11,7 +11,6 @@ import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -222,7 +221,7 @@ final class BatchReads {
       key.request = requests;
       key.changeRevision = revisionOf(result);
       if (present) {
-        KeyType type = RedisKeys.type(result.getType());
+        KeyType type = KeyType.of(result.getType());
         key.stored = new Item(type, result.getValue(), result.getExpiresAtMillis());
         bytes += result.getValue().size();
       }

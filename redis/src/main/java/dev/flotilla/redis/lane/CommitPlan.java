@@ -19,7 +19,6 @@ import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.tree.PageDiff;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.Waiters;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -194,7 +193,7 @@ final class CommitPlan {
         Put.newBuilder()
             .setKey(name)
             .setValue(item.value())
-            .setType(RedisKeys.stored(item.type()))
+            .setType(item.type().stored())
             .setExpiresAtMillis(item.expiresAtMillis())
             .setTtlMillis(version.ttlMillis())
             .setKeepParts(item.type() != KeyType.STRING && !version.partsDropped());

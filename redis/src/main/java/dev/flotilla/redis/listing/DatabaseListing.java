@@ -217,7 +217,7 @@ public final class DatabaseListing {
 
     void add(KvAnswer.Key key) {
       result.examined++;
-      if (question.accepts(glob, key.name(), RedisKeys.type(key.type()))) {
+      if (question.accepts(glob, key.name(), KeyType.of(key.type()))) {
         result.count++;
         if (!question.countOnly) {
           result.keys.add(key.name());

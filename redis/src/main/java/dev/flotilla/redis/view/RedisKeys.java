@@ -1,11 +1,10 @@
 package dev.flotilla.redis.view;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.range.KeyInterval;
 import java.util.Arrays;
 
-/** Where the port keeps its keys, and how their types are stored. */
+/** Where the port keeps its keys. */
 public final class RedisKeys {
   public static final ByteString ROOT = ByteString.copyFromUtf8("redis/");
 
@@ -32,29 +31,5 @@ public final class RedisKeys {
   /** The name under which a key is stored. */
   public static ByteString of(int database, ByteString key) {
     return DATABASES[database].concat(key);
-  }
-
-  public static KeyType type(ValueType stored) {
-    return switch (stored) {
-      case VALUE_TYPE_STRING -> KeyType.STRING;
-      case VALUE_TYPE_HASH -> KeyType.HASH;
-      case VALUE_TYPE_LIST -> KeyType.LIST;
-      case VALUE_TYPE_SET -> KeyType.SET;
-      case VALUE_TYPE_ZSET -> KeyType.ZSET;
-      case VALUE_TYPE_STREAM -> KeyType.STREAM;
-      case UNRECOGNIZED -> KeyType.UNKNOWN;
-    };
-  }
-
-  public static ValueType stored(KeyType type) {
-    return switch (type) {
-      case STRING -> ValueType.VALUE_TYPE_STRING;
-      case HASH -> ValueType.VALUE_TYPE_HASH;
-      case LIST -> ValueType.VALUE_TYPE_LIST;
-      case SET -> ValueType.VALUE_TYPE_SET;
-      case ZSET -> ValueType.VALUE_TYPE_ZSET;
-      case STREAM -> ValueType.VALUE_TYPE_STREAM;
-      case UNKNOWN -> ValueType.UNRECOGNIZED;
-    };
   }
 }

@@ -116,7 +116,7 @@ final class StoredTrees implements KeyView {
   public @Nullable Item get(ByteString key) {
     CommandResult result = read(key);
     return result.getStatus() == Status.STATUS_OK
-        ? new Item(RedisKeys.type(result.getType()), result.getValue(), 0)
+        ? new Item(KeyType.of(result.getType()), result.getValue(), 0)
         : null;
   }
 
