@@ -19,11 +19,6 @@ public final class TreeHash extends StoredCollection<TreeHash.Field> {
     return new TreeHash(PageStore.open(view, key, KeyType.HASH, PageSizes.STANDARD));
   }
 
-  /** An empty collection that replaces the key, with its expiry, when it is saved. */
-  public static TreeHash replacing(KeyView view, ByteString key) {
-    return new TreeHash(PageStore.replacing(view, key, KeyType.HASH));
-  }
-
   public @Nullable ByteString get(ByteString name) {
     return tree.find(name.toByteArray()).read(Page::value);
   }

@@ -57,11 +57,6 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     return new TreeStream(PageStore.open(view, key, KeyType.STREAM, PageSizes.STANDARD));
   }
 
-  /** An empty collection that replaces the key, with its expiry, when it is saved. */
-  public static TreeStream replacing(KeyView view, ByteString key) {
-    return new TreeStream(PageStore.replacing(view, key, KeyType.STREAM));
-  }
-
   /** Empty in a new stream. */
   public ByteString header() {
     return store.root.header;
