@@ -55,7 +55,9 @@ class CommandCostTest {
   void aDifferenceWithManySmallSetsDoesNotLookForEachMemberInEach() {
     run("ZADD all " + words(4000, i -> i + " member-" + i));
     redis.pipeline(
-        IntStream.range(0, 300).mapToObj(i -> "SADD s" + i + " member-" + i).toArray(String[]::new));
+        IntStream.range(0, 300)
+            .mapToObj(i -> "SADD s" + i + " member-" + i)
+            .toArray(String[]::new));
 
     assertThat(run("ZDIFFSTORE rest 301 all " + words(300, i -> "s" + i))).isEqualTo(":3700");
     assertThat(run("ZRANGE rest 0 0 WITHSCORES")).isEqualTo("[member-300, 300]");

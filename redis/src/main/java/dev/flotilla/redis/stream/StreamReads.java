@@ -107,7 +107,8 @@ final class StreamReads {
   /**
    * @param count 0 if none is given
    */
-  private record ReadOptions(long count, long timeoutMillis, List<ByteString> keys, List<ByteString> ids) {
+  private record ReadOptions(
+      long count, long timeoutMillis, List<ByteString> keys, List<ByteString> ids) {
     static ReadOptions parse(List<ByteString> arguments, boolean inScript) {
       long count = 0;
       long timeout = DOES_NOT_BLOCK;
@@ -139,7 +140,9 @@ final class StreamReads {
 
     private static CommandError onlyForGroups(String option) {
       return new CommandError(
-          "ERR The " + option + " option is only supported by XREADGROUP. You called XREAD instead.");
+          "ERR The "
+              + option
+              + " option is only supported by XREADGROUP. You called XREAD instead.");
     }
   }
 

@@ -98,7 +98,8 @@ public final class BitCommands {
     for (int i = 0; i < width; i++) {
       int index = (int) ((offset + i) >> 3) - first;
       boolean set = ((number >> (width - 1 - i)) & 1) != 0;
-      bytes[index] = (byte) (set ? bytes[index] | mask(offset + i) : bytes[index] & ~mask(offset + i));
+      bytes[index] =
+          (byte) (set ? bytes[index] | mask(offset + i) : bytes[index] & ~mask(offset + i));
     }
     return Strings.replaced(value, first, UnsafeByteOperations.unsafeWrap(bytes));
   }

@@ -84,7 +84,9 @@ final class BitFields {
         changed = true;
       }
       replies.add(
-          result.isEmpty() ? Reply.NULL : Reply.integer(step.action == Action.SET ? before : after));
+          result.isEmpty()
+              ? Reply.NULL
+              : Reply.integer(step.action == Action.SET ? before : after));
     }
     if (changed) {
       context.update(arguments.get(1), KeyType.STRING, value);

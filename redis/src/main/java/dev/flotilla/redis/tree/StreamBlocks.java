@@ -58,7 +58,9 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     // After the first walk, each further one at least halves what is left.
     do {
       blocks.endedAfter = 0;
-      new TreeWalk(tree, blocks.start, rank + 1, blocks).passingOver(LARGE_ENTRY_BYTES).search(false);
+      new TreeWalk(tree, blocks.start, rank + 1, blocks)
+          .passingOver(LARGE_ENTRY_BYTES)
+          .search(false);
       if (blocks.endedAfter > 0) {
         blocks.start = rank - (rank - blocks.start) % blocks.endedAfter;
       }
