@@ -151,7 +151,7 @@ final class EarlierClientsIT {
     Release.Ran export = release("0.4").run("export", "whole/", "--cluster", balancerUrl());
 
     assertThat(export.exitCode()).as(export.output()).isZero();
-    assertThat(export.output()).contains("\"type\":\"hash\"", "\"f\":\"v\"");
+    assertThat(export.output()).contains("\"type\":\"hash\"", "{\"field\":\"f\",\"value\":\"v\"}");
   }
 
   @Test
