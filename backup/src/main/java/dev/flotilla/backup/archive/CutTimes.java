@@ -26,7 +26,7 @@ public final class CutTimes {
   /** The segments that have cuts, in the order of their labels. */
   private final List<SegmentName> segments;
 
-  private final Map<Long, Long> timeByLabel = new HashMap<>();
+  private final Map<Long, ArchivedCut> cutByLabel = new HashMap<>();
 
   public CutTimes(ObjectStore store, Generation generation) {
     this(store, generation, CutTime::of);
@@ -47,15 +47,19 @@ public final class CutTimes {
   }
 
   private void remember(ArchivedCut cut) {
-    timeByLabel.putIfAbsent(cut.getMillis(), time.applyAsLong(cut));
+    cutByLabel.putIfAbsent(cut.getMillis(), cut);
   }
 
   /** The time of the cut with this label. If its segment is damaged, the time is estimated. */
   public long of(long label) throws ArchiveException {
+    return time.applyAsLong(cut(label));
+  }
+
+  private ArchivedCut cut(long label) throws ArchiveException {
     for (SegmentName segment : segments) {
       if (segment.firstCutMillis() <= label
           && label <= segment.lastCutMillis()
-          && !timeByLabel.containsKey(label)) {
+          && !cutByLabel.containsKey(label)) {
         try {
           cuts(segment).forEach(this::remember);
         } catch (ArchiveException e) {
@@ -66,7 +70,8 @@ public final class CutTimes {
         }
       }
     }
-    return timeByLabel.computeIfAbsent(label, _ -> label - leadBefore(label));
+    return cutByLabel.computeIfAbsent(
+        label, _ -> ArchivedCut.newBuilder().setMillis(label - leadBefore(label)).build());
   }
 
   private long leadBefore(long label) {
@@ -110,13 +115,35 @@ public final class CutTimes {
   }
 
   private boolean isJump(long before, long after) throws ArchiveException {
-    long distance = of(after) - of(before);
-    return distance >= 0
-        && distance <= RestorableRange.MAX_CUT_DISTANCE_MILLIS
+    return (isNear(of(after) - of(before)) || isNearByCommand(before, after))
         && after - before > RestorableRange.MAX_CUT_DISTANCE_MILLIS
         && generation.backups().stream()
             .map(generation::ranges)
             .anyMatch(own -> covers(own, before) && covers(own, after));
+  }
+
+  private static boolean isNear(long distanceMillis) {
+    return distanceMillis >= 0 && distanceMillis <= RestorableRange.MAX_CUT_DISTANCE_MILLIS;
+  }
+
+  /** A clock that is wrong still tells how long the command has waited between two cuts. */
+  private boolean isNearByCommand(long before, long after) throws ArchiveException {
+    long first = cut(before).getClockMillis();
+    return first > 0 && isNear(cut(after).getClockMillis() - first);
+  }
+
+  /** By how much the cuts' times jumped over this one, although cuts went on; empty if not. */
+  OptionalLong jumpOver(long millis) throws ArchiveException {
+    List<RestorableRange> labels = generation.ranges();
+    for (int i = 1; i < labels.size(); i++) {
+      long before = labels.get(i - 1).toMillis();
+      long after = labels.get(i).fromMillis();
+      if (of(before) < millis && millis < of(after) && !isNear(of(after) - of(before))) {
+        long waited = cut(after).getClockMillis() - cut(before).getClockMillis();
+        return OptionalLong.of(of(after) - of(before) - waited);
+      }
+    }
+    return OptionalLong.empty();
   }
 
   private static boolean covers(List<RestorableRange> ranges, long label) {

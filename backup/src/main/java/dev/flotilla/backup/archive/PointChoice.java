@@ -87,6 +87,7 @@ final class PointChoice {
   private RestorePoint time(List<Generation> generations, long millis) throws ArchiveException {
     List<Generation> having = new ArrayList<>();
     List<RestorableRange> times = new ArrayList<>();
+    List<String> notices = new ArrayList<>();
     long label = 0;
     for (Generation generation : generations) {
       CutTimes cuts = new CutTimes(store, generation);
@@ -95,10 +96,11 @@ final class PointChoice {
       if (found.isPresent()) {
         having.add(generation);
         label = found.getAsLong();
+        cuts.jumpOver(millis).ifPresent(jump -> notices.add(jumpNotice(millis, jump)));
       }
     }
     if (!having.isEmpty()) {
-      return at(only(having, "the time " + Instant.ofEpochMilli(millis)), label);
+      return at(only(having, "the time " + Instant.ofEpochMilli(millis)), label).with(notices);
     }
     // The command's clock may have been the wrong one. But with a small lead, a time just after
     // the archive would be taken for the label of an older cut.
@@ -117,6 +119,15 @@ final class PointChoice {
       }
     }
     throw notRestorable(generations, times, millis);
+  }
+
+  private static String jumpNotice(long millis, long jumpMillis) {
+    return ("The nodes' clocks jumped ahead by %d s over %s, so this is the last cut before the"
+            + " jump. For that time by the backup command's clock, give --to %s.")
+        .formatted(
+            Math.round(jumpMillis / 1e3),
+            Instant.ofEpochMilli(millis),
+            Instant.ofEpochMilli(millis + jumpMillis));
   }
 
   /** For an archive that was written while the nodes' clocks were far ahead. */

@@ -50,6 +50,35 @@ final class CutTimesTest {
   }
 
   @Test
+  void nodesWhoseClocksJumpAheadLeaveNoGap() throws IOException {
+    rig.start();
+    rounds(3);
+    Map<Integer, Long> before = rig.cluster.hashes();
+    long jumpMillis = rig.cluster.wallMillis();
+    rig.clock.jumpCluster(Duration.ofSeconds(89));
+    rounds(8);
+
+    assertThat(new CutTimes(rig.archive.store(), rig.generation()).ranges()).hasSize(1);
+    // Only the command's clock speaks for the later cuts, so the older data is the safer choice.
+    RestoreGoal goal = new RestoreGoal.Time(jumpMillis + 20_000);
+    assertThat(rig.restore(goal)).isEqualTo(before);
+    assertThat(rig.archive.choose(goal, (String) null).notices())
+        .singleElement()
+        .asString()
+        .contains("jumped ahead by 89 s");
+  }
+
+  @Test
+  void aTimeWithoutCutsStaysAGap() throws IOException {
+    rig.start();
+    rounds(3);
+    rig.cluster.pass(Duration.ofSeconds(89));
+    rounds(8);
+
+    assertThat(new CutTimes(rig.archive.store(), rig.generation()).ranges()).hasSize(2);
+  }
+
+  @Test
   void aTimeAfterTheArchiveIsRefusedAlthoughALabelHasIt() throws IOException {
     rig.cluster.lead = Duration.ofSeconds(20);
     rig.start();
