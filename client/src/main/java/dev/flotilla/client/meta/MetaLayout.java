@@ -87,20 +87,35 @@ public final class MetaLayout {
    */
   public static Optional<MetaFollower> follow(Router router, RouterEnvironment environment) {
     return MetaStore.of(router.groups(), router, environment)
-        .map(meta -> meta.follow(PREFIX, new Learner(router)::learn));
+        .map(meta -> {
+          MetaLevel level = new MetaLevel(() -> learnLevel(meta, router), environment.timer());
+          router.askForLevel(level);
+          return meta.follow(PREFIX, new Learner(router, level)::learn);
+        });
+  }
+
+  private static CompletableFuture<Boolean> learnLevel(MetaStore meta, Router router) {
+    return meta.get(LEVEL)
+        .thenApply(stored -> {
+          stored.ifPresent(
+              entry -> router.learnLevel(parse(ClusterLevel.parser(), LEVEL, entry).getLevel()));
+          return stored.isPresent();
+        });
   }
 
   /** Passes copies of the layout's keys on to a router. */
   private static final class Learner {
     private final Router router;
+    private final MetaLevel levels;
 
     /** The table is large and changes less often than the keys beside it, so it is parsed once. */
     private @Nullable SlotTable slots;
 
     private long slotsRevision;
 
-    Learner(Router router) {
+    Learner(Router router, MetaLevel levels) {
       this.router = router;
+      this.levels = levels;
     }
 
     void learn(MetaCopy copy) {
@@ -130,6 +145,7 @@ public final class MetaLayout {
               Math.max(Levels.V0_1, level.getLevel()),
               level.getMovesAllowed()));
       groups.forEach(group -> router.learn(group.getId(), group.getMembers()));
+      levels.layoutLearned();
     }
   }
 

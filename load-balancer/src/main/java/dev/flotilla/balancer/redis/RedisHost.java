@@ -33,7 +33,7 @@ public record RedisHost(
 
   /** Why commands cannot run without {@link #hasLevel}. */
   Reply levelError(int level) {
-    return router.groups().stream().allMatch(group -> group.leader() == null)
+    return !router.knowsLevel()
         ? Reply.error("TRYAGAIN the balancer has not reached the cluster yet")
         : Reply.error(
             ("ERR the Redis port needs level %d, and the cluster is at level %d; once all processes"

@@ -197,6 +197,13 @@ final class ConnectionCommandsTest {
   }
 
   @Test
+  void aLevelThatIsNotKnownYetIsNoReasonToFinalizeAnUpgrade() throws IOException {
+    port.level = Levels.V0_1;
+    port.pass(5);
+    assertThat(client.call("SET a b")).startsWith("-TRYAGAIN").doesNotContain("finalize");
+  }
+
+  @Test
   void belowLevelFiveAMultiCanBeDiscarded() throws IOException {
     port.level = Levels.V0_4 - 1;
     port.pass(5);

@@ -108,6 +108,11 @@ final class TestRedisPort implements AutoCloseable {
       return new Layout("test", layout.slots(), layout.groups(), level, true);
     }
 
+    @Override
+    public boolean knowsLevel() {
+      return level > Levels.V0_1;
+    }
+
     private final Layout layout = super.layout();
   }
 

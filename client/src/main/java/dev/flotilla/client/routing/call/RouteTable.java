@@ -125,6 +125,15 @@ final class RouteTable implements LiveLayout {
         routes);
   }
 
+  synchronized void learnLevel(int level) {
+    Layout known = state.layout;
+    if (level > known.level()) {
+      publish(
+          new Layout(known.clusterId(), known.slots(), List.of(), level, known.movesAllowed()),
+          state.routes);
+    }
+  }
+
   /** See {@link Router#rediscovered}. */
   synchronized void rediscovered(Layout found) {
     for (GroupView group : found.groups()) {

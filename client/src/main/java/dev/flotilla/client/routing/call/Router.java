@@ -28,6 +28,7 @@ import dev.flotilla.client.routing.request.RawRequest;
 import dev.flotilla.client.routing.request.SlotRequest;
 import dev.flotilla.client.routing.request.TxnService;
 import dev.flotilla.proto.client.v1.Members;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Tick;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -52,6 +53,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   private final TxnService transactions;
   private volatile Runnable onUnreachable = () -> {};
   private volatile String explanation = "";
+  private volatile LevelSource levels = LevelSource.NONE;
 
   /**
    * @param first its addresses take precedence over those that the cluster reports later
@@ -106,14 +108,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions call) {
-    Layout layout = layout();
-    if (!LevelCheck.allows(layout, request)) {
-      // Worth a retry: a router that has just started may not know the level yet.
-      KvAnswer.Failed refusal =
-          KvAnswer.Failed.notApplied(
-              0, 0, FailureCode.UNAVAILABLE, LevelCheck.refusal(layout, request));
-      events.refused(request.op(), refusal);
-      return CompletableFuture.completedFuture(refusal);
+    if (!LevelCheck.allows(layout(), request)) {
+      return executeAtFreshLevel(request, call, now() + timeoutNanos(call));
     }
     if (request instanceof KvRequest.Txn txn) {
       return transactions.execute(txn, call.identity(), timeoutNanos(call));
@@ -123,6 +119,46 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return request instanceof KvRequest.Probe && route != null && route.kind == GroupKind.MVCC
         ? probeKeyspace(route, call)
         : execute(route, toSlot, call);
+  }
+
+  /** The cluster may have been founded or finalized a moment ago. */
+  private CompletableFuture<KvAnswer> executeAtFreshLevel(
+      KvRequest request, CallOptions call, long deadlineNanos) {
+    CompletableFuture<Void> asked = refreshLevel().copy();
+    if (!asked.isDone()) {
+      RouterEnvironment.Cancellable limit =
+          timer.after(Math.max(0, deadlineNanos - now()), () -> asked.complete(null));
+      var unused = asked.thenRun(limit::cancel);
+    }
+    return asked.thenCompose(unused -> {
+      long leftNanos = deadlineNanos - now();
+      boolean isKnown = knowsLevel();
+      if (LevelCheck.allows(layout(), request)) {
+        return execute(request, new CallOptions(Math.max(1, leftNanos), call.identity()));
+      }
+      if (!isKnown && leftNanos > 0) {
+        return executeAtFreshLevel(request, call, deadlineNanos);
+      }
+      String why = isKnown ? LevelCheck.refusal(layout(), request) : LevelCheck.UNKNOWN;
+      KvAnswer.Failed refusal = KvAnswer.Failed.notApplied(0, 0, FailureCode.UNAVAILABLE, why);
+      events.refused(request.op(), refusal);
+      return CompletableFuture.completedFuture(refusal);
+    });
+  }
+
+  /** From now on the source is asked before a request is refused for the cluster's level. */
+  public void askForLevel(LevelSource source) {
+    levels = source;
+  }
+
+  @Override
+  public boolean knowsLevel() {
+    return layout().level() > Levels.V0_1 || levels.isKnown();
+  }
+
+  @Override
+  public CompletableFuture<Void> refreshLevel() {
+    return layout().level() >= Levels.NEWEST ? CompletableFuture.allOf() : levels.refresh();
   }
 
   /**
@@ -218,6 +254,11 @@ public final class Router implements KvService, MvccService, LiveLayout {
    */
   public void learn(Layout layout) {
     table.learn(layout);
+  }
+
+  /** Adopts a higher level. */
+  public void learnLevel(int level) {
+    table.learnLevel(level);
   }
 
   /**

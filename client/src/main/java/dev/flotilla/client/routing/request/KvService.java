@@ -40,6 +40,16 @@ public interface KvService {
   /** The newest known layout. Sends no requests. */
   Layout layout();
 
+  /** Whether the level in the layout is the cluster's, and not the lowest for lack of an answer. */
+  default boolean knowsLevel() {
+    return true;
+  }
+
+  /** Asks the cluster whether its level has risen. Completes within a second. */
+  default CompletableFuture<Void> refreshLevel() {
+    return CompletableFuture.allOf();
+  }
+
   /** The groups of the layout, with their leaders as far as they are known. */
   List<GroupView> groups();
 

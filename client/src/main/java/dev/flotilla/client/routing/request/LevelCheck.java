@@ -9,6 +9,9 @@ import dev.flotilla.proto.operation.CommandOperation;
  * operation, or a field of it, and diverge.
  */
 public final class LevelCheck {
+  public static final String UNKNOWN =
+      "the cluster's level is not known yet: the group meta is starting, or does not answer";
+
   private LevelCheck() {}
 
   public static boolean allows(Layout layout, KvRequest request) {
