@@ -100,9 +100,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Not /readyz: one group without a leader would cut off all others.
+          # Not /readyz: one group without a leader would cut off all others. Releases before 0.5 lack /reachz.
           readinessProbe:
-            httpGet: {path: /livez, port: http}
+            {{- $isOld := regexMatch "^v?0[.][1-4]([^0-9]|$)" (toString .Values.image.tag) }}
+            httpGet: {path: {{ ternary "/livez" "/reachz" $isOld }}, port: http}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2

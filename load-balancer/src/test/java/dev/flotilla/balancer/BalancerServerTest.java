@@ -255,6 +255,21 @@ final class BalancerServerTest {
   }
 
   @Test
+  void itReachesTheClusterWhileOneNodeAnswersEvenWithoutALeader() throws Exception {
+    leader = 0;
+    try (BalancerServer balancer = start(network)) {
+      for (FakeNode node : nodes) {
+        Awaitility.await().until(() -> get(balancer, "/reachz").statusCode() == 200);
+        node.server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
+      }
+      HttpResponse<String> cutOff = get(balancer, "/reachz");
+      assertThat(cutOff.statusCode()).isEqualTo(503);
+      assertThat(cutOff.body()).isEqualTo("{\"reaches\":false}");
+      assertThat(get(balancer, "/livez").statusCode()).isEqualTo(200);
+    }
+  }
+
+  @Test
   void metricsTellWhatHappened() throws Exception {
     try (BalancerServer balancer = start(network)) {
       awaitReady(balancer);

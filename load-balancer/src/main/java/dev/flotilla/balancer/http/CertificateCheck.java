@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks client certificates on a TLS port. Health probes need none. */
 public final class CertificateCheck {
-  private static final Set<String> PROBES = Set.of("/livez", "/readyz", "/health");
+  private static final Set<String> PROBES = Set.of("/livez", "/reachz", "/readyz", "/health");
   private static final Set<Role> CALLERS = Set.of(Role.ADMIN, Role.CLIENT, Role.USER);
 
   private CertificateCheck() {}

@@ -25,10 +25,10 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The probes for liveness and readiness. They are routes and not controller methods, because they
+ * The probes for liveness, reach and readiness. They are routes and not controller methods, because they
  * are asked before Spring's context runs.
  */
-public record Probes(KvService service, AccessControl access, ClusterWatch watch) {
+public record Probes(KvService service, AccessControl access, ClusterWatch watch, NodeReach nodes) {
   /** Shorter than the timeouts of health checks, which are 2 s or more. */
   private static final CallOptions READINESS = new CallOptions(1_500_000_000L, null);
 
@@ -36,18 +36,27 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
     return List.of(
         Route.page("/livez", _ -> WebResponse.json(200, JsonBody.object().put("live", true)))
             .withLevel(Level.ANYONE),
+        Route.page("/reachz", this::reach).withLevel(Level.ANYONE),
         Route.page("/readyz", this::readiness).withLevel(Level.ANYONE));
+  }
+
+  /** For a proxy: fails only when any other balancer would serve at least as well. */
+  private WebResponse reach(WebRequest request) {
+    boolean reaches = nodes.anyAnswers().join();
+    return answer(reaches, JsonBody.object().put("reaches", reaches));
   }
 
   /**
    * Ready when every data group answers: a linearizable read for kv groups, a no-op commit for mvcc
-   * groups. The group {@code meta} is not probed, but the access rules must have been loaded from
-   * it once.
+   * groups. The group {@code meta} is not probed, but the access rules and the level must have
+   * been loaded from it once.
    */
   private WebResponse readiness(WebRequest request) {
     ArrayNode groups = JsonBody.array();
     ArrayNode lacking = JsonBody.array();
     Map<GroupView, CompletableFuture<KvAnswer>> reads = new LinkedHashMap<>();
+    // Whoever has just finalized an upgrade expects its features of a ready balancer.
+    CompletableFuture<Void> level = service.refreshLevel();
     // One table for the check and the search, because a group may lose its last slot in between.
     SlotTable slots = service.slots();
     for (GroupView group : service.groups()) {
@@ -68,7 +77,8 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
         lacking.add(group.name());
       }
     }
-    if (!access.rules().isKnown()) {
+    level.join();
+    if (!access.rules().isKnown() || !service.knowsLevel()) {
       lacking.add("meta");
     }
     boolean ready = lacking.isEmpty();
@@ -81,7 +91,11 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
           .ifPresent(now -> now.findings().forEach(finding -> causes.add(finding.text())));
     }
     json.set("lacking", lacking);
-    return ready
+    return answer(ready, json);
+  }
+
+  private static WebResponse answer(boolean isWell, ObjectNode json) {
+    return isWell
         ? WebResponse.json(200, json)
         : WebResponse.json(503, json).header("Retry-After", "1");
   }

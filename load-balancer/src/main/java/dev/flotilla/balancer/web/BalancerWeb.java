@@ -10,6 +10,7 @@ import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebApplication;
 import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.balancer.operator.NodeReach;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.operator.Probes;
 import dev.flotilla.balancer.watch.KeyFeeds;
@@ -54,7 +55,9 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     List<Route> all = new ArrayList<>(BalancerApi.routes(calls, feeds));
     all.add(new ExchangeApi(services.service(), feeds.service(), calls.lists(), feeds).route());
     all.add(new RecordApi(calls).route());
-    all.addAll(new Probes(services.service(), services.gate().access(), operator.watch()).routes());
+    NodeReach nodes = new NodeReach(operator.admin(), services.service()::layout);
+    all.addAll(
+        new Probes(services.service(), services.gate().access(), operator.watch(), nodes).routes());
     this.routes = new Routes(all);
     this.direct = new Routes(all.stream().filter(BalancerWeb::isDirect).toList());
     this.mounted = all.stream().filter(route -> !isDirect(route)).toList();

@@ -547,6 +547,23 @@ paths:
       tags: [Cluster]
       responses:
         "200": {description: It runs.}
+  /reachz:
+    get:
+      summary: Whether the balancer reaches any node
+      operationId: reachesCluster
+      tags: [Cluster]
+      responses:
+        "200":
+          description: A node answers. Groups may still lack a leader.
+          content: &reach
+            application/json:
+              schema:
+                title: Reach
+                type: object
+                required: [reaches]
+                properties:
+                  reaches: {type: boolean}
+        "503": {description: "No node answers, so a proxy should choose another balancer.", content: *reach}
   /readyz:
     get:
       summary: Whether every group has a leader that answers
@@ -554,7 +571,7 @@ paths:
       tags: [Cluster]
       responses:
         "200":
-          description: Every group has a leader that answers.
+          description: Every group has a leader that answers, and the balancer knows the users and the level of the cluster.
           content: &ready
             application/json:
               schema:

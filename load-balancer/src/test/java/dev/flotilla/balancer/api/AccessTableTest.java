@@ -33,6 +33,7 @@ final class AccessTableTest {
       GET /ui/{asset}        yes    yes    yes    yes    yes      yes      yes
       GET /openapi.yaml      yes    yes    yes    yes    yes      yes      yes
       GET /livez             yes    yes    yes    yes    yes      yes      yes
+      GET /reachz            yes    yes    yes    yes    yes      yes      yes
       GET /readyz            yes    yes    yes    yes    yes      yes      yes
       POST /request          log-in no     yes    yes    no       no       yes
       PUT /v1/kv/{key}       log-in no     yes    yes    no       no       yes

@@ -183,6 +183,7 @@ final class OpenApiTest {
     KV.reset();
     note("get /v1/layout", API.call("GET", "/v1/layout", ""));
     note("get /livez", API.call("GET", "/livez", ""));
+    note("get /reachz", API.call("GET", "/reachz", ""));
     note("get /readyz", API.call("GET", "/readyz", ""));
     KV.loseLeader(2);
     note("get /readyz", API.call("GET", "/readyz", ""));
@@ -268,6 +269,7 @@ final class OpenApiTest {
     change("put /api/placement/pinned/{name}", "g3", "");
     change("delete /api/placement/pinned/{name}", "g3", "");
     API.operator.silent = true;
+    note("get /reachz", API.call("GET", "/reachz", ""));
     change("delete /api/nodes/{name}", "n2", "");
     API.operator.silent = false;
   }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.http.Handler;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
@@ -24,15 +26,42 @@ import org.junit.jupiter.api.Timeout;
 /** A service whose group 2 has slots in the list of groups, and none in the table read next. */
 final class ProbesTest implements KvService {
   private final List<KvRequest> requests = new ArrayList<>();
+  private boolean knowsLevel = true;
+  private boolean metaAnswers;
 
   @Test
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void readinessIsAnsweredWhileAGroupLosesItsLastSlot() {
-    Probes probes = new Probes(this, new AccessControl(AccessSource.OPEN, null), null);
-
-    ((Handler.Blocking) probes.routes().getLast().handler()).handle(null);
+    readiness();
 
     assertThat(requests).hasSize(1);
+  }
+
+  @Test
+  void aBalancerThatDoesNotKnowTheLevelIsNotReady() {
+    knowsLevel = false;
+    assertThat(readiness()).hasFieldOrPropertyWithValue("status", 503);
+
+    metaAnswers = true;
+    assertThat(readiness()).hasFieldOrPropertyWithValue("status", 200);
+  }
+
+  private WebResponse readiness() {
+    ClusterWatch watch =
+        new ClusterWatch(this, null, (_, _) -> () -> {}, () -> 0, () -> () -> null, _ -> {});
+    Probes probes = new Probes(this, new AccessControl(AccessSource.OPEN, null), watch, null);
+    return ((Handler.Blocking) probes.routes().getLast().handler()).handle(null);
+  }
+
+  @Override
+  public boolean knowsLevel() {
+    return knowsLevel;
+  }
+
+  @Override
+  public CompletableFuture<Void> refreshLevel() {
+    knowsLevel |= metaAnswers;
+    return CompletableFuture.allOf();
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.net.ConnectException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.awaitility.Awaitility;
 
 /** The recipe of {@code deploy/haproxy} before a cluster's balancers. */
@@ -20,25 +21,35 @@ final class HaProxy implements AutoCloseable {
   private final Process process;
 
   HaProxy(RedisCluster cluster) throws IOException {
+    this(
+        cluster.directory(),
+        List.of(cluster.port(0), cluster.port(1)),
+        cluster.balancerAddresses());
+  }
+
+  /**
+   * @param probes the HTTP addresses of the two balancers
+   */
+  HaProxy(Path directory, List<Integer> redisPorts, List<String> probes) throws IOException {
     assumeTrue(Files.exists(Path.of(PROGRAM)), "HAProxy is missing; .ci/full installs it");
     String recipe =
         Files.readString(Path.of("../deploy/haproxy/haproxy.cfg"))
             .replaceAll("(?m)^ *(#|user |group ).*\n", "")
             .replace("10.0.0.9:6379", "127.0.0.1:" + port);
     for (int i = 0; i < 2; i++) {
-      String http = cluster.balancerAddresses().get(i).replace("127.0.0.1:", "");
+      String http = probes.get(i).replace("127.0.0.1:", "");
       recipe =
           recipe.replace(
               "10.0.0." + (i + 1) + ":6379 port 8080",
-              "127.0.0.1:" + cluster.port(i) + " port " + http);
+              "127.0.0.1:" + redisPorts.get(i) + " port " + http);
     }
     assertThat(recipe).doesNotContain("10.0.0.");
-    String file = Files.writeString(cluster.directory().resolve("haproxy.cfg"), recipe).toString();
+    String file = Files.writeString(directory.resolve("haproxy.cfg"), recipe).toString();
     HostTools.run(PROGRAM, "-c", "-dW", "-f", file); // a warning is an error
     process =
         new ProcessBuilder("setpriv", "--pdeathsig", "KILL", PROGRAM, "-db", "-f", file)
             .redirectErrorStream(true)
-            .redirectOutput(cluster.directory().resolve("haproxy.out").toFile())
+            .redirectOutput(directory.resolve("haproxy.out").toFile())
             .start();
     Awaitility.await("HAProxy listens")
         .atMost(RedisCluster.PATIENCE)

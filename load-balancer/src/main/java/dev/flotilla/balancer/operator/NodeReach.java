@@ -1,0 +1,81 @@
+package dev.flotilla.balancer.operator;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.cluster.ClusterAdmin;
+import dev.flotilla.control.cluster.NodeAnswer;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.StatusRequest;
+import io.grpc.Deadline;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out whether any node of the cluster answers now. Anybody may ask, so callers share one
+ * question, and all nodes are asked only when the one that answered last is silent. Thread-safe.
+ */
+public final class NodeReach {
+  // Together they are shorter than the timeouts of health checks, which are 2 s or more.
+  private static final long ONE_NODE_MILLIS = 300;
+  private static final long ALL_NODES_MILLIS = 1_500;
+
+  private final ClusterAdmin admin;
+  private final Supplier<Layout> layout;
+  private volatile @Nullable String answeredLast;
+
+  // Guarded by this.
+  private CompletableFuture<Boolean> question = CompletableFuture.completedFuture(false);
+
+  public NodeReach(ClusterAdmin admin, Supplier<Layout> layout) {
+    this.admin = admin;
+    this.layout = layout;
+  }
+
+  synchronized CompletableFuture<Boolean> anyAnswers() {
+    if (question.isDone()) {
+      Layout now = layout.get();
+      List<String> all =
+          now.groups().stream()
+              .flatMap(group -> group.members().stream())
+              .map(GroupView.Member::address)
+              .distinct()
+              .toList();
+      List<String> last = all.stream().filter(address -> address.equals(answeredLast)).toList();
+      question =
+          ask(last, now.clusterId(), ONE_NODE_MILLIS)
+              .thenCompose(answers ->
+                  answers
+                      ? CompletableFuture.completedFuture(true)
+                      : ask(all, now.clusterId(), ALL_NODES_MILLIS));
+    }
+    return question;
+  }
+
+  /** Completes with the first answer, or when all calls have failed. */
+  private CompletableFuture<Boolean> ask(List<String> addresses, String cluster, long millis) {
+    Deadline deadline = Deadline.after(millis, TimeUnit.MILLISECONDS);
+    CompletableFuture<Boolean> any = new CompletableFuture<>();
+    CompletableFuture<?>[] calls =
+        addresses.stream()
+            .map(address ->
+                admin
+                    .status(address, StatusRequest.getDefaultInstance(), deadline)
+                    .thenAccept(answer -> {
+                      if (isOf(cluster, answer) && any.complete(true)) {
+                        answeredLast = address;
+                      }
+                    }))
+            .toArray(CompletableFuture<?>[]::new);
+    var _ = CompletableFuture.allOf(calls).whenComplete((_, _) -> any.complete(false));
+    return any;
+  }
+
+  /** A node of another cluster may have taken over an address, and would refuse every request. */
+  private static boolean isOf(String cluster, NodeAnswer answer) {
+    return answer instanceof NodeAnswer.Answered(NodeStatus status)
+        && (status.getCluster().isEmpty() || status.getCluster().equals(cluster));
+  }
+}

@@ -1,0 +1,128 @@
+package dev.flotilla.system.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What HAProxy does with the answers of the probe, before two stand-ins for balancers. */
+final class HaProxyRecipeIT {
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+  private static final int CLOSED = -1;
+
+  @TempDir private Path directory;
+
+  @Test
+  void aBalancerThatIsCutOffLosesItsClientsToOneThatLacksTheProbe() throws IOException {
+    try (StandIn cutOff = new StandIn('c', 200);
+        StandIn old = new StandIn('o', 404);
+        HaProxy proxy =
+            new HaProxy(
+                directory,
+                List.of(cutOff.redis.getLocalPort(), old.redis.getLocalPort()),
+                List.of(cutOff.probe(), old.probe()));
+        Socket ofCutOff = connectTo(proxy, 'c');
+        Socket ofOld = connectTo(proxy, 'o')) {
+      cutOff.reach = 503;
+
+      assertThat(ofCutOff.getInputStream().read()).isEqualTo(CLOSED);
+      Awaitility.await().atMost(RedisCluster.PATIENCE).until(() -> old.probes.get() > 3);
+      assertThat(ask(ofOld)).isEqualTo('o');
+      for (int i = 0; i < 4; i++) {
+        try (Socket next = connect(proxy)) {
+          assertThat(ask(next)).isEqualTo('o');
+        }
+      }
+      cutOff.reach = 200;
+      connectTo(proxy, 'c').close();
+    }
+  }
+
+  private static Socket connect(HaProxy proxy) throws IOException {
+    Socket socket = new Socket(LOOPBACK, proxy.port());
+    socket.setSoTimeout(30_000);
+    return socket;
+  }
+
+  private static Socket connectTo(HaProxy proxy, char name) {
+    return Awaitility.await("HAProxy uses " + name)
+        .atMost(RedisCluster.PATIENCE)
+        .until(
+            () -> {
+              Socket socket = connect(proxy);
+              if (ask(socket) != name) {
+                socket.close();
+              }
+              return socket;
+            },
+            socket -> !socket.isClosed());
+  }
+
+  private static int ask(Socket socket) throws IOException {
+    socket.getOutputStream().write('?');
+    return socket.getInputStream().read();
+  }
+
+  /** It is alive, and answers each byte on its Redis port with its name. */
+  private static final class StandIn implements AutoCloseable {
+    final ServerSocket redis = new ServerSocket(0, 50, LOOPBACK);
+    final AtomicInteger probes = new AtomicInteger();
+    volatile int reach;
+    private final HttpServer http = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
+
+    StandIn(char name, int reach) throws IOException {
+      this.reach = reach;
+      http.createContext(
+          "/",
+          exchange -> {
+            boolean isReach = exchange.getRequestURI().getPath().equals("/reachz");
+            exchange.sendResponseHeaders(isReach ? this.reach : 200, -1);
+            exchange.close();
+            probes.incrementAndGet();
+          });
+      http.start();
+      Thread.startVirtualThread(() -> accept(name));
+    }
+
+    private void accept(char name) {
+      try {
+        while (true) {
+          Socket client = redis.accept();
+          Thread.startVirtualThread(() -> answer(client, name));
+        }
+      } catch (IOException closed) {
+        // The test is over.
+      }
+    }
+
+    private static void answer(Socket client, char name) {
+      try (client) {
+        while (client.getInputStream().read() != CLOSED) {
+          client.getOutputStream().write(name);
+        }
+      } catch (IOException reset) {
+        // HAProxy has ended the connection.
+      }
+    }
+
+    String probe() {
+      return "127.0.0.1:" + http.getAddress().getPort();
+    }
+
+    @Override
+    public void close() throws IOException {
+      http.stop(0);
+      redis.close();
+    }
+  }
+}
