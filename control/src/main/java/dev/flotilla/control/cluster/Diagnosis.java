@@ -256,6 +256,15 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               + group.name()
               + (down.isEmpty() ? "" : " --lost " + String.join(",", down))
               + " --dry-run";
+      if (stopped.size() < lacking && isEmpty()) {
+        add(
+            group,
+            "no node that answers holds any data",
+            "if the cluster is new, run flotilla init, and if every disk is lost, see flotilla restore",
+            List.of(),
+            Runbook.NO_LEADER);
+        return;
+      }
       if (stopped.size() < lacking) {
         add(
             group,
@@ -269,11 +278,19 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       String remedy = start(stopped, lacking);
       List<String> commands = new ArrayList<>();
       down.stream().limit(lacking).forEach(node -> commands.add("flotilla node " + node));
-      if (!down.isEmpty() && view.atMillis() - group.sinceMillis() >= OUTAGE_MILLIS) {
+      if (!down.isEmpty() && !isEmpty() && view.atMillis() - group.sinceMillis() >= OUTAGE_MILLIS) {
         remedy += ", or if that data is lost for good, see flotilla recover";
         commands.add(recover);
       }
       add(group, group.answeringVoters(), remedy, commands, Runbook.NO_LEADER);
+    }
+
+    /** Whether nodes answer, and none has ever had an entry that a recovery could start from. */
+    private boolean isEmpty() {
+      return view.nodes().stream().anyMatch(Node::answers)
+          && view.nodes().stream()
+              .flatMap(node -> node.status().getReplicasList().stream())
+              .allMatch(replica -> replica.getCommitIndex() == 0 && replica.getAppliedIndex() == 0);
     }
 
     /** As in {@code start n2 or n4}; a failed replica needs a restart of its node. */

@@ -151,6 +151,30 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aClusterThatNeverHadDataHasNothingToRecover() {
+    group(1, 16_384, 1, 2, 3);
+    leads = false;
+    answer(1);
+    nodes.get(1).getReplicasBuilder(0).setAppliedIndex(0);
+    diagnosis();
+    atMillis += 60_000;
+
+    assertThat(texts()).containsExactly("g1: 1 of 3 voters answers; start n2 or n3");
+  }
+
+  @Test
+  void nodesThatAreAllEmptyWaitForInitOrARestore() {
+    group(1, 16_384, 1, 2, 3);
+    answer(1, 2, 3);
+    nodes.values().forEach(NodeStatus.Builder::clearReplicas);
+
+    assertThat(texts())
+        .containsExactly(
+            "g1: no node that answers holds any data; if the cluster is new, run flotilla init,"
+                + " and if every disk is lost, see flotilla restore");
+  }
+
+  @Test
   void aLostQuorumNamesTheNodesToStartAndTheShareOfKeys() {
     group(1, 4_096, 1, 2, 4);
     group(2, 12_288, 1, 3, 5);
