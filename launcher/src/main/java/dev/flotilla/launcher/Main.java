@@ -38,6 +38,8 @@ public final class Main {
     }
     // Scripts read the output, and some locales have digits of their own.
     Locale.setDefault(Locale.ROOT);
+    // Netty wants a MAC address for the names of its channels, and warns on a machine without one.
+    System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:00");
     CheckedOutput output = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     System.setErr(

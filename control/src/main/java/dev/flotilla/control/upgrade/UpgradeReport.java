@@ -73,14 +73,10 @@ public record UpgradeReport(ClusterView view) {
    */
   public List<String> obstacles(boolean force) {
     List<String> obstacles = new ArrayList<>();
-    for (ClusterView.Node node : view.nodes()) {
-      // From level 3 on, a node without replicas may get some at any time.
-      boolean needed = isMember(node) || (node.answers() && level() >= Levels.V0_2);
-      if (needed && !isUpToDate(node)) {
-        obstacles.add(
-            node.name()
-                + (node.answers() ? runs(node.status().getNewestLevel()) : " does not answer"));
-      }
+    for (ClusterView.Node node : nodesInTheWay()) {
+      obstacles.add(
+          node.name()
+              + (node.answers() ? runs(node.status().getNewestLevel()) : " does not answer"));
     }
     // Only a leader is sure to know all members.
     for (ClusterView.Group group : view.groups()) {
@@ -99,6 +95,15 @@ public record UpgradeReport(ClusterView view) {
                       + runs(each.getProgram().getNewestLevel())));
     }
     return obstacles;
+  }
+
+  /** The nodes that are needed for finalizing, and are silent or run an earlier release. */
+  public List<ClusterView.Node> nodesInTheWay() {
+    // From level 3 on, a node without replicas may get some at any time.
+    return view.nodes().stream()
+        .filter(node -> isMember(node) || (node.answers() && level() >= Levels.V0_2))
+        .filter(node -> !isUpToDate(node))
+        .toList();
   }
 
   private static String runs(int newestLevel) {

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.NewCluster;
@@ -84,6 +85,11 @@ public final class InitCommand implements Callable<Integer> {
       // Wait even if the cluster seems initialised: one node may have data of an earlier cluster,
       // and then the empty nodes never elect a leader.
       awaitLeaders(nodes, isNew);
+      if (isNew) {
+        nodes.awaitLayout(
+            new UpgradeReport(cluster.fetchView()).commonLevel(),
+            "See: flotilla status" + options.cluster().argument());
+      }
       String message =
           isNew
               ? "Cluster %s is initialised: %d nodes, groups %s."

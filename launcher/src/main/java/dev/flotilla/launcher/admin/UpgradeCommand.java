@@ -72,7 +72,7 @@ public final class UpgradeCommand implements Callable<Integer> {
 
   private int finish(ClusterConnection cluster) throws IOException, InterruptedException {
     terminal.whenInterrupted("The upgrade may be finalized. Repeat the command to make sure.");
-    boolean changed = ClusterUpgrade.finalizeUpgrade(cluster, force);
+    boolean changed = ClusterUpgrade.finalizeUpgrade(cluster, force, terminal::progress);
     if (options.cluster().file().isEmpty()) {
       new DataDirectory(options.cluster().directory()).recordFormat();
     }
@@ -105,6 +105,11 @@ public final class UpgradeCommand implements Callable<Integer> {
       lines.add(terminal.bold("  flotilla upgrade finalize" + options.cluster().argument()));
     } else {
       lines.add(level + ". It cannot be finalized yet: " + String.join("; ", obstacles) + ".");
+      if (!report.oldBalancers().isEmpty()) {
+        lines.add(
+            "A balancer that has stopped is listed for another %d s, and finalize waits for that."
+                .formatted(ClusterUpgrade.BALANCER_MEMORY.toSeconds()));
+      }
     }
     options.print(
         terminal,

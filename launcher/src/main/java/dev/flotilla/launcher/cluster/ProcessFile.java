@@ -14,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,8 @@ import tools.jackson.core.JacksonException;
  * @param groups names of the groups that the keys are spread over
  * @param nodeArguments arguments of each node besides the cluster file, as in {@code --set x=y}
  * @param certificates the certificate directory; null = no TLS
+ * @param settings see {@code Overrides.ofNodes}; null before release 0.5
+ * @param starting whether the launcher has yet to call the cluster ready; null before release 0.5
  */
 public record ProcessFile(
     String cluster,
@@ -42,7 +45,9 @@ public record ProcessFile(
     List<NodeEntry> nodes,
     BalancerEntry balancer,
     List<String> nodeArguments,
-    @Nullable String certificates) {
+    @Nullable String certificates,
+    @Nullable Map<String, String> settings,
+    @Nullable Boolean starting) {
 
   public ProcessFile {
     requireAll(cluster, version, configuration, groups, nodes, balancer, nodeArguments);
@@ -111,7 +116,9 @@ public record ProcessFile(
       long startedMillis,
       ToLongFunction<String> pids,
       @Nullable List<String> childArguments,
-      PortProblems problems) {
+      PortProblems problems,
+      Map<String, String> settings,
+      boolean starting) {
     ClusterConfig.Endpoint etcd = config.balancer().etcd();
     ClusterConfig.Endpoint redis = config.balancer().redis();
     ClusterConfig.Tls tls = config.security().tls();
@@ -132,7 +139,9 @@ public record ProcessFile(
             redis == null ? null : redis.advertise().toString(),
             problems.redis()),
         childArguments == null ? List.of() : childArguments,
-        tls == null ? null : tls.directory().toString());
+        tls == null ? null : tls.directory().toString(),
+        settings,
+        starting);
   }
 
   private static NodeEntry entry(
@@ -145,6 +154,15 @@ public record ProcessFile(
         node.grpcAddress(),
         node.http().advertise().toString(),
         node.directory().toString());
+  }
+
+  public boolean hasStarted() {
+    return !Boolean.TRUE.equals(starting);
+  }
+
+  /** Empty when the launcher has ended, because overrides hold for one run. */
+  public Map<String, String> settingsInForce() {
+    return settings != null && ProcessHandle.of(launcherPid).isPresent() ? settings : Map.of();
   }
 
   public Optional<NodeEntry> node(String name) {

@@ -46,6 +46,7 @@ public final class Supervisor implements AutoCloseable {
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(1);
 
   private final DataDirectory directory;
+  private final Map<String, String> settings;
   private final Terminal terminal;
   private final StopSignals signals;
   private final ProcessFile.PortProblems problems;
@@ -69,6 +70,7 @@ public final class Supervisor implements AutoCloseable {
   private boolean childEnded;
   private boolean fileIsOutdated;
   private boolean stopped;
+  private boolean starting = true;
 
   /**
    * How to start children.
@@ -88,14 +90,19 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
+  /**
+   * @param settings what other commands need to know of this run's overrides
+   */
   public Supervisor(
       DataDirectory directory,
       ClusterConfig config,
+      Map<String, String> settings,
       Terminal terminal,
       StopSignals signals,
       ProcessFile.PortProblems problems) {
     this.directory = directory;
     this.config = config;
+    this.settings = settings;
     this.terminal = terminal;
     this.signals = signals;
     this.problems = problems;
@@ -111,6 +118,7 @@ public final class Supervisor implements AutoCloseable {
   /** Starts every node and the balancer as a child process. */
   public synchronized void start(Commands children) throws IOException {
     commands = children;
+    ProcessFile.delete(directory.path()); // a child must not take the settings of an earlier run
     PrivateDirectory.create(config.logDirectory());
     for (ClusterConfig.Node node : CurrentLayout.lastKnown(config).remainingOf(config)) {
       spawn(children, node.name(), Redirect.to(logFile(node.name() + ".out")));
@@ -249,7 +257,15 @@ public final class Supervisor implements AutoCloseable {
         startedMillis,
         this::pidOf,
         childArguments,
-        problems);
+        problems,
+        settings,
+        starting);
+  }
+
+  /** Tells {@code flotilla start} that nothing is left to do. */
+  public synchronized void markReady() {
+    starting = false;
+    fileIsOutdated = !fileWrites.run(this::writeFile);
   }
 
   /**

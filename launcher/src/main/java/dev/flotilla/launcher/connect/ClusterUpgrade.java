@@ -10,6 +10,8 @@ import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.transport.RecentBalancers;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.FileLayout;
 import io.grpc.Deadline;
@@ -17,6 +19,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Finalizes an upgrade over a connection to the nodes, for the command and for {@code up}. */
 public final class ClusterUpgrade {
@@ -24,18 +28,23 @@ public final class ClusterUpgrade {
   private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(15);
   private static final long PAUSE_MILLIS = 100;
 
+  /** Nodes go on listing a balancer that has stopped. */
+  public static final Duration BALANCER_MEMORY = Duration.ofNanos(RecentBalancers.MEMORY_NANOS);
+
   private ClusterUpgrade() {}
 
   /**
    * Raises the cluster to the newest level, and waits for its nodes to learn that.
    *
    * @param force whether balancers of an earlier release may be connected
+   * @param progress receives a text that names what is waited for
    * @return false if it had that level before
    * @throws CommandFailure when the cluster does not have the newest level afterwards
    */
-  public static boolean finalizeUpgrade(ClusterConnection cluster, boolean force)
+  public static boolean finalizeUpgrade(
+      ClusterConnection cluster, boolean force, Consumer<String> progress)
       throws InterruptedException {
-    UpgradeReport report = new UpgradeReport(cluster.fetchView());
+    UpgradeReport report = awaitReport(cluster::fetchView, force, Poller.SYSTEM, progress);
     return switch (attempt(cluster, report, force)) {
       case Finalization.Done done -> {
         // A node that takes longer has a raised folder, and learns the level from its peers.
@@ -46,17 +55,50 @@ public final class ClusterUpgrade {
       case Finalization.Refused refused ->
           throw CommandFailure.failed(
               "Not finalized: " + String.join("; ", refused.reasons()) + ".",
-              "Nothing was changed. "
-                  + (report.obstacles(force).isEmpty()
-                      ? "Put the cluster file's groups and weights back as they were."
-                      : report.obstacles(true).isEmpty()
-                          ? "Restart the balancers with this version, or add --force."
-                          : "Every member must run this version. See flotilla upgrade."));
+              "Nothing was changed. " + advice(report, force));
       case Finalization.Interrupted interrupted ->
           throw CommandFailure.failed(
               "Not finalized: " + String.join("; ", interrupted.reasons()) + ".",
               "The cluster serves as before, but some nodes cannot go back. Run this again.");
     };
+  }
+
+  /** Waits for what passes by itself after a restart: a stopped balancer, and an election. */
+  static UpgradeReport awaitReport(
+      Supplier<ClusterView> views, boolean force, Poller poller, Consumer<String> progress)
+      throws InterruptedException {
+    Duration limit = BALANCER_MEMORY.plusSeconds(1);
+    return poller.poll(
+        () -> new UpgradeReport(views.get()),
+        report -> {
+          List<String> obstacles = report.obstacles(force);
+          if (report.level() >= Levels.NEWEST
+              || obstacles.isEmpty()
+              || !report.nodesInTheWay().isEmpty()) {
+            return true;
+          }
+          progress.accept(
+              "waiting up to %d s, while %s".formatted(limit.toSeconds(), obstacles.getFirst()));
+          return false;
+        },
+        limit,
+        PAUSE_MILLIS);
+  }
+
+  static String advice(UpgradeReport report, boolean force) {
+    List<ClusterView.Node> nodes = report.nodesInTheWay();
+    if (nodes.stream().anyMatch(ClusterView.Node::answers)) {
+      return "Every member must run this version. See flotilla upgrade.";
+    }
+    if (!nodes.isEmpty()) {
+      return "Every member must answer. Run this again when flotilla status shows them all.";
+    }
+    if (!report.obstacles(true).isEmpty()) {
+      return "Run this again when flotilla status shows that this has passed.";
+    }
+    return report.obstacles(force).isEmpty()
+        ? "Put the cluster file's groups and weights back as they were."
+        : "Restart the balancers that are named with this version, or add --force.";
   }
 
   private static Finalization.Result attempt(

@@ -67,6 +67,31 @@ public record NewCluster(
         PAUSE_MILLIS);
   }
 
+  /**
+   * Waits until the nodes that answer have read {@code meta}. Before that they give clients the
+   * layout of their file, which has no level.
+   *
+   * @throws CommandFailure with the advice, after the timeout
+   */
+  public void awaitLayout(int level, String advice) throws InterruptedException {
+    List<String> behind =
+        Poller.SYSTEM.poll(
+            () ->
+                cluster.fetchView().nodes().stream()
+                    .filter(node -> node.answers() && node.status().getLevel() < level)
+                    .map(ClusterView.Node::name)
+                    .toList(),
+            nodes -> noneLeft("waiting for the layout on ", nodes),
+            timeout,
+            PAUSE_MILLIS);
+    if (!behind.isEmpty()) {
+      throw CommandFailure.noQuorum(
+          "All groups have a leader, but the cluster's layout has not reached %s."
+              .formatted(String.join(", ", behind)),
+          advice);
+    }
+  }
+
   /** Shows the remaining names as progress, and returns whether none remain. */
   private boolean noneLeft(String prefix, List<String> names) {
     terminal.progress(prefix + String.join(", ", names));

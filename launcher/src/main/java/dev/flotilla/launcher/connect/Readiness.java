@@ -26,8 +26,16 @@ public record Readiness(ClusterView view, List<String> missing) {
     return missing.isEmpty();
   }
 
-  /** What keeps the cluster from being ready, as in {@code g1: 1 of 3 voters answers; start n2}. */
+  /**
+   * What keeps the cluster from being ready. The caller has started all nodes, so the remedies for
+   * silent ones, to start or to recover them, do not fit.
+   */
   public String notReadyReason() {
+    List<String> silent =
+        view.nodes().stream().filter(node -> !node.answers()).map(ClusterView.Node::name).toList();
+    if (!silent.isEmpty()) {
+      return "no answer from " + String.join(", ", silent);
+    }
     List<String> findings =
         view.diagnosis().findings().stream()
             .filter(finding -> finding.severity() == Severity.BAD)
@@ -36,6 +44,14 @@ public record Readiness(ClusterView view, List<String> missing) {
     return findings.isEmpty()
         ? "no answer from " + String.join(", ", missing)
         : String.join(". ", findings);
+  }
+
+  /** Whether a machine that is too slow would explain that the cluster is not ready. */
+  public boolean mayBeSlow() {
+    return view.nodes().stream().anyMatch(node -> !node.answers())
+        || view.diagnosis().findings().stream()
+            .filter(finding -> finding.severity() == Severity.BAD)
+            .allMatch(finding -> finding.runbook() == Finding.Runbook.NO_LEADER_SEEN);
   }
 
   /**

@@ -68,7 +68,7 @@ public final class BalancerCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Overrides overrides = set.overrides();
+    Overrides overrides = clusterOption.overRunningCluster(set.overrides());
     ClusterConfig cluster = clusterOption.config(overrides);
     HostPort listen = cluster.balancer().listen();
     Preflight.requireProtected(cluster, Map.of("balancer http", listen));

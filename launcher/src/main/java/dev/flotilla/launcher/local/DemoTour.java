@@ -9,6 +9,7 @@ import dev.flotilla.control.operations.Overview;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.connect.TopologyApi;
@@ -26,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /** The steps of the tour. Each shows the command that does the same. */
 final class DemoTour {
@@ -49,7 +51,11 @@ final class DemoTour {
   DemoTour(Terminal terminal, Path directory) {
     this.terminal = terminal;
     this.directory = directory;
-    this.config = ClusterYaml.read(new DataDirectory(directory).configFile(), Overrides.none());
+    this.config = 
+        ClusterYaml.read(
+            new DataDirectory(directory).configFile(),
+            Overrides.none()
+                .over(ProcessFile.read(directory).map(ProcessFile::settingsInForce).orElse(Map.of())));
     this.client =
         new HttpApi(ClusterOption.parse(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
   }

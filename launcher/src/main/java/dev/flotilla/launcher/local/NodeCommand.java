@@ -148,8 +148,9 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Overrides overrides = set.overrides(bootstrap ? List.of("bootstrap=true") : List.of());
+    Overrides own = set.overrides(bootstrap ? List.of("bootstrap=true") : List.of());
     String self = name();
+    Overrides overrides = clusterOption.overRunningCluster(own);
     ClusterConfig cluster = cluster(self, overrides);
     return run(cluster, self(cluster, self), overrides);
   }

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -150,15 +151,32 @@ public final class StartCommand implements Callable<Integer> {
           "The cluster runs (pid " + launcher.pid() + "); its data cannot be deleted.",
           "Stop it first: flotilla stop" + clusterOption.argument());
     }
+    Supplier<ProcessFile> now =
+        () -> ProcessFile.read(launcher.directory()).orElse(launcher.file());
     String balancer = launcher.file().balancer().http();
     if (!dependencies
         .poller()
-        .until(() -> HttpProbe.isReady(balancer), RUNNING_TIMEOUT, POLL_MILLIS)) {
-      throw CommandFailure.noQuorum(
-          "The cluster runs (pid " + launcher.pid() + "), but not every group has a leader.",
-          "See: flotilla status" + clusterOption.argument());
+        .until(
+            () -> now.get().hasStarted() && HttpProbe.isReady(balancer),
+            RUNNING_TIMEOUT,
+            POLL_MILLIS)) {
+      throw notReady(now.get());
     }
-    return launcher.file();
+    return now.get();
+  }
+
+  private CommandFailure notReady(ProcessFile file) {
+    String runs = "The cluster runs (pid " + file.launcherPid() + "), but ";
+    String cluster = clusterOption.argument();
+    if (!file.hasStarted()) {
+      return CommandFailure.noQuorum(
+          runs + "it is still starting.", "See: flotilla logs -f" + cluster);
+    }
+    return file.balancer().pid() == 0
+        ? CommandFailure.noQuorum(
+            runs + "its balancer has ended.", "Start that again with: flotilla balancer" + cluster)
+        : CommandFailure.noQuorum(
+            runs + "not every group has a leader.", "See: flotilla status" + cluster);
   }
 
   private ProcessFile start(LocalLayout layout, DataDirectory directory, Path log)
@@ -206,6 +224,7 @@ public final class StartCommand implements Callable<Integer> {
               long seconds = (poller.nanoTime() - startNanos) / 1_000_000_000L;
               terminal.progress("waiting for the cluster, " + seconds + " s");
               return written(directory, process.pid(), startMillis)
+                  .filter(ProcessFile::hasStarted)
                   .filter(_ -> !new DataDirectory(directory).isRestoring())
                   .filter(file -> HttpProbe.isReady(file.balancer().http()));
             },

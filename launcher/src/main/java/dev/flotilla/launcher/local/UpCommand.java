@@ -6,6 +6,7 @@ import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
@@ -143,7 +144,8 @@ public final class UpCommand implements Callable<Integer> {
       warnOfLostData(current);
     }
     ProcessFile.PortProblems problems = new ProcessFile.PortProblems(etcdProblem, redis.problem());
-    try (Supervisor supervisor = new Supervisor(directory, config, terminal, signals, problems)) {
+    try (Supervisor supervisor =
+        new Supervisor(directory, config, overrides.ofNodes(), terminal, signals, problems)) {
       start(supervisor, config, directory);
       if (backup != null
           && !options.restore.run(
@@ -282,6 +284,7 @@ public final class UpCommand implements Callable<Integer> {
       finalizeUpgrade(config, directory, found);
       directory.markBootstrapped();
       RootToken.createMissing(config).ifPresent(terminal::problem);
+      supervisor.markReady();
       long millis = (System.nanoTime() - startNanos) / 1_000_000;
       ReadyScreen screen = new ReadyScreen(supervisor.file(), directory.path());
       if (output.json()) {
@@ -303,7 +306,10 @@ public final class UpCommand implements Callable<Integer> {
               .formatted(
                   Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(),
                   found.notReadyReason()),
-          "The machine may be too busy for so many nodes. The logs are in "
+          (supervisor.hasChildEnded()
+                  ? "A process has ended, and its log says why. "
+                  : found.mayBeSlow() ? "The machine may be too busy for so many nodes. " : "")
+              + "The logs are in "
               + config.logDirectory()
               + ".");
     }
@@ -339,8 +345,11 @@ public final class UpCommand implements Callable<Integer> {
           () -> new UpgradeReport(cluster.fetchView()).obstacles(true).isEmpty(),
           UPGRADE_TIMEOUT,
           100);
-      ClusterUpgrade.finalizeUpgrade(cluster, true);
+      ClusterUpgrade.finalizeUpgrade(cluster, true, terminal::progress);
       directory.recordFormat();
+      // This probe makes the balancer ask for the new level.
+      String balancer = config.balancer().advertise().toString();
+      Poller.SYSTEM.until(() -> HttpProbe.isReady(balancer), UPGRADE_TIMEOUT, 100);
     } catch (CommandFailure e) {
       terminal.problem(
           "warning: "

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.options;
 
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
@@ -142,9 +143,24 @@ public final class ClusterOption {
     return ClusterYaml.read(configFile(), overrides);
   }
 
-  /** The configuration, with overrides from the environment only. */
+  /** The configuration, with the overrides of the environment and of the running cluster. */
   public ClusterConfig config() {
-    return config(Overrides.of(List.of(), System.getenv()));
+    return config(overRunningCluster(Overrides.of(List.of(), System.getenv())));
+  }
+
+  /** Adds the overrides with which {@code flotilla up} runs the nodes, if it does. */
+  public Overrides overRunningCluster(Overrides own) {
+    Path file = configFile();
+    if (!DataDirectory.maintains(file)) {
+      return own;
+    }
+    try {
+      return ProcessFile.read(file.resolveSibling(""))
+          .map(running -> own.over(running.settingsInForce()))
+          .orElse(own);
+    } catch (CommandFailure damaged) {
+      return own; // a command that needs that file reports it
+    }
   }
 
   public CommandFailure noCluster() {

@@ -18,7 +18,6 @@ import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.RestoreOptions;
 import dev.flotilla.launcher.archive.WorkFolder;
-import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.NewCluster;
@@ -72,7 +71,6 @@ import picocli.CommandLine.Parameters;
     })
 public final class RestoreCommand implements Callable<Integer> {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
-  private static final long PAUSE_MILLIS = 50;
   private static final String REPEAT = "Repeat the command to finish the restore.";
 
   @Parameters(
@@ -143,7 +141,8 @@ public final class RestoreCommand implements Callable<Integer> {
               Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
         }
       } else {
-        run(options.cluster().config(Overrides.of(overrides, System.getenv())));
+        Overrides own = Overrides.of(overrides, System.getenv());
+        run(options.cluster().config(options.cluster().overRunningCluster(own)));
       }
       return ExitCode.DONE;
     } catch (RestoreRefusedException e) {
@@ -278,7 +277,6 @@ public final class RestoreCommand implements Callable<Integer> {
     return built;
   }
 
-  /** Until a node has read {@code meta}, it gives clients the layout of its file. */
   private void awaitService(NewCluster cluster, int level) throws InterruptedException {
     List<String> without = cluster.awaitLeaders();
     if (!without.isEmpty()) {
@@ -287,12 +285,7 @@ public final class RestoreCommand implements Callable<Integer> {
               .formatted(String.join(", ", without)),
           REPEAT);
     }
-    Poller.SYSTEM.until(
-        () ->
-            cluster.cluster().fetchView().nodes().stream()
-                .allMatch(node -> node.status().getLevel() >= level),
-        timeout,
-        PAUSE_MILLIS);
+    cluster.awaitLayout(level, REPEAT);
   }
 
   private Terminal text() {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +31,9 @@ class ProcessFileTest {
         List.of(new NodeEntry(1, "n1", "g1", pid, "127.0.0.1:7001", "127.0.0.1:8081", "/d/n1")),
         new BalancerEntry(99, "127.0.0.1:8080", "127.0.0.1:2379", null, "127.0.0.1:6379", null),
         List.of("--set", "a=b"),
-        null);
+        null,
+        Map.of("nodes.n1.grpc", "127.0.0.1:7001"),
+        false);
   }
 
   @Test

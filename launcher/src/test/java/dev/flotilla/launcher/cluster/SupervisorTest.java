@@ -11,6 +11,7 @@ import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +26,7 @@ class SupervisorTest {
     StopSignals signals = new StopSignals();
 
     try (Supervisor supervisor =
-        new Supervisor(directory, config, run.terminal, signals, ProcessFile.PortProblems.NONE)) {
+        new Supervisor(directory, config, Map.of(), run.terminal, signals, ProcessFile.PortProblems.NONE)) {
       supervisor.start(new Supervisor.Commands("false", List.of(), List.of()));
       assertThat(signals.await()).isEqualTo(Supervisor.ALL_ENDED);
       assertThat(supervisor.hasChildEnded()).isTrue();

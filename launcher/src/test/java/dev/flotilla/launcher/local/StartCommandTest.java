@@ -78,6 +78,20 @@ class StartCommandTest {
   }
 
   @Test
+  void aBalancerThatAnswersIsNotEnoughWhileUpStillFinalizesAnUpgrade() throws IOException {
+    StartCommand.Starter stillStarting =
+        (command, output) -> {
+          Process process = comesUp(command, output);
+          Path file = directory.resolve("cluster.json");
+          Files.writeString(file, "{\"starting\":true," + Files.readString(file).substring(1));
+          return process;
+        };
+
+    assertThat(start(stillStarting, RunningLauncher::lockHolder)).isEqualTo(ExitCode.NO_QUORUM);
+    assertThat(run.out()).doesNotContain("Ready");
+  }
+
+  @Test
   void aFlagThatIsSetToFalseIsNotHandedOn() throws IOException {
     start(this::comesUp, RunningLauncher::lockHolder, "--enable-chaos=false", "--processes=true");
     assertThat(started.getFirst()).contains("--processes").doesNotContain("--enable-chaos");
@@ -196,6 +210,16 @@ class StartCommandTest {
     assertThat(start(this::comesUp, launcher.locks())).isEqualTo(ExitCode.NO_QUORUM);
     assertThat(run.err()).contains("not every group has a leader");
     assertThat(started).isEmpty();
+  }
+
+  @Test
+  void oneWhoseBalancerHasEndedIsNotSaidToLackALeader() throws IOException {
+    balancer.ready = false;
+    launcher.write(directory, balancer.address());
+    Path file = directory.resolve("cluster.json");
+    Files.writeString(file, Files.readString(file).replace("{\"pid\":1,", "{\"pid\":0,"));
+    assertThat(start(this::comesUp, launcher.locks())).isEqualTo(ExitCode.NO_QUORUM);
+    assertThat(run.err()).contains("its balancer has ended", "flotilla balancer --cluster");
   }
 
   @Test

@@ -3,10 +3,16 @@ package dev.flotilla.launcher.options;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** The earlier spellings of --cluster never send a command to another cluster. */
@@ -45,5 +51,35 @@ final class ClusterOptionTest {
   @Test
   void aCommandForTheLocalClusterRefusesABalancer() {
     assertThatThrownBy(parse(Map.of(), "-b", "near:8")::directory).hasMessageContaining("near:8");
+  }
+
+  @Test
+  void commandsFindANodeWhereTheRunningClusterHasPutIt(@TempDir Path directory) throws Exception {
+    runWithMovedNode(directory, ProcessHandle.current().pid());
+
+    for (Path named : List.of(directory, directory.resolve("flotilla.yaml"))) {
+      assertThat(parse(Map.of(), "-c", named.toString()).config().node(1).grpcAddress())
+          .isEqualTo("127.0.0.1:17001");
+    }
+  }
+
+  @Test
+  void theSettingsOfAClusterThatWasKilledEndWithIt(@TempDir Path directory) throws Exception {
+    runWithMovedNode(directory, Integer.MAX_VALUE);
+
+    assertThat(parse(Map.of(), "-c", directory.toString()).config().node(1).grpcAddress())
+        .isEqualTo("127.0.0.1:7001");
+  }
+
+  private static void runWithMovedNode(Path directory, long pid) throws Exception {
+    new DataDirectory(directory).prepare(new LocalLayout(8_080, 1, 1), Overrides.none());
+    Files.writeString(
+        directory.resolve("cluster.json"),
+        """
+        {"cluster":"c","version":"1","launcherPid":%d,"processes":false,"startedMillis":1,
+         "configuration":"f","groups":[],"nodes":[],"balancer":{"pid":1,"http":"h:1"},
+         "nodeArguments":[],"settings":{"nodes.n1.grpc":"127.0.0.1:17001"}}
+        """
+            .formatted(pid));
   }
 }

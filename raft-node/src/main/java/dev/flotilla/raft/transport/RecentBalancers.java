@@ -16,8 +16,10 @@ import java.util.function.LongSupplier;
  * every five seconds. This remembers who did, and what a supervisor has reported in the same way.
  * Thread-safe.
  */
-final class RecentBalancers {
-  static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(12);
+public final class RecentBalancers {
+  /** A balancer that has stopped is listed for this long. */
+  public static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(12);
+
   static final int MAX_BALANCERS = 64;
   private static final int MAX_VERSION_CHARS = 40;
 

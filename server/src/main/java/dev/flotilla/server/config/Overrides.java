@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -41,19 +42,26 @@ public final class Overrides {
           "FLOTILLA_NODE_ZONE",
           "FLOTILLA_TOKEN");
 
+  /** Not a process's own certificate, and nothing that opens a port or founds a group. */
+  private static final Pattern OF_NODES =
+      Pattern.compile("cluster|data-dir|(nodes|groups)\\..*|tls(\\.(?!certificate|key).*)?");
+
   private final Map<String, String> flags;
   private final Map<String, String> environment;
+  private final Map<String, String> ofCluster;
   private Set<String> knownPaths = Set.of();
 
   record Value(String where, String text) {}
 
-  private Overrides(Map<String, String> flags, Map<String, String> environment) {
+  private Overrides(
+      Map<String, String> flags, Map<String, String> environment, Map<String, String> ofCluster) {
+    this.ofCluster = ofCluster;
     this.flags = flags;
     this.environment = environment;
   }
 
   public static Overrides none() {
-    return new Overrides(Map.of(), Map.of());
+    return new Overrides(Map.of(), Map.of(), Map.of());
   }
 
   /**
@@ -76,7 +84,32 @@ public final class Overrides {
         ours.put(name, value);
       }
     });
-    return new Overrides(flags, ours);
+    return new Overrides(flags, ours, Map.of());
+  }
+
+  /**
+   * The overrides that another process needs to find the cluster's nodes and be accepted by them,
+   * by path. They are known once a file has been read with these overrides.
+   */
+  public Map<String, String> ofNodes() {
+    Map<String, String> values = new TreeMap<>();
+    for (String path : knownPaths) {
+      Value value = at(path);
+      if (value != null && OF_NODES.matcher(path).matches()) {
+        values.put(path, value.text());
+      }
+    }
+    return values;
+  }
+
+  /**
+   * Adds the {@link #ofNodes} of a running cluster. Flags and variables win, also when they give an
+   * address whole and the cluster in parts.
+   */
+  public Overrides over(Map<String, String> running) {
+    Map<String, String> rest = new TreeMap<>(running);
+    rest.keySet().removeIf(path -> sets(path.replaceFirst("\\.(listen|advertise)$", "")));
+    return new Overrides(flags, environment, rest);
   }
 
   /** Whether a flag or a variable sets this key, perhaps to nothing. */
@@ -92,7 +125,11 @@ public final class Overrides {
     }
     String name = variable(path);
     String value = environment.get(name);
-    return value == null ? null : new Value("environment variable " + name, value);
+    if (value != null) {
+      return new Value("environment variable " + name, value);
+    }
+    String running = ofCluster.get(path);
+    return running == null ? null : new Value("the running cluster's " + path, running);
   }
 
   /**

@@ -1,0 +1,83 @@
+package dev.flotilla.system.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.flotilla.system.cluster.HostTools;
+import dev.flotilla.system.cluster.Release;
+import dev.flotilla.system.cluster.TestCluster;
+import dev.flotilla.testing.FreePorts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands on a local cluster whose addresses are not the usual ones. */
+final class LocalAddressesIT {
+  /** Only what the commands write to standard error is kept. */
+  private static final String ON_LOOPBACK =
+      """
+      exec > /dev/null
+      set -e
+      ip link set lo up
+      trap '"$0" stop' EXIT
+      "$0" start --single --base-port "$1"
+      "$0" set k v
+      "$0" status
+      "$0" backup create "$2"
+      "$0" export
+      """;
+
+  @TempDir private Path directory;
+
+  private final String port = Integer.toString(FreePorts.base());
+
+  @AfterEach
+  void stop() throws Exception {
+    TestCluster.run(List.of("stop", "--data-dir", data()));
+  }
+
+  private String data() {
+    return directory.resolve("data").toString();
+  }
+
+  private String done(String... arguments) throws Exception {
+    List<String> all = new ArrayList<>(List.of(arguments));
+    all.addAll(List.of("--data-dir", data()));
+    Release.Ran ran = TestCluster.run(all);
+    assertThat(ran.exitCode()).as(ran.output()).isZero();
+    return ran.output();
+  }
+
+  @Test
+  void everyCommandFindsANodeAtTheAddressThatSetGaveIt() throws Exception {
+    String backups = directory.resolve("backups").toString();
+    String address = "127.0.0.1:" + FreePorts.base();
+    String moved = "--set=nodes.n1.grpc=" + address;
+    done("start", "--single", "--base-port", port, moved);
+    done("set", "k", "kept");
+
+    assertThat(done("status")).contains("all members answer");
+    assertThat(done("upgrade")).contains(address);
+    done("backup", "create", backups);
+    done("stop");
+    done("start", "--single", "--base-port", port, moved, "--fresh", "--restore", backups);
+
+    assertThat(done("get", "k")).contains("kept");
+  }
+
+  @Test
+  void aMachineWithOnlyALoopbackInterfaceGetsNoWarning() throws Exception {
+    assumeTrue(
+        HostTools.attempt("unshare", "--net", "ip", "link", "set", "lo", "up").exit() == 0,
+        "no network namespace can be made here");
+    ProcessBuilder script = Release.THIS.command(port, directory.resolve("backups").toString());
+    script.command().addAll(0, List.of("unshare", "--net", "sh", "-c", ON_LOOPBACK));
+    script.environment().put("FLOTILLA_CLUSTER", data());
+
+    assertThat(Release.run(script, Duration.ofMinutes(5))).isEqualTo(new Release.Ran(0, ""));
+  }
+}
