@@ -23,6 +23,17 @@ public final class CutTime {
     return earlier(cut, cut.getClockMillis());
   }
 
+  /**
+   * What to record as the node's clock. If that has jumped ahead, and the command's clock agrees
+   * with what it would show otherwise, those are the two that confirm each other.
+   */
+  public static long nodeClock(long wallMillis, long steadyMillis, long commandMillis) {
+    boolean hasJumped = wallMillis - steadyMillis > TOLERANCE_MILLIS;
+    return hasJumped && Math.abs(steadyMillis - commandMillis) <= TOLERANCE_MILLIS
+        ? steadyMillis
+        : wallMillis;
+  }
+
   private static long earlier(ArchivedCut cut, long clock) {
     return clock > 0 && clock < cut.getMillis() - TOLERANCE_MILLIS ? clock : cut.getMillis();
   }

@@ -5,6 +5,7 @@ import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.Lineage;
 import dev.flotilla.backup.archive.StoredInventory;
 import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.storage.Target;
@@ -197,7 +198,12 @@ public final class WriterSession implements AutoCloseable {
 
   /** A cut that was just taken, as the archive records it. */
   public ArchivedCut archived(Cut cut) {
-    return CutFormat.archived(cut).toBuilder().setClockMillis(clock.wallMillis()).build();
+    long now = clock.wallMillis();
+    return CutFormat.archived(cut).toBuilder()
+        .setClockMillis(now)
+        .setNodeClockMillis(
+            CutTime.nodeClock(cut.getClockMillis(), cut.getSteadyClockMillis(), now))
+        .build();
   }
 
   public String generation() {

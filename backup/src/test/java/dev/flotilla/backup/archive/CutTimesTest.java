@@ -21,10 +21,13 @@ final class CutTimesTest {
   /** The state at each true time at which the service has just taken a cut. */
   private final NavigableMap<Long, Map<Integer, Long>> states = new TreeMap<>();
 
+  /** How far the nodes' clocks are ahead of the true time. */
+  private long falseLeadMillis;
+
   private void rounds(int count) throws IOException {
     for (int round = 0; round < count; round++) {
       rig.rounds(1);
-      states.put(rig.cluster.wallMillis(), rig.cluster.hashes());
+      states.put(rig.cluster.wallMillis() - falseLeadMillis, rig.cluster.hashes());
     }
   }
 
@@ -49,8 +52,32 @@ final class CutTimesTest {
     assertEveryTimeRestores();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {20, 89, 86_400})
+  void everyTrueTimeRestoresWhenTheClocksOfRunningNodesJumpAhead(int seconds) throws IOException {
+    rig.start();
+    rounds(3);
+    rig.cluster.setAhead = Duration.ofSeconds(seconds);
+    rig.clock.jumpCluster(rig.cluster.setAhead);
+    falseLeadMillis = rig.cluster.setAhead.toMillis();
+    rounds(8);
+
+    assertThat(new CutTimes(rig.archive.store(), rig.generation()).ranges()).hasSize(1);
+    assertEveryTimeRestores();
+  }
+
   @Test
-  void nodesWhoseClocksJumpAheadLeaveNoGap() throws IOException {
+  void aNodeWhoseClockWasCorrectedConfirmsNoCommandThatIsBehind() throws IOException {
+    rig.cluster.setAhead = Duration.ofHours(2);
+    rig.clock.jump(Duration.ofHours(-1));
+    rig.start();
+    rounds(5);
+
+    assertEveryTimeRestores();
+  }
+
+  @Test
+  void nodesThatStartWithClocksAheadLeaveNoGap() throws IOException {
     rig.start();
     rounds(3);
     Map<Integer, Long> before = rig.cluster.hashes();

@@ -31,6 +31,8 @@ final class MetaBackups implements AutoCloseable {
   private final RouterEnvironment environment;
   private final GrpcCutCalls calls;
   private final CutCoordinator coordinator;
+  private final long startMillis = System.currentTimeMillis();
+  private final long startNanos = System.nanoTime();
 
   MetaBackups(
       BackupHandler node,
@@ -50,7 +52,11 @@ final class MetaBackups implements AutoCloseable {
     calls.retainOnly(state.addresses().values());
     return leaderTime()
         .thenCompose(_ -> coordinator.take(state))
-        .thenApply(cut -> cut.toBuilder().setClockMillis(System.currentTimeMillis()).build());
+        .thenApply(cut ->
+            cut.toBuilder()
+                .setClockMillis(System.currentTimeMillis())
+                .setSteadyClockMillis(startMillis + (System.nanoTime() - startNanos) / 1_000_000)
+                .build());
   }
 
   /** Continues outside the agent's call, whose end would cancel the streams that it has opened. */
