@@ -1,14 +1,14 @@
 package dev.flotilla.client.meta;
 
-import dev.flotilla.client.routing.call.LevelSource;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.call.LevelSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Reads the level from {@code meta} on demand, because a {@link MetaFollower} may be seconds behind.
- * Callers share one read, so refused requests are no load on {@code meta}.
+ * Reads the level from {@code meta} on demand, because a {@link MetaFollower} may be seconds
+ * behind. Callers share one read, so refused requests are no load on {@code meta}.
  */
 final class MetaLevel implements LevelSource {
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -51,11 +51,14 @@ final class DemoTour {
   DemoTour(Terminal terminal, Path directory) {
     this.terminal = terminal;
     this.directory = directory;
-    this.config = 
+    this.config =
         ClusterYaml.read(
             new DataDirectory(directory).configFile(),
             Overrides.none()
-                .over(ProcessFile.read(directory).map(ProcessFile::settingsInForce).orElse(Map.of())));
+                .over(
+                    ProcessFile.read(directory)
+                        .map(ProcessFile::settingsInForce)
+                        .orElse(Map.of())));
     this.client =
         new HttpApi(ClusterOption.parse(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
   }

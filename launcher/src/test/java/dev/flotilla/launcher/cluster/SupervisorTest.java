@@ -26,7 +26,8 @@ class SupervisorTest {
     StopSignals signals = new StopSignals();
 
     try (Supervisor supervisor =
-        new Supervisor(directory, config, Map.of(), run.terminal, signals, ProcessFile.PortProblems.NONE)) {
+        new Supervisor(
+            directory, config, Map.of(), run.terminal, signals, ProcessFile.PortProblems.NONE)) {
       supervisor.start(new Supervisor.Commands("false", List.of(), List.of()));
       assertThat(signals.await()).isEqualTo(Supervisor.ALL_ENDED);
       assertThat(supervisor.hasChildEnded()).isTrue();

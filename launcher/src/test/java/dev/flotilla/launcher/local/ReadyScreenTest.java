@@ -14,7 +14,8 @@ class ReadyScreenTest {
   private static String shown(BalancerEntry balancer) {
     ProcessFile file =
         new ProcessFile(
-            "c", "1", 1, false, 1, "f", List.of(), List.of(), balancer, List.of(), null, null, null);
+            "c", "1", 1, false, 1, "f", List.of(), List.of(), balancer, List.of(), null, null,
+            null);
     CommandRun run = new CommandRun();
     new ReadyScreen(file, Path.of("/d")).print(run.terminal, "Ready", null);
     return run.out();

@@ -25,8 +25,8 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The probes for liveness, reach and readiness. They are routes and not controller methods, because they
- * are asked before Spring's context runs.
+ * The probes for liveness, reach and readiness. They are routes and not controller methods, because
+ * they are asked before Spring's context runs.
  */
 public record Probes(KvService service, AccessControl access, ClusterWatch watch, NodeReach nodes) {
   /** Shorter than the timeouts of health checks, which are 2 s or more. */
@@ -48,8 +48,8 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
 
   /**
    * Ready when every data group answers: a linearizable read for kv groups, a no-op commit for mvcc
-   * groups. The group {@code meta} is not probed, but the access rules and the level must have
-   * been loaded from it once.
+   * groups. The group {@code meta} is not probed, but the access rules and the level must have been
+   * loaded from it once.
    */
   private WebResponse readiness(WebRequest request) {
     ArrayNode groups = JsonBody.array();

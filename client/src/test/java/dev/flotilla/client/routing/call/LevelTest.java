@@ -142,7 +142,8 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
   }
 
   private CompletableFuture<KvAnswer> transact(Duration timeout) {
-    return router.execute(new KvRequest.Txn(List.of(), 1, false), new CallOptions(timeout.toNanos(), null));
+    return router.execute(
+        new KvRequest.Txn(List.of(), 1, false), new CallOptions(timeout.toNanos(), null));
   }
 
   private void store(int level) {
