@@ -4,6 +4,8 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Node;
 import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -76,14 +78,28 @@ public final class Preflight {
   }
 
   /**
+   * Checks the addresses that follow from the base port, and leaves out those that are overridden.
+   *
    * @throws CommandFailure naming every port in use and the process that holds it
    */
-  public static void requireFreePorts(ClusterConfig config) {
+  public static void requireFreePorts(LocalLayout layout, Overrides overrides) {
+    Map<String, HostPort> wanted = addresses(layout.config("preflight", Path.of("/")));
+    wanted
+        .keySet()
+        .removeIf(use -> {
+          String key = (use.startsWith("balancer ") ? "" : "nodes.") + use.replace(' ', '.');
+          return overrides.sets(key) || overrides.sets(key + ".listen");
+        });
     requireFreePorts(
-        addresses(config),
+        wanted,
         "Stop that program, or choose other ports with --base-port (now "
-            + config.balancer().listen().port()
+            + layout.basePort()
             + ").");
+  }
+
+  /** Checks the addresses of all nodes and the balancer's HTTP port. */
+  public static void requireFreePorts(ClusterConfig config, String advice) {
+    requireFreePorts(addresses(config), advice);
   }
 
   /** Checks the addresses of one node or balancer. */

@@ -182,7 +182,7 @@ public final class StartCommand implements Callable<Integer> {
   private ProcessFile start(LocalLayout layout, DataDirectory directory, Path log)
       throws IOException, InterruptedException {
     String script = StartScript.require(dependencies.script(), "flotilla start");
-    Preflight.requireFreePorts(layout.config("preflight", directory.path()));
+    Preflight.requireFreePorts(layout, up.overrides());
     if (up.fresh) {
       var _ = up.restore.check(directory, true);
       // Delete the data here: the new process would delete its own output file.

@@ -105,7 +105,7 @@ public final class UpCommand implements Callable<Integer> {
 
   private int run(LocalLayout layout, DataDirectory directory, Overrides overrides, long startNanos)
       throws IOException, InterruptedException {
-    Preflight.requireFreePorts(layout.config("preflight", directory.path()));
+    Preflight.requireFreePorts(layout, overrides);
     if (options.processes) {
       StartScript.require(StartScript.path(), "--processes"); // before anything is deleted
     }
@@ -169,7 +169,7 @@ public final class UpCommand implements Callable<Integer> {
     ClusterConfig config =
         etcdProblem == null ? wanted : wanted.with(wanted.balancer().withEtcd(null));
     Preflight.requireProtected(config);
-    Preflight.requireFreePorts(config);
+    Preflight.requireFreePorts(config, "Stop that program, or choose another address with --set.");
     return config;
   }
 
@@ -246,7 +246,10 @@ public final class UpCommand implements Callable<Integer> {
     Optional<ClusterConfig> stored = directory.stored();
     if (stored.isPresent()) {
       // A joined node that still runs needs its files.
-      Preflight.requireFreePorts(stored.get());
+      Preflight.requireFreePorts(
+          stored.get(),
+          "The cluster that --fresh would delete has these ports, and may still run. Stop that"
+              + " program, or choose another --data-dir.");
       directory.requireOnlyDataOf(stored.get());
     }
     return directory.clear();

@@ -10,10 +10,13 @@ import dev.flotilla.launcher.cluster.RunningLauncher;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.data.FakeBalancer;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,6 +34,7 @@ class StartCommandTest {
   private final CommandRun run = new CommandRun();
   private final List<List<String>> started = new ArrayList<>();
   private final AtomicLong nanos = new AtomicLong();
+  private final int basePort = FreePorts.base();
   private FakeBalancer balancer;
   private FakeLauncher launcher;
 
@@ -49,7 +53,7 @@ class StartCommandTest {
   private int start(StartCommand.Starter starter, RunningLauncher.Locks locks, String... arguments)
       throws IOException {
     List<String> all = new ArrayList<>(List.of("--data-dir", directory.toString()));
-    all.addAll(List.of("--base-port", Integer.toString(FreePorts.base())));
+    all.addAll(List.of("--base-port", Integer.toString(basePort)));
     all.addAll(List.of(arguments));
     Poller poller = new Poller(nanos::get, millis -> nanos.addAndGet(millis * 1_000_000));
     return run.run(
@@ -89,6 +93,18 @@ class StartCommandTest {
 
     assertThat(start(stillStarting, RunningLauncher::lockHolder)).isEqualTo(ExitCode.NO_QUORUM);
     assertThat(run.out()).doesNotContain("Ready");
+  }
+
+  @Test
+  void aPortThatSetReplacesMayBeTaken() throws IOException {
+    try (ServerSocket taken = new ServerSocket()) {
+      HostPort usual =
+          new LocalLayout(basePort, 1, 1).config("c", directory).node(1).grpc().listen();
+      taken.bind(new InetSocketAddress(usual.host(), usual.port()));
+
+      String moved = "--set=nodes.n1.grpc=127.0.0.1:" + FreePorts.base();
+      assertThat(start(this::comesUp, RunningLauncher::lockHolder, moved)).as(run::err).isZero();
+    }
   }
 
   @Test

@@ -13,6 +13,9 @@ import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,6 +46,19 @@ class UpCommandTest {
     assertThat(data).doesNotExist();
     assertThat(directory.prepare(layout, Overrides.none()).clusterId())
         .isNotEqualTo(config.clusterId());
+  }
+
+  @Test
+  void anotherBasePortIsNoAdviceForAnAddressThatIsSet(@TempDir Path folder) throws IOException {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      CommandRun run = new CommandRun();
+      String set = "--set=nodes.n1.grpc=127.0.0.1:" + taken.getLocalPort();
+
+      int code = run.run("up", "--base-port=" + FreePorts.base(), set, "--data-dir=" + folder);
+
+      assertThat(code).isEqualTo(ExitCode.FAILED);
+      assertThat(run.err()).contains("A port is taken").doesNotContain("--base-port");
+    }
   }
 
   @Test

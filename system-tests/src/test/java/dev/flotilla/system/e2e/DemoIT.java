@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.server.config.LocalLayout;
+import dev.flotilla.server.config.Overrides;
 import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.TestCluster;
 import dev.flotilla.testing.FreePorts;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -42,6 +42,6 @@ class DemoIT {
     assertThat(found.at("/growth/requests").asLong()).isPositive();
     assertThat(found.at("/growth/failed").asLong(-1)).isZero();
     // A process that outlived the demo would still hold its ports.
-    Preflight.requireFreePorts(new LocalLayout(port, 3, 3).config("demo", Path.of("")));
+    Preflight.requireFreePorts(new LocalLayout(port, 3, 3), Overrides.none());
   }
 }
