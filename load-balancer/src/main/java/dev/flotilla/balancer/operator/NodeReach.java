@@ -9,6 +9,7 @@ import dev.flotilla.proto.admin.v1.StatusRequest;
 import io.grpc.Deadline;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,14 +23,23 @@ public final class NodeReach {
   private static final long ONE_NODE_MILLIS = 300;
   private static final long ALL_NODES_MILLIS = 1_500;
 
+  private static final long RECONNECT_MILLIS = 250;
+  private static final CompletableFuture<Boolean> YES = CompletableFuture.completedFuture(true);
+
   private final ClusterAdmin admin;
   private final Supplier<Layout> layout;
+  private final Executor afterReconnecting;
   private volatile @Nullable String answeredLast;
 
   // Guarded by this.
   private CompletableFuture<Boolean> question = CompletableFuture.completedFuture(false);
 
   public NodeReach(ClusterAdmin admin, Supplier<Layout> layout) {
+    this(admin, layout, CompletableFuture.delayedExecutor(RECONNECT_MILLIS, TimeUnit.MILLISECONDS));
+  }
+
+  NodeReach(ClusterAdmin admin, Supplier<Layout> layout, Executor afterReconnecting) {
+    this.afterReconnecting = afterReconnecting;
     this.admin = admin;
     this.layout = layout;
   }
@@ -45,18 +55,25 @@ public final class NodeReach {
               .toList();
       List<String> last = all.stream().filter(address -> address.equals(answeredLast)).toList();
       question =
-          ask(last, now.clusterId(), ONE_NODE_MILLIS)
-              .thenCompose(answers ->
-                  answers
-                      ? CompletableFuture.completedFuture(true)
-                      : ask(all, now.clusterId(), ALL_NODES_MILLIS));
+          ask(last, now.clusterId(), Deadline.after(ONE_NODE_MILLIS, TimeUnit.MILLISECONDS))
+              .thenCompose(answers -> answers ? YES : askTwice(all, now.clusterId()));
     }
     return question;
   }
 
+  /** A call on a connection that has failed ends at once, and only starts the reconnection. */
+  private CompletableFuture<Boolean> askTwice(List<String> addresses, String cluster) {
+    Deadline deadline = Deadline.after(ALL_NODES_MILLIS, TimeUnit.MILLISECONDS);
+    return ask(addresses, cluster, deadline)
+        .thenCompose(answers ->
+            answers || deadline.isExpired()
+                ? CompletableFuture.completedFuture(answers)
+                : YES.thenComposeAsync(_ -> ask(addresses, cluster, deadline), afterReconnecting));
+  }
+
   /** Completes with the first answer, or when all calls have failed. */
-  private CompletableFuture<Boolean> ask(List<String> addresses, String cluster, long millis) {
-    Deadline deadline = Deadline.after(millis, TimeUnit.MILLISECONDS);
+  private CompletableFuture<Boolean> ask(
+      List<String> addresses, String cluster, Deadline deadline) {
     CompletableFuture<Boolean> any = new CompletableFuture<>();
     CompletableFuture<?>[] calls =
         addresses.stream()

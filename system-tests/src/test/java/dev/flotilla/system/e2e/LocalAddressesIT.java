@@ -78,6 +78,9 @@ final class LocalAddressesIT {
     script.command().addAll(0, List.of("unshare", "--net", "sh", "-c", ON_LOOPBACK));
     script.environment().put("FLOTILLA_CLUSTER", data());
 
-    assertThat(Release.run(script, Duration.ofMinutes(5))).isEqualTo(new Release.Ran(0, ""));
+    Release.Ran ran = Release.run(script, Duration.ofMinutes(5));
+
+    assertThat(ran.exitCode()).as(ran.output()).isZero();
+    assertThat(ran.output().lines()).singleElement().asString().endsWith("exported");
   }
 }
