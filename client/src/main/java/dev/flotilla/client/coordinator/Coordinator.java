@@ -1,6 +1,6 @@
 package dev.flotilla.client.coordinator;
 
-import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Admits the transactions of one router, and holds what their {@link TxnCall}s share. A transaction
@@ -58,8 +57,7 @@ public final class Coordinator implements TxnService {
   }
 
   @Override
-  public CompletableFuture<KvAnswer> execute(
-      KvRequest.Txn txn, @Nullable CallerIdentity identity, long timeoutNanos) {
+  public CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options) {
     KvAnswer invalid = txn.refusal();
     if (invalid != null) {
       return CompletableFuture.completedFuture(invalid);
@@ -69,9 +67,9 @@ public final class Coordinator implements TxnService {
     }
     TxnPlan plan = new TxnPlan(txn);
     if (txn.mode() == KvRequest.Txn.Mode.END_CLAIMS) {
-      return endClaims(plan, timeoutNanos);
+      return endClaims(plan, options.timeoutNanos());
     }
-    TxnCall call = new TxnCall(this, plan, identity, timeoutNanos);
+    TxnCall call = new TxnCall(this, plan, options);
     long bytes = txn.bytes() + (long) BYTES_PER_OP * txn.ops().size();
     if (!admit(bytes)) {
       Failed failed =

@@ -197,7 +197,13 @@ final class TxnAttempt {
         .send(StepRequest.of(command, plan.anchorSlot(), plan.largeAnswer()))
         .thenCompose(answer -> {
           inDoubt = plan.writes() && (doubtBefore || leavesDoubt(answer));
-          return answer instanceof StepAnswer step ? onCommitted(step) : end((Failed) answer);
+          if (answer instanceof StepAnswer step) {
+            return onCommitted(step);
+          }
+          // With the same number, another copy only asks what became of the earlier ones.
+          return inDoubt && deadline.renewForDoubt()
+              ? waitOrGiveUp(true, (Failed) answer, this::commit)
+              : end((Failed) answer);
         });
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.client.coordinator;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.TxnAttempt.Ending;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.call.TxnPath;
@@ -46,13 +47,13 @@ final class TxnCall {
   /** Whether the Commit of some attempt may have taken effect, or still may. */
   private boolean inDoubt;
 
-  TxnCall(
-      Coordinator coordinator, TxnPlan plan, @Nullable CallerIdentity ofCaller, long timeoutNanos) {
+  TxnCall(Coordinator coordinator, TxnPlan plan, CallOptions options) {
+    CallerIdentity ofCaller = options.identity();
     this.coordinator = coordinator;
     this.router = coordinator.router;
     this.plan = plan;
     this.startNanos = router.now();
-    this.deadline = new TxnDeadline(coordinator, timeoutNanos);
+    this.deadline = new TxnDeadline(coordinator, options.timeoutNanos(), options.persistence());
     this.identity = new TxnIdentity(router, plan, ofCaller);
     this.numberedByCaller = ofCaller != null;
     this.age = coordinator.ballots.next();
@@ -98,15 +99,19 @@ final class TxnCall {
     List<ByteString> toLock = parts.stream().skip(1).flatMap(part -> part.keys().stream()).toList();
     AttemptQueue.Turn turn =
         coordinator.queue.enter(age, toLock, parts.getFirst().keys(), deadline.patienceNanos());
-    if (!turn.begun().isDone()) {
+    boolean waits = !turn.begun().isDone();
+    if (waits) {
       router.events().attemptQueued();
     }
     var unused =
         turn.begun()
             .thenAccept(inTime -> {
-              if (inTime) {
+              if (inTime && (!waits || deadline.mayRepeat())) {
                 attempt(parts, turn);
               } else {
+                if (inTime) {
+                  turn.end();
+                }
                 String message = "other transactions held its keys until the deadline";
                 finish(plan.failed(router, FailureCode.KEY_LOCKED, message));
               }

@@ -1,5 +1,6 @@
 package dev.flotilla.client.coordinator;
 
+import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -15,23 +16,41 @@ final class TxnDeadline {
 
   private final Coordinator coordinator;
   private final StepRouter router;
-  private final long deadlineNanos;
-
-  /** A try just before the deadline would only turn a certain outcome into an unknown one. */
-  private final long lastTryNanos;
-
+  private final long timeoutNanos;
+  private final Persistence persistence;
+  private long deadlineNanos;
   private long pausedNanos;
 
-  TxnDeadline(Coordinator coordinator, long timeoutNanos) {
+  /** Whether a Commit has been left without an answer. */
+  private volatile boolean inDoubt;
+
+  TxnDeadline(Coordinator coordinator, long timeoutNanos, Persistence persistence) {
     this.coordinator = coordinator;
     this.router = coordinator.router;
+    this.timeoutNanos = timeoutNanos;
+    this.persistence = persistence;
     this.deadlineNanos = router.now() + timeoutNanos;
-    this.lastTryNanos = deadlineNanos - Math.min(timeoutNanos / 8, MAX_RESERVE_NANOS);
+  }
+
+  /** A Commit is in doubt. Begins the time anew, and returns true, if the caller waits to know. */
+  boolean renewForDoubt() {
+    inDoubt = true;
+    if (coordinator.isClosed() || !persistence.awaitsOutcome()) {
+      return false;
+    }
+    deadlineNanos = router.now() + timeoutNanos;
+    return true;
+  }
+
+  /** Whether the caller wants another try. Once in doubt, only the deadline ends the tries. */
+  boolean mayRepeat() {
+    return inDoubt || persistence.mayRepeat(false);
   }
 
   CompletableFuture<GroupAnswer> send(StepRequest step) {
     if (deadlineNanos - router.now() > 0) {
-      return router.execute(step, deadlineNanos);
+      return router.execute(
+          step, deadlineNanos, inDoubt ? Persistence.UNTIL_DEADLINE : persistence);
     }
     int group = step.group(router.slots());
     return CompletableFuture.completedFuture(
@@ -41,7 +60,9 @@ final class TxnDeadline {
 
   /** How long it may still wait for a key. */
   long patienceNanos() {
-    return Math.max(0, lastTryNanos - router.now());
+    // A try just before the deadline would only turn a certain outcome into an unknown one.
+    long reserveNanos = Math.min(timeoutNanos / 8, MAX_RESERVE_NANOS);
+    return Math.max(0, deadlineNanos - reserveNanos - router.now());
   }
 
   /**
@@ -52,12 +73,17 @@ final class TxnDeadline {
     if (coordinator.isClosed()) {
       return CompletableFuture.completedFuture(false);
     }
+    if (inDoubt) {
+      var _ = renewForDoubt();
+    }
     long usual = Math.clamp(pausedNanos / 4, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
     long wanted = usual / 2 + coordinator.random.nextLong(usual);
     long patience = patienceNanos();
     pausedNanos += wanted;
     CompletableFuture<Boolean> over = new CompletableFuture<>();
-    router.timer().after(Math.min(wanted, patience), () -> over.complete(wanted < patience));
+    router
+        .timer()
+        .after(Math.min(wanted, patience), () -> over.complete(wanted < patience && mayRepeat()));
     return over;
   }
 }

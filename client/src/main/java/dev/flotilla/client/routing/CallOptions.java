@@ -10,12 +10,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * @param timeoutNanos 0 = the router's default, which is also the maximum
  * @param identity null = only the router's own retries are exactly-once
+ * @param persistence decides about retries, beside the timeout
  */
-public record CallOptions(long timeoutNanos, @Nullable CallerIdentity identity) {
+public record CallOptions(
+    long timeoutNanos, @Nullable CallerIdentity identity, Persistence persistence) {
   public static final CallOptions DEFAULT = new CallOptions(0, null);
 
   /** Total timeout of a multi-request call that specifies none. */
   private static final long MAX_CALL_NANOS = 10_000_000_000L;
+
+  public CallOptions(long timeoutNanos, @Nullable CallerIdentity identity) {
+    this(timeoutNanos, identity, Persistence.UNTIL_DEADLINE);
+  }
 
   /**
    * The options for another request of the same call, which must end by the same deadline.
@@ -25,14 +31,14 @@ public record CallOptions(long timeoutNanos, @Nullable CallerIdentity identity) 
    */
   public CallOptions after(long elapsedNanos) {
     long callNanos = timeoutNanos == 0 ? MAX_CALL_NANOS : timeoutNanos;
-    return new CallOptions(Math.max(1, callNanos - elapsedNanos), identity);
+    return new CallOptions(Math.max(1, callNanos - elapsedNanos), identity, persistence);
   }
 
   /** The options for one of several requests, which take consecutive numbers. */
   public CallOptions numbered(int offset) {
     return identity == null
         ? this
-        : new CallOptions(timeoutNanos, identity.withSeq(identity.seq() + offset));
+        : new CallOptions(timeoutNanos, identity.withSeq(identity.seq() + offset), persistence);
   }
 
   /**

@@ -137,7 +137,7 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /** Whether permitted operations are logged. */
-  boolean wants(boolean writes) {
+  public boolean wants(boolean writes) {
     return switch (options.operations) {
       case NONE -> false;
       case WRITES -> writes;

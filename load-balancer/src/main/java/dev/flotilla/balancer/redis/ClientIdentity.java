@@ -5,6 +5,7 @@ import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.CertificateCheck;
@@ -35,7 +36,13 @@ final class ClientIdentity {
           "ERR AUTH <password> called without any password configured for the default user. Are you"
               + " sure your configuration is correct?");
 
-  private record GrantedKeys(String user, Permissions granted) implements KeyRights {
+  private record GrantedKeys(String user, Permissions granted, AuditTrail audit)
+      implements KeyRights {
+    @Override
+    public boolean isAudited(boolean write) {
+      return audit.wants(write);
+    }
+
     @Override
     public boolean mayRead(ByteString key) {
       return granted.mayRead(key);
@@ -110,9 +117,7 @@ final class ClientIdentity {
   KeyRights rights() {
     Permissions granted = permit().permissions();
     Principal principal = permit().caller().principal();
-    return principal == null && (granted == Permissions.ALL || granted == Permissions.NON_ADMIN)
-        ? KeyRights.ALL
-        : new GrantedKeys(principal == null ? "" : principal.user(), granted);
+    return new GrantedKeys(principal == null ? "" : principal.user(), granted, gate.audit());
   }
 
   String user() {

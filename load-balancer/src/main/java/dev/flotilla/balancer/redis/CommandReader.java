@@ -13,8 +13,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The bytes that a connection has received and not yet turned into commands. */
 final class CommandReader {
-  /** More than a connection reads ahead, unless its client has hung up: Netty then reads all. */
+  /** More than a connection usually reads ahead. */
   private static final int READ_AHEAD_BYTES = 64 << 10;
+
+  /** How far it reads ahead while it takes no commands. */
+  private static final int MAX_BACKLOG_BYTES = 8 << 20;
+
+  /** Roughly what a buffer takes beside its capacity. */
+  private static final int BUFFER_BYTES = 128;
 
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long NANOS_PER_BYTE = TimeUnit.SECONDS.toNanos(1) / (16 << 10);
@@ -26,6 +32,8 @@ final class CommandReader {
   private @Nullable ByteBuffer unread;
 
   private long bufferedBytes;
+  private long receivedBytes;
+  private boolean expectsMore = true;
 
   /** What has been decoded and not yet taken. */
   private @Nullable Decoded next;
@@ -34,7 +42,8 @@ final class CommandReader {
   private long deadlineNanos;
 
   void add(ByteBuf bytes) {
-    bufferedBytes += bytes.readableBytes();
+    receivedBytes += bytes.readableBytes();
+    bufferedBytes += bytes.capacity() + BUFFER_BYTES;
     buffers.add(bytes);
   }
 
@@ -45,6 +54,18 @@ final class CommandReader {
 
   boolean isInsideCommand() {
     return decoder.isInsideCommand();
+  }
+
+  boolean isBetweenCommands() {
+    return isEmpty() && !(isInsideCommand() && expectsMore);
+  }
+
+  long receivedBytes() {
+    return receivedBytes;
+  }
+
+  boolean isFull() {
+    return backlogBytes() >= MAX_BACKLOG_BYTES;
   }
 
   /** The memory of the command that is arriving, or has not been taken yet. */
@@ -79,11 +100,13 @@ final class CommandReader {
     decoder.setAuthenticated(authenticated);
     next = decoder.next(bytes);
     int taken = before - bytes.remaining();
-    bufferedBytes -= taken;
+
     deadlineNanos += Math.min(taken * NANOS_PER_BYTE, nowNanos + GRACE_NANOS - deadlineNanos);
     unread = bytes.hasRemaining() ? bytes : null;
     if (unread == null) {
-      buffers.remove().release();
+      ByteBuf used = buffers.remove();
+      bufferedBytes -= used.capacity() + BUFFER_BYTES;
+      used.release();
     }
   }
 
@@ -104,7 +127,9 @@ final class CommandReader {
     deadlineNanos = nowNanos + GRACE_NANOS;
   }
 
+  /** Drops all. No more bytes are added. */
   void clear() {
+    expectsMore = false;
     buffers.forEach(ByteBuf::release);
     buffers.clear();
     unread = null;

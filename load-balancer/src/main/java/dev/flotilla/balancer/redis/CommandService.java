@@ -6,6 +6,7 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.view.Channels;
@@ -23,7 +24,7 @@ final class CommandService {
   private final RedisEngine engine;
   private final Map<CommandSpec, PortCommand> commands = new IdentityHashMap<>();
 
-  CommandService(RedisHost host, RedisClients clients, Executor loop, Executor scripts, int port) {
+  CommandService(RedisHost host, RedisClients clients, Executor loop, Workers workers, int port) {
     this.host = host;
     LocalCommands local = new LocalCommands(RedisCommands.builder());
     ConnectionCommands.register(local);
@@ -39,7 +40,7 @@ final class CommandService {
             host.router(),
             table,
             new EngineEnvironment(
-                host.environment(), System::currentTimeMillis, loop, scripts, host.watches()),
+                host.environment(), System::currentTimeMillis, loop, workers, host.watches()),
             host.gate().limits().maxValueBytes(),
             clients.metrics());
   }

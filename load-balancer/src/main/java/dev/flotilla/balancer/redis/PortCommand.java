@@ -22,6 +22,7 @@ final class PortCommand {
   final CommandLatencies latencies = new CommandLatencies();
   long calls;
   long failedCalls;
+  long rejectedCalls;
   long nanos;
 
   PortCommand(CommandSpec spec, LocalCommands.@Nullable Waiting local) {

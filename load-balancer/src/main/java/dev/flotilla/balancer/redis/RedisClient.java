@@ -2,7 +2,6 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
@@ -11,6 +10,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.view.RedisKeys;
@@ -202,10 +202,10 @@ final class RedisClient implements SessionPeer {
   }
 
   @Override
-  public void reply(Reply reply) {
+  public void reply(Reply reply, Fate fate) {
     boolean wanted = (!repliesOff && repliesToSkip == 0) || reply instanceof Reply.Push;
     repliesToSkip = Math.max(0, repliesToSkip - 1);
-    connection.answer(reply, wanted);
+    connection.answer(reply, fate, wanted);
     if (quitting) {
       connection.quit();
     }
@@ -233,12 +233,22 @@ final class RedisClient implements SessionPeer {
 
   @Override
   public void disconnect(Subscriber.Fault fault) {
-    connection.drop(
-        switch (fault) {
-          case MISSED_MESSAGES -> Dropped.MISSED_MESSAGES;
-          case TOO_MUCH_UNREAD -> Dropped.SLOW;
-          case RIGHT_LOST -> Dropped.UNAUTHENTICATED;
-        });
+    switch (fault) {
+      case TOO_MUCH_UNREAD -> connection.drop(CloseReason.MESSAGES_UNREAD);
+      case MISSED_MESSAGES -> connection.finish(CloseReason.MISSED_MESSAGES);
+      case RIGHT_LOST -> connection.finish(CloseReason.RIGHT_LOST);
+      case NOT_BEGUN -> connection.finish(CloseReason.NOT_SUBSCRIBED);
+    }
+  }
+
+  @Override
+  public boolean continuesRefusedPipeline() {
+    return connection.continuesRefusedPipeline();
+  }
+
+  @Override
+  public boolean audit(CommandSpec command, List<ByteString> keys) {
+    return identity.permit().auditMoreKeys(service.get(command).auditName, keys);
   }
 
   /** Each reply has already asked for a write at the end of the loop's turn. */

@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
 import dev.flotilla.proto.level.Levels;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -13,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +29,12 @@ final class RedisClients {
 
   private static final byte[] TOO_MANY =
       "-ERR max number of clients reached\r\n".getBytes(StandardCharsets.US_ASCII);
+
+  /** A flood of connections must not push other lines out of the log. */
+  private static final int MAX_LOG_LINES_PER_CHECK = 10;
+
+  /** How long a stop lets a pipeline or a MULTI that has begun go on arriving. */
+  private static final long STOP_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RedisOptions options;
   private final RedisHost host;
@@ -50,6 +56,7 @@ final class RedisClients {
   private boolean polling;
   private boolean stopping;
   private long lastId;
+  private int closedSinceCheck;
 
   RedisClients(RedisOptions options, RedisHost host, EventLoop loop, RedisMetrics metrics) {
     this.options = options;
@@ -104,7 +111,7 @@ final class RedisClients {
         countByAddress.getOrDefault(address, 0) >= share
             && !options.listen().proxies().contains(address);
     if (overShare || metrics.connections.get() >= maxConnections()) {
-      metrics.dropped(Dropped.TOO_MANY).increment();
+      noteClosed(CloseReason.TOO_MANY_CONNECTIONS, address);
       channel
           .writeAndFlush(Unpooled.wrappedBuffer(TOO_MANY))
           .addListener(ChannelFutureListener.CLOSE);
@@ -120,6 +127,18 @@ final class RedisClients {
           countByAddress.computeIfPresent(address, (_, open) -> open == 1 ? null : open - 1);
         });
     return true;
+  }
+
+  /** Counts and logs a connection that the port closes. */
+  void noteClosed(CloseReason reason, String remote) {
+    metrics.dropped(reason.kind).increment();
+    if (++closedSinceCheck <= MAX_LOG_LINES_PER_CHECK) {
+      log.warn(
+          "event=redis-connection-closed reason={} remote={} {}",
+          reason.kind.name().toLowerCase(Locale.ROOT),
+          remote,
+          reason.text);
+    }
   }
 
   /** Returns the connection's id. */
@@ -175,6 +194,10 @@ final class RedisClients {
 
   /** Closes the connections that have taken too long. */
   void check() {
+    if (closedSinceCheck > MAX_LOG_LINES_PER_CHECK) {
+      log.warn("event=redis-connection-closed more={}", closedSinceCheck - MAX_LOG_LINES_PER_CHECK);
+    }
+    closedSinceCheck = 0;
     List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::check));
   }
 
@@ -184,7 +207,14 @@ final class RedisClients {
 
   void stop() {
     stopping = true;
-    List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::finish));
+    List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::retry));
+    Runnable finishAll =
+        () -> List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::finish));
+    var _ = loop.schedule(finishAll, STOP_GRACE_NANOS, TimeUnit.NANOSECONDS);
+  }
+
+  void closeAll() {
+    List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::close));
   }
 
   /** One connection's failure must not keep the others from their turn. */

@@ -117,8 +117,9 @@ final class RedisMetrics implements EngineEvents {
 
   /**
    * @param command null if it is unknown, or was refused unread
+   * @param rejected whether it did not run
    */
-  void answered(@Nullable PortCommand command, Reply reply, long nanos) {
+  void answered(@Nullable PortCommand command, Reply reply, boolean rejected, long nanos) {
     Outcomes outcomes =
         command == null ? unknown : families.getOrDefault(command.spec.group(), unknown);
     answered++;
@@ -128,7 +129,9 @@ final class RedisMetrics implements EngineEvents {
     } else {
       outcomes.ok.increment();
     }
-    if (command != null) {
+    if (command != null && rejected) {
+      command.rejectedCalls++;
+    } else if (command != null) {
       command.calls++;
       command.failedCalls += reply instanceof Reply.Failure ? 1 : 0;
       if (!command.spec.has(CommandFlag.BLOCKING)) {

@@ -28,10 +28,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,7 +51,7 @@ public final class RedisPort implements AutoCloseable {
   private final EventLoop loop;
   private final RedisClients clients;
   private final @Nullable SslContext tls;
-  private final ExecutorService scripts = scriptThreads();
+  private final WorkerThreads workers = WorkerThreads.start();
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final PeriodicTask checks = Tasks.PROCESS.named("redis-connections");
   private final Channel listener;
@@ -143,7 +140,7 @@ public final class RedisPort implements AutoCloseable {
         int port = ((InetSocketAddress) context.channel().localAddress()).getPort();
         loading =
             CompletableFuture.supplyAsync(
-                () -> new CommandService(host, clients, loop, scripts, port), scripts);
+                () -> new CommandService(host, clients, loop, workers, port), workers.brief());
       }
       var _ =
           loading.whenCompleteAsync(
@@ -181,24 +178,6 @@ public final class RedisPort implements AutoCloseable {
     }
   }
 
-  /** Two at least, so that one long script delays no other. A thread ends when it is idle. */
-  private static ExecutorService scriptThreads() {
-    Runtime runtime = Runtime.getRuntime();
-    // A script may hold 64 MiB, and all of them together should take a quarter of the heap at most.
-    long fitting = runtime.maxMemory() / (256 << 20);
-    int threads = Math.clamp(Math.min(runtime.availableProcessors() / 2, fitting), 2, 4);
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(4_096),
-            Thread.ofPlatform().name("redis-script-", 1).daemon().stackSize(4 << 20).factory());
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
-  }
-
   public int port() {
     return ((InetSocketAddress) listener.localAddress()).getPort();
   }
@@ -220,9 +199,13 @@ public final class RedisPort implements AutoCloseable {
     channels
         .newCloseFuture()
         .awaitUninterruptibly(options.listen().drain().toNanos(), TimeUnit.NANOSECONDS);
+    // A connection may outlive its channel, to run the commands of a client that has gone.
+    if (!loop.isShuttingDown()) {
+      loop.submit(clients::closeAll).awaitUninterruptibly(1, TimeUnit.SECONDS);
+    }
     channels.close();
     checking.cancel(false);
     checks.close();
-    scripts.shutdownNow();
+    workers.close();
   }
 }

@@ -25,6 +25,7 @@ final class ReplyWriter implements ChannelFutureListener {
   private int sendingBytes;
 
   private boolean writing;
+  private boolean discarding;
   private long progressNanos;
 
   /**
@@ -38,6 +39,9 @@ final class ReplyWriter implements ChannelFutureListener {
 
   /** Returns the reply's size in memory. One that would never fit is replaced by an error. */
   long add(RespVersion version, Reply reply, long nowNanos) {
+    if (discarding) {
+      return 0;
+    }
     if (isEmpty()) {
       excuse(nowNanos);
     }
@@ -95,8 +99,9 @@ final class ReplyWriter implements ChannelFutureListener {
   public void operationComplete(ChannelFuture sent) {
     sendingBytes = 0;
     if (!sent.isSuccess()) {
-      clear();
+      discard();
       channel.close();
+      whenReady.run();
     } else if (!writing) {
       excuse(clients.host().nanoTime());
       whenReady.run();
@@ -113,7 +118,9 @@ final class ReplyWriter implements ChannelFutureListener {
     progressNanos = nowNanos;
   }
 
-  void clear() {
+  /** Nobody listens any more, so this drops the present replies and all later ones. */
+  void discard() {
+    discarding = true;
     encoder.clear();
   }
 }

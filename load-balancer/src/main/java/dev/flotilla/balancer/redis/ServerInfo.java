@@ -130,7 +130,7 @@ final class ServerInfo {
 
   private List<PortCommand> called() {
     return commands.stream()
-        .filter(command -> command.calls > 0)
+        .filter(command -> command.calls + command.rejectedCalls > 0)
         .sorted(Comparator.comparing(command -> command.spec.name()))
         .toList();
   }
@@ -233,10 +233,11 @@ final class ServerInfo {
                 "cmdstat_" + command.spec.name(),
                 String.format(
                     Locale.ROOT,
-                    "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=0,failed_calls=%d",
+                    "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
                     command.calls,
                     command.nanos / 1_000,
-                    command.nanos / 1e3 / command.calls,
+                    command.nanos / 1e3 / Math.max(1, command.calls),
+                    command.rejectedCalls,
                     command.failedCalls)));
   }
 

@@ -23,9 +23,9 @@ final class SpareMemory {
   private static final long MIN_BYTES = 32 << 20;
 
   private final long maxBytes;
-  private final Map<RedisConnection, Long> overdrafts = new LinkedHashMap<>();
+  private final Map<ConnectionMemory, Long> overdrafts = new LinkedHashMap<>();
   private long usedBytes;
-  private @Nullable RedisConnection borrower;
+  private @Nullable ConnectionMemory borrower;
 
   SpareMemory(GateLimits limits) {
     this.maxBytes = Math.max(MIN_BYTES, limits.maxMemoryBytes() / 2);
@@ -40,30 +40,30 @@ final class SpareMemory {
   }
 
   /** Records what a connection uses beyond its reservation. This may close it, or others. */
-  void setOverdraft(RedisConnection connection, long bytes) {
+  void setOverdraft(ConnectionMemory connection, long bytes) {
     Long before = bytes > 0 ? overdrafts.put(connection, bytes) : overdrafts.remove(connection);
     usedBytes += bytes - (before == null ? 0 : before);
     while (usedBytes > maxBytes) {
-      RedisConnection largest =
+      ConnectionMemory largest =
           Collections.max(overdrafts.entrySet(), Map.Entry.comparingByValue()).getKey();
       usedBytes -= Objects.requireNonNull(overdrafts.remove(largest));
-      largest.drop(RedisMetrics.Dropped.MEMORY);
+      largest.evict();
     }
   }
 
   /** Makes this the connection that may finish its command, unless another one is. */
-  boolean tryBorrow(RedisConnection connection) {
+  boolean tryBorrow(ConnectionMemory connection) {
     if (borrower == null) {
       borrower = connection;
     }
     return isBorrower(connection);
   }
 
-  boolean isBorrower(RedisConnection connection) {
+  boolean isBorrower(ConnectionMemory connection) {
     return borrower == connection;
   }
 
-  void stopBorrowing(RedisConnection connection) {
+  void stopBorrowing(ConnectionMemory connection) {
     if (isBorrower(connection)) {
       borrower = null;
     }

@@ -174,7 +174,8 @@ final class ConnectionCommandsTest {
         .contains("keyspace_misses:1\r\n", "errorstat_ERR:count=1\r\n", "db0:keys=42,")
         .containsPattern("used_memory_human:\\d+\\.\\d\\d[MG]\r\n")
         .doesNotContain("cmdstat_");
-    assertThat(client.call("INFO all")).containsPattern("cmdstat_get:calls=2,.*failed_calls=1");
+    assertThat(client.call("INFO all"))
+        .containsPattern("cmdstat_get:calls=1,.*rejected_calls=1,failed_calls=0");
     assertThat(client.call("INFO Cluster nothing"))
         .isEqualTo("$30 # Cluster\r\ncluster_enabled:0\r\n");
     for (String outcome : List.of("ok", "error")) {

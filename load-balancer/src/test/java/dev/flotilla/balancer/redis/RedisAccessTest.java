@@ -144,8 +144,25 @@ final class RedisAccessTest {
     port.access = new AccessControl(() -> AccessRules.UNKNOWN, null);
     port.port();
     port.pass(5);
-    for (String command : List.of("GET a", "AUTH anna", "MGET a b c d e f g h i j k l")) {
+    for (String command : List.of("GET a", "PING", "MGET a b c d e f g h i j k l")) {
       assertThat(port.connect().call(command)).startsWith("-LOADING");
+    }
+  }
+
+  /** After an error to one of them, ioredis fails its SUBSCRIBE too, which ends its process. */
+  @Test
+  void aHandshakeOrSubscriptionWaitsForTheRulesAndThenGetsNoReply() throws IOException {
+    port.access = new AccessControl(() -> AccessRules.UNKNOWN, null);
+    port.port();
+    port.pass(5);
+    for (String command : List.of("AUTH anna", "INFO", "SUBSCRIBE a")) {
+      double closed = port.dropped("unauthenticated");
+      RespSocket client = port.connect().write(command + "\r\n");
+      await(() -> {
+        port.pass(1);
+        return port.dropped("unauthenticated") > closed;
+      });
+      assertThat(client.readAll()).isEmpty();
     }
   }
 
@@ -190,6 +207,21 @@ final class RedisAccessTest {
     assertThat(port.audit.getFirst())
         .contains("\"redis set\"", "anna@127.0.0.1", "[\"redis/0/shop:a\"]")
         .doesNotContain("hidden");
+  }
+
+  @Test
+  void theAuditLogHasTheKeysThatACommandWritesWithoutNamingThem() throws IOException {
+    port.auditing = new AuditTrail.Options(AuditTrail.Operations.WRITES, false);
+    RespSocket anna = as("anna");
+    String script =
+        "redis.call('GET','shop:read')redis.call('SET',KEYS[1],1)redis.call('SET','shop:secret',1)";
+    anna.call("EVAL " + script + " 1 shop:named");
+    anna.call("SET shop:last 1");
+    await(() -> port.audit.stream().anyMatch(line -> line.contains("shop:last")));
+    assertThat(port.audit).hasSize(3);
+    assertThat(port.audit.get(0)).contains("\"redis eval\"", "[\"redis/0/shop:named\"]");
+    assertThat(port.audit.get(1))
+        .contains("\"redis eval\"", "anna@127.0.0.1", "[\"redis/0/shop:secret\"]");
   }
 
   @Test

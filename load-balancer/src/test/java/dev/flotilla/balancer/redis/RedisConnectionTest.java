@@ -153,17 +153,17 @@ final class RedisConnectionTest {
     RespSocket deaf = narrow();
     Future<?> writing =
         threads.submit(() -> {
-          for (int i = 0; i < 2_000; i++) {
+          while (true) {
             deaf.write(command("ECHO", "v".repeat(100_000)));
           }
-          return null;
         });
     await(() -> port.gate().memoryBytes() > 31 << 20);
     assertThat(port.connect().call("SET a b")).isEqualTo("+OK");
     await(() -> {
       port.pass(1);
-      return port.dropped("slow") == 1;
+      return writing.isDone();
     });
+    assertThat(port.dropped("slow")).isOne();
     assertThatThrownBy(writing::get).hasCauseInstanceOf(IOException.class);
     assertThat(port.dropped("memory")).isZero();
     assertThat(port.gate().memoryBytes()).isZero();

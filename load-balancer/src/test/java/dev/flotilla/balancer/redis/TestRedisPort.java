@@ -30,7 +30,6 @@ import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
@@ -88,9 +87,17 @@ final class TestRedisPort implements AutoCloseable {
       }
       if (request instanceof KvRequest.Txn txn) {
         CommandResult absent =
-            CommandResult.newBuilder().setStatus(Status.STATUS_NOT_FOUND).build();
-        return CompletableFuture.completedFuture(
-            new KvAnswer.Committed(1, 1, Collections.nCopies(txn.ops().size(), absent)));
+            CommandResult.newBuilder().setStatus(Status.STATUS_NOT_FOUND).setClockMillis(1).build();
+        CommandResult found =
+            CommandResult.newBuilder().setStatus(Status.STATUS_OK).setValue(large).build();
+        List<String> read =
+            txn.ops().stream().map(op -> op.getRead().getKey().toStringUtf8()).toList();
+        KvAnswer answer =
+            new KvAnswer.Committed(
+                1, 1, read.stream().map(key -> key.endsWith("/large") ? found : absent).toList());
+        return read.stream().anyMatch(key -> key.endsWith("/slow"))
+            ? slow.thenApply(_ -> answer)
+            : CompletableFuture.completedFuture(answer);
       }
       return CompletableFuture.completedFuture(new KvAnswer.Written(1, 1, 1, false));
     }
@@ -145,7 +152,9 @@ final class TestRedisPort implements AutoCloseable {
 
   CommandTable commands() throws IOException {
     RedisClients clients = port().clients();
-    return new CommandService(host, clients, Runnable::run, Runnable::run, port.port()).table();
+    try (WorkerThreads workers = WorkerThreads.start()) {
+      return new CommandService(host, clients, Runnable::run, workers, port.port()).table();
+    }
   }
 
   Gate gate() {
@@ -176,6 +185,16 @@ final class TestRedisPort implements AutoCloseable {
         .nextLoop()
         .submit(() -> action.accept(port.clients().list().getFirst().connection()))
         .syncUninterruptibly();
+  }
+
+  /** How many writes of keys have reached the cluster. */
+  long writtenKeys() {
+    return requests.stream()
+        .mapToLong(request ->
+            request instanceof KvRequest.Txn txn
+                ? txn.ops().stream().filter(op -> op.hasPut()).count()
+                : request instanceof KvRequest.Write ? 1 : 0)
+        .sum();
   }
 
   double dropped(String reason) {

@@ -17,7 +17,19 @@ final class BatchDeadline {
 
   private static final long MIN_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  private final long startNanos;
+  /**
+   * Libraries time out after a second or more. A client that closes its side sooner, as nc does,
+   * should not lose its commands to a redirect or a passing lock.
+   */
+  private static final long LONG_REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private static final long OUTCOME_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  // The router uses these two on other threads.
+  private volatile long startNanos;
+  private volatile boolean refused;
+
+  private boolean excused;
   private long deadlineNanos;
   private int pauses;
 
@@ -31,7 +43,31 @@ final class BatchDeadline {
   }
 
   BatchDeadline forPiece(long nowNanos) {
-    return new BatchDeadline(startNanos, nowNanos + PIECE_NANOS);
+    BatchDeadline piece = new BatchDeadline(startNanos, nowNanos + PIECE_NANOS);
+    piece.refused = refused;
+    return piece;
+  }
+
+  void noteRefusal() {
+    refused = true;
+  }
+
+  boolean isRefusedForLong(long nowNanos) {
+    return refused && ageNanos(nowNanos) >= LONG_REFUSAL_NANOS;
+  }
+
+  /** Whether it may still wait to learn the outcome of its commit. */
+  boolean mayAwaitOutcome(long nowNanos) {
+    return ageNanos(nowNanos) < OUTCOME_NANOS;
+  }
+
+  /** The time of its first lengthy run was no wait, so that does not count. */
+  void excuse(long nanos) {
+    if (!excused) {
+      excused = true;
+      startNanos += nanos;
+      deadlineNanos += nanos;
+    }
   }
 
   long ageNanos(long nowNanos) {

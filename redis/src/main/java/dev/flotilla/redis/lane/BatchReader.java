@@ -14,6 +14,7 @@ import dev.flotilla.redis.view.RedisKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -24,11 +25,14 @@ final class BatchReader {
   /** For all rounds together. */
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** What each wait of a script adds to that. The limit of its keys and bytes bounds them. */
+  private static final long NANOS_PER_WAIT = TimeUnit.MILLISECONDS.toNanos(5);
+
   private static final Outcome TOO_MANY_READS =
       new OverLimit(
-          "ERR a command, MULTI or script may need at most "
+          "ERR the reads of a command, MULTI or script may take at most 30 seconds, and one command may need "
               + MAX_ROUNDS
-              + " reads that depend on each other, within 30 seconds");
+              + " that depend on each other");
 
   private static final Outcome TOO_MANY_BYTES =
       new OverLimit(
@@ -58,14 +62,14 @@ final class BatchReader {
 
   private final LaneContext context;
   private final LaneBatch batch;
-  private final long startNanos;
+  private long deadlineNanos;
   private int rounds;
   private boolean wantsSnapshot;
 
   BatchReader(LaneContext context, LaneBatch batch) {
     this.context = context;
     this.batch = batch;
-    this.startNanos = context.nanoTime();
+    this.deadlineNanos = context.nanoTime() + MAX_NANOS;
     this.reads = new BatchReads(context.cache);
     this.orderedReads = hasOrderedReads(batch.jobs());
     this.wantsSnapshot = orderedReads;
@@ -91,11 +95,11 @@ final class BatchReader {
   }
 
   private static boolean hasOrderedReads(List<Job> jobs) {
-    Map<Lanes.Seat, ByteString> firstKeys = new LinkedHashMap<>();
+    Map<Caller, ByteString> firstKeys = new LinkedHashMap<>();
     for (Job job : jobs) {
       if (job.isPlainRead()) {
         for (ByteString key : job.keys) {
-          ByteString first = firstKeys.putIfAbsent(job.seat, key);
+          ByteString first = firstKeys.putIfAbsent(job.caller, key);
           if (first != null && !first.equals(key)) {
             return true;
           }
@@ -115,6 +119,21 @@ final class BatchReader {
     return ++rounds;
   }
 
+  /** Reads all that is wanted for a run on a worker, which waits meanwhile. */
+  Outcome readFromWorker() {
+    CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    context
+        .environment
+        .loop()
+        .execute(() ->
+            batch.guarded(() -> {
+              deadlineNanos += NANOS_PER_WAIT;
+              read(outcome::complete);
+            }));
+    context.environment.workers().await(outcome);
+    return outcome.resultNow();
+  }
+
   /** Reads all that is wanted. */
   void read(Consumer<Outcome> next) {
     DatabaseListing.Question question = reads.nextListing();
@@ -124,7 +143,7 @@ final class BatchReader {
       next.accept(Progress.NO_MEMORY);
     } else if (!reads.wantsKeys() && question == null) {
       next.accept(Progress.COMPLETE);
-    } else if (rounds > MAX_ROUNDS || context.nanoTime() - startNanos > MAX_NANOS) {
+    } else if (rounds > MAX_ROUNDS || context.nanoTime() - deadlineNanos > 0) {
       next.accept(TOO_MANY_READS);
     } else if (question == null || reads.wantsKeys()) {
       readKeys(next);
@@ -137,7 +156,10 @@ final class BatchReader {
     batch.await(
         context.listing.list(question, listBytes -> batch.hold(reads.bytes() + listBytes)),
         result -> {
-          if (result.lacksMemory()) {
+          Failed failure = result.passingFailure();
+          if (failure != null) {
+            next.accept(new RequestFailed(failure));
+          } else if (result.lacksMemory()) {
             next.accept(Progress.NO_MEMORY);
           } else {
             reads.listed(question, result);

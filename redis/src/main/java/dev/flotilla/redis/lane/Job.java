@@ -15,9 +15,15 @@ public final class Job {
   public interface Listener {
     /** The job has left its lane with this result. */
     void ended(JobResult result);
+
+    /** The job has left its lane, but it may take long to learn whether it has taken effect. */
+    void inDoubt();
   }
 
-  final Lanes.Seat seat;
+  /** More arguments than these take too long for the loop. */
+  private static final int MAX_WORDS_ON_LOOP = 4096;
+
+  final Caller caller;
   final List<Invocation> commands;
   final int database;
 
@@ -33,27 +39,34 @@ public final class Job {
   /** Whether it shares no batch, because a group has refused one that it was in. */
   boolean alone;
 
+  Pace pace;
+
+  /** The keys that the audit log has been told of, beyond those that its commands name. */
+  Set<JobResult.Access> audited = Set.of();
+
+  /** Whether it has stood behind a batch that was refused for long. */
+  volatile boolean delayed;
+
   /** Whether its command has blocked before. */
   boolean retry;
 
   /** Of its last run. */
   JobResult result;
 
-  /** Runs read it on other threads. */
+  /** The router reads it on other threads. */
   private volatile boolean withdrawn;
 
   /**
-   * @param seat of its connection
    * @param watched null for a single command
    */
   public Job(
-      Lanes.Seat seat,
+      Caller caller,
       List<Invocation> commands,
       int database,
       @Nullable Map<ByteString, Long> watched,
       long seed,
       Listener listener) {
-    this.seat = seat;
+    this.caller = caller;
     this.commands = commands;
     this.database = database;
     this.watched = watched;
@@ -67,6 +80,11 @@ public final class Job {
       commands.forEach(command -> all.addAll(command.keys()));
       keys = List.copyOf(all);
     }
+    int words = 0;
+    for (Invocation command : commands) {
+      words += command.arguments().size();
+    }
+    this.pace = runsScript() || words > MAX_WORDS_ON_LOOP ? Pace.BRIEF : Pace.LOOP;
   }
 
   /**
@@ -75,7 +93,7 @@ public final class Job {
    * @param hasBlocked false while all its runs have failed
    */
   public Job again(Invocation command, boolean hasBlocked) {
-    Job next = new Job(seat, List.of(command), database, null, seed, listener);
+    Job next = new Job(caller, List.of(command), database, null, seed, listener);
     next.retry = hasBlocked;
     return next;
   }
@@ -85,8 +103,31 @@ public final class Job {
     withdrawn = true;
   }
 
-  boolean isWithdrawn() {
-    return withdrawn;
+  /**
+   * Whether it is to get no further attempt. A client that has waited in vain and closed its
+   * connection has probably sent the command again.
+   *
+   * @param refusedForLong whether its batch has been
+   */
+  boolean isGivenUp(boolean refusedForLong) {
+    return withdrawn || (caller.hasEndedInput() && (refusedForLong || delayed));
+  }
+
+  /**
+   * Whether it would rather wait for its outcome than get TIMEOUT. Workers exit after that error,
+   * and the element of a pop would be lost.
+   */
+  boolean awaitsOutcome() {
+    return (watched != null || mayBlock()) && !withdrawn && !caller.hasEndedInput();
+  }
+
+  boolean sharesNoBatch() {
+    return alone || pace.isLengthy();
+  }
+
+  /** Whether it may run many commands. */
+  boolean isCompound() {
+    return watched != null || runsScript();
   }
 
   boolean mayBlock() {

@@ -19,14 +19,18 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.Keyspace;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.RunAborted;
 import dev.flotilla.redis.waiting.Wait;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -48,6 +52,13 @@ final class JobContext implements CommandContext {
   private boolean inScript;
   private boolean countsLookups;
   private long bytesTouched;
+  private long startNanos;
+
+  /** The command as the client has sent it, also while a script calls others. */
+  private @Nullable Invocation running;
+
+  /** Its keys, once the audit log needs them. */
+  private @Nullable Set<ByteString> named;
 
   JobContext(LaneRun run, Job job) {
     this.run = run;
@@ -60,6 +71,7 @@ final class JobContext implements CommandContext {
    * @throws RunAborted if the job must have no effect
    */
   Reply run() {
+    startNanos = job.isCompound() ? run.context.nanoTime() : 0;
     Map<ByteString, Long> watched = job.watched;
     if (watched == null) {
       return run(job.commands.getFirst());
@@ -69,9 +81,9 @@ final class JobContext implements CommandContext {
     }
     List<Reply> replies = new ArrayList<>(job.commands.size());
     MultiReplies room = new MultiReplies();
-    long startNanos = run.context.nanoTime();
+
     for (Invocation command : job.commands) {
-      if (run.context.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)) {
+      if (checkPace() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)) {
         throw new LimitExceeded(
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
@@ -81,6 +93,15 @@ final class JobContext implements CommandContext {
       }
     }
     return Reply.array(replies);
+  }
+
+  /** Returns for how long the job has run. */
+  private long checkPace() {
+    long nanos = run.context.nanoTime() - startNanos;
+    if (nanos > run.pace.maxNanos) {
+      throw NeedsMoreTime.INSTANCE;
+    }
+    return nanos;
   }
 
   private boolean hasChanged(Map<ByteString, Long> watched) {
@@ -98,6 +119,8 @@ final class JobContext implements CommandContext {
   }
 
   private Reply run(Invocation command) {
+    running = command;
+    named = null;
     rights = command.rights();
     int database = result.database;
     Reply reply = invoke(command.spec(), command.arguments(), command.plainSet());
@@ -114,24 +137,62 @@ final class JobContext implements CommandContext {
     }
     countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
     WriteBuffer.Savepoint start = run.writes.savepoint();
+    boolean waits =
+        run.pace == Pace.WAITING && !run.isDiscarded() && !spec.has(CommandFlag.RUNS_SCRIPT);
+    Reply reply =
+        waits
+            ? handleWithWaits(handler, arguments, set, start)
+            : handle(handler, arguments, set, start);
+    run.writes.release(start);
+    return reply;
+  }
+
+  private Reply handle(
+      CommandHandler handler,
+      List<ByteString> arguments,
+      @Nullable PlainSet set,
+      WriteBuffer.Savepoint start) {
     try {
-      Reply reply = Reply.OK;
       if (set == null) {
-        reply = handler.run(this, arguments);
-      } else {
-        view.put(arguments.get(1), set);
+        return handler.run(this, arguments);
       }
-      run.writes.release(start);
-      return reply;
+      view.put(arguments.get(1), set);
+      return Reply.OK;
     } catch (CommandError e) {
       run.writes.rollBack(start);
       return e.reply();
     } catch (NotReadYet e) {
-      if (!run.isDiscarded()) {
+      if (!run.isDiscarded() || run.interruption != null) {
         throw e;
       }
       run.writes.rollBack(start);
       return NOT_READ;
+    }
+  }
+
+  /** Repeats only this command until it has all its records, so the script sees no gap. */
+  private Reply handleWithWaits(
+      CommandHandler handler,
+      List<ByteString> arguments,
+      @Nullable PlainSet set,
+      WriteBuffer.Savepoint start) {
+    long seed = random().nextLong();
+    long bytesBefore = bytesTouched;
+    while (true) {
+      random = new SplittableRandom(seed);
+      try {
+        Reply reply = handle(handler, arguments, set, start);
+        if (!run.isDiscarded()) {
+          return reply;
+        }
+      } catch (RunAborted | RuntimeException e) {
+        if (!run.isDiscarded() || run.isTooLarge()) {
+          throw e;
+        }
+      }
+      run.writes.rollBack(start);
+      bytesTouched = bytesBefore;
+      run.awaitReads();
     }
   }
 
@@ -150,6 +211,7 @@ final class JobContext implements CommandContext {
     if (readOnly && spec.mayWrite()) {
       return Reply.error("ERR Write commands are not allowed from read-only scripts.");
     }
+    var _ = checkPace();
     inScript = true;
     try {
       return invoke(spec, arguments, null);
@@ -184,6 +246,9 @@ final class JobContext implements CommandContext {
 
   void touched(int bytes) {
     bytesTouched += bytes;
+    if (bytesTouched > run.pace.maxBytes) {
+      throw NeedsMoreTime.INSTANCE;
+    }
   }
 
   @Override
@@ -206,6 +271,19 @@ final class JobContext implements CommandContext {
   void require(ByteString name, boolean write) {
     if (!(write ? rights.mayWrite(name) : rights.mayRead(name))) {
       throw denial(name, write);
+    }
+    if (rights.isAudited(write)) {
+      noteUnlessNamed(Objects.requireNonNull(running), name, write);
+    }
+  }
+
+  private void noteUnlessNamed(Invocation command, ByteString name, boolean write) {
+    if (named == null) {
+      named = new LinkedHashSet<>(command.keys());
+    }
+    if (!named.contains(name)) {
+      result.unnamed = result.unnamed.isEmpty() ? new LinkedHashSet<>() : result.unnamed;
+      result.unnamed.add(new JobResult.Access(command.spec(), name, write));
     }
   }
 
@@ -272,6 +350,11 @@ final class JobContext implements CommandContext {
   @Override
   public boolean isDiscarded() {
     return run.isDiscarded();
+  }
+
+  @Override
+  public boolean mustBeBrief() {
+    return !run.pace.isLengthy();
   }
 
   @Override

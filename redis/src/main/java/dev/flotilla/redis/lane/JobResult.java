@@ -1,11 +1,13 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.waiting.Wait;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What one run of a {@link Job} has produced, beside its writes. */
@@ -21,13 +23,16 @@ public final class JobResult {
    */
   public record Unserved(Wait what, List<ByteString> again) {}
 
+  /** The use of a key that its command does not name. */
+  record Access(CommandSpec command, ByteString key, boolean write) {}
+
   /** How far the job has come. */
   public enum Outcome {
     /** Its reply is final, even if that is an error. */
     ANSWERED,
-    /** It did not run, because it was withdrawn. */
-    WITHDRAWN,
-    /** It had no effect, and may be sent again: its batch has tried for as long as it may. */
+    /** It was not allowed to run, and would not be if it were sent again. */
+    REJECTED,
+    /** It had no effect, and may be sent again. */
     REFUSED,
     /** The same, because a group does not answer. */
     GROUP_DOWN;
@@ -47,6 +52,9 @@ public final class JobResult {
   Map<ByteString, Long> revisions = Map.of();
   @Nullable Denial denial;
   @Nullable Unserved unserved;
+
+  /** Only those that the audit log wants. */
+  Set<Access> unnamed = Set.of();
 
   JobResult(int database) {
     this.database = database;

@@ -91,12 +91,17 @@ final class Lane {
       Job job = queue.getFirst();
       bytes += job.bytes();
       keys += job.keys.size();
-      if (!jobs.isEmpty() && (job.alone || bytes > MAX_BYTES || keys > MAX_KEYS)) {
+      if (!jobs.isEmpty() && (job.sharesNoBatch() || bytes > MAX_BYTES || keys > MAX_KEYS)) {
         break;
       }
       jobs.add(queue.removeFirst());
-    } while (!queue.isEmpty() && jobs.size() < MAX_JOBS && !jobs.getFirst().alone);
+    } while (!queue.isEmpty() && jobs.size() < MAX_JOBS && !jobs.getFirst().sharesNoBatch());
     return jobs;
+  }
+
+  /** The queued jobs have waited for a batch that was refused for long. */
+  void noteDelay() {
+    queue.forEach(job -> job.delayed = true);
   }
 
   void batchBegun() {

@@ -14,10 +14,13 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.runtime.Patience;
+import dev.flotilla.redis.runtime.Workers;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -32,6 +35,9 @@ final class LaneBatch {
   /** Jobs that are complete by then do not wait for the others. */
   private static final int MAX_SHARED_ROUNDS = 8;
 
+  /** From then on a MULTI or script waits for each record, because its runs grow ever longer. */
+  private static final int MAX_REPEATED_ROUNDS = 64;
+
   private static final Logger LOG = LoggerFactory.getLogger(LaneBatch.class);
 
   private enum State {
@@ -39,6 +45,8 @@ final class LaneBatch {
     PREPARING,
     /** Its writes have been sent, and may take effect. */
     COMMITTING,
+    /** It has left its lane, and waits to learn whether they have. */
+    IN_DOUBT,
     ENDED
   }
 
@@ -46,7 +54,10 @@ final class LaneBatch {
   private final Lanes lanes;
   private final Lane lane;
   private final BatchDeadline deadline;
-  private List<Job> jobs;
+
+  /** The router reads it on other threads. */
+  private volatile List<Job> jobs;
+
   private State state = State.PREPARING;
   private @Nullable BatchClaims claims;
 
@@ -99,14 +110,16 @@ final class LaneBatch {
   }
 
   /** Even after a bug, the jobs get a reply and the lane goes on. */
-  private void guarded(Runnable step) {
+  void guarded(Runnable step) {
     try {
-      step.run();
+      if (state != State.ENDED) {
+        step.run();
+      }
     } catch (RuntimeException e) {
       LOG.error("a batch of Redis commands failed", e);
       switch (state) {
         case PREPARING -> answerAll(EngineErrors.INTERNAL);
-        case COMMITTING -> answerAll(EngineErrors.timeout("internal error"));
+        case COMMITTING, IN_DOUBT -> answerAll(EngineErrors.timeout("internal error"));
         case ENDED -> {}
       }
     }
@@ -115,6 +128,9 @@ final class LaneBatch {
   // ---- reading ----
 
   private void attempt() {
+    if (!dropGivenUp()) {
+      return;
+    }
     BatchReader reader = new BatchReader(context, this);
     if (lastReads != null) {
       reader.reads.wantAllOf(lastReads);
@@ -170,34 +186,48 @@ final class LaneBatch {
   }
 
   CallOptions readOptions() {
-    return new CallOptions(deadline.readTimeoutNanos(context.nanoTime()), null);
+    return new BatchPersistence(List.of(this))
+        .within(deadline.readTimeoutNanos(context.nanoTime()));
+  }
+
+  CallOptions callOptions() {
+    return new BatchPersistence(List.of(this)).within(Patience.NANOS);
   }
 
   // ---- running ----
 
   private void run(BatchReader reader) {
     runs++;
-    LaneRun run =
-        new LaneRun(context, reader.reads, jobs, reader.orderedReads, context.random.nextLong());
-    boolean scripted = false;
-    for (Job job : jobs) {
-      scripted |= job.runsScript();
-    }
-    if (!scripted) {
+    LaneRun run = new LaneRun(context, reader, jobs, context.random.nextLong());
+    if (run.pace == Pace.LOOP) {
       run.run();
       afterRun(reader, run);
       return;
     }
+    Workers workers = context.environment.workers();
+    long startNanos = context.nanoTime();
     try {
-      await(Handover.run(run::run, context.environment.scripts()), _ -> afterRun(reader, run));
+      await(
+          Handover.run(run::run, run.pace.isLengthy() ? workers.lengthy() : workers.brief()),
+          _ -> {
+            if (run.pace.isLengthy()) {
+              deadline.excuse(context.nanoTime() - startNanos);
+            }
+            afterRun(reader, run);
+          });
     } catch (RejectedExecutionException e) {
       retry(Setback.OVERLOAD, "too many scripts are waiting to run");
     }
   }
 
   private void afterRun(BatchReader reader, LaneRun run) {
-    if (run.stale) {
+    if (run.interruption != null) {
+      onRead(reader, run.interruption);
+    } else if (run.stale) {
       onConflict();
+    } else if (run.outgrown) {
+      raise(run.ran - 1, run.pace.next());
+      run(reader);
     } else if (run.isTooLarge() && run.reads.isGuessed()) {
       attempt();
     } else if (run.isTooLarge() && jobs.size() > 1) {
@@ -206,26 +236,25 @@ final class LaneBatch {
       nextRound(reader, run);
     } else if (run.isTooLarge()) {
       finish(); // Its reply names the limit.
-    } else if (hasRunWithdrawnJob(run)) {
-      run(reader);
     } else {
       keepOnly(run.ran);
-      commit(run);
+      commitUnlessGivenUp(run);
     }
   }
 
-  /** A connection may close while scripts run on another thread. Its pop must not be sent. */
-  private boolean hasRunWithdrawnJob(LaneRun run) {
-    for (Job job : jobs.subList(0, run.ran)) {
-      if (job.isWithdrawn() && job.result.outcome != JobResult.Outcome.WITHDRAWN) {
-        return true;
-      }
+  /** The jobs before a lengthy one do not wait for it, and it leaves those behind it. */
+  private void raise(int index, Pace pace) {
+    jobs.get(index).pace = pace;
+    if (pace.isLengthy()) {
+      keepOnly(Math.max(1, index));
     }
-    return false;
   }
 
   private void nextRound(BatchReader reader, LaneRun run) {
-    if (reader.countRound() >= MAX_SHARED_ROUNDS && jobs.size() > 1) {
+    int rounds = reader.countRound();
+    if (rounds >= MAX_REPEATED_ROUNDS && jobs.size() == 1 && jobs.getFirst().isCompound()) {
+      raise(0, Pace.WAITING);
+    } else if (rounds >= MAX_SHARED_ROUNDS && jobs.size() > 1) {
       keepOnly(Math.max(1, run.complete));
       if (run.complete > 0) {
         run(reader);
@@ -261,6 +290,22 @@ final class LaneBatch {
 
   // ---- committing ----
 
+  private void commitUnlessGivenUp(LaneRun run) {
+    boolean forLong = deadline.isRefusedForLong(context.nanoTime());
+    boolean anyGivenUp = false;
+    for (Job job : jobs) {
+      if (!UnnamedKeys.audit(job)) {
+        job.withdraw();
+      }
+      anyGivenUp |= job.isGivenUp(forLong);
+    }
+    if (anyGivenUp) {
+      attempt();
+    } else {
+      commit(run);
+    }
+  }
+
   private void commit(LaneRun run) {
     CommitPlan plan =
         new CommitPlan(run.reads, contended, run.writes.messageWrites(context.maxValueBytes));
@@ -279,7 +324,7 @@ final class LaneBatch {
       return;
     }
     state = plan.writes() ? State.COMMITTING : State.PREPARING;
-    await(context.router.execute(request, Patience.CALL), answer -> onCommit(run, plan, answer));
+    await(context.router.execute(request, callOptions()), answer -> onCommit(run, plan, answer));
   }
 
   private void onCommit(LaneRun run, CommitPlan plan, KvAnswer answer) {
@@ -287,10 +332,20 @@ final class LaneBatch {
       if (plan.writes()) {
         claims().committed(plan.ops());
         plan.fill(context.cache);
-        plan.remember(context.recent, committed, context.router.slots(), context.nanoTime());
+        if (state != State.IN_DOUBT) { // otherwise later batches may have overtaken it
+          plan.remember(context.recent, committed, context.router.slots(), context.nanoTime());
+        }
         plan.wake(context.waiters);
       }
       succeed(run);
+      return;
+    }
+    if (state == State.IN_DOUBT) {
+      if (answer.outcome().isUnknown()) {
+        onFailure(BatchReader.failureOf(answer));
+      } else {
+        refuse(Setback.GROUP_DOWN, "a group did not answer");
+      }
       return;
     }
     state = answer.outcome().isUnknown() ? State.COMMITTING : State.PREPARING;
@@ -316,7 +371,82 @@ final class LaneBatch {
     finish();
   }
 
+  /** The commit is in doubt. Tells the router, on any thread, whether to keep asking. */
+  boolean awaitsOutcome() {
+    if (jobs.stream().noneMatch(Job::awaitsOutcome)
+        || !deadline.mayAwaitOutcome(context.nanoTime())) {
+      return false;
+    }
+    context.environment.loop().execute(() -> guarded(this::leaveLaneInDoubt));
+    return true;
+  }
+
+  /** Only the connections that want to know wait on. The lane is free for the others. */
+  private void leaveLaneInDoubt() {
+    if (state != State.COMMITTING) {
+      return;
+    }
+    state = State.IN_DOUBT;
+    leaveLane();
+    Set<Caller> patient = new LinkedHashSet<>();
+    jobs.stream().filter(Job::awaitsOutcome).forEach(job -> patient.add(job.caller));
+    List<Job> all = jobs;
+    jobs = all.stream().filter(job -> patient.contains(job.caller)).toList();
+    for (Job job : all) {
+      if (patient.contains(job.caller)) {
+        job.listener.inDoubt();
+      } else {
+        if (!job.result.independent) {
+          job.answer(EngineErrors.timeout("its commit got no answer in time"));
+        }
+        job.listener.ended(job.result);
+      }
+    }
+  }
+
   // ---- setbacks ----
+
+  /** Returns whether it has been refused for long. Any thread may call it. */
+  boolean noteRefusal() {
+    deadline.noteRefusal();
+    return deadline.isRefusedForLong(context.nanoTime());
+  }
+
+  /**
+   * Refuses the jobs that are given up, and those behind them on their connections.
+   *
+   * @return false if none is left, and the batch has ended
+   */
+  boolean dropGivenUp() {
+    boolean forLong = deadline.isRefusedForLong(context.nanoTime());
+    Set<Caller> callers = Set.of();
+    List<Job> dropped = List.of();
+    for (Job job : jobs) {
+      if (job.isGivenUp(forLong) || callers.contains(job.caller)) {
+        if (dropped.isEmpty()) {
+          callers = new LinkedHashSet<>();
+          dropped = new ArrayList<>();
+        }
+        callers.add(job.caller);
+        dropped.add(job);
+        job.answer(EngineErrors.WITHDRAWN);
+        job.result.outcome = JobResult.Outcome.REFUSED;
+      }
+    }
+    if (dropped.size() == jobs.size()) {
+      finish();
+      return false;
+    }
+    if (!dropped.isEmpty()) {
+      List<Job> kept = new ArrayList<>(jobs);
+      kept.removeAll(dropped);
+      jobs = kept;
+      lastReads = null;
+      lanes.release(dropped);
+      dropped.forEach(job -> job.listener.ended(job.result));
+    }
+    return true;
+  }
 
   private void onConflict() {
     long now = context.nanoTime();
@@ -333,13 +463,15 @@ final class LaneBatch {
     Reply error = EngineErrors.of(failed);
     if (failed.outcome().isUnknown()) {
       for (Job job : jobs) {
-        if (state != State.COMMITTING || !job.result.independent) {
+        if (state == State.PREPARING || !job.result.independent) {
           job.answer(error);
         }
       }
       finish();
     } else if (context.router.layout().level() < Levels.V0_4) {
-      answerAll(error);
+      endAll(
+          error,
+          EngineErrors.isPassing(error) ? JobResult.Outcome.REFUSED : JobResult.Outcome.REJECTED);
     } else if (failed.code() == FailureCode.KEY_LOCKED) {
       retry(Setback.LOCKED, failed.message());
     } else if (failed.code().retryable() && !EngineErrors.isDiskFull(failed)) {
@@ -347,7 +479,7 @@ final class LaneBatch {
           EngineErrors.isGroupDown(failed) ? Setback.GROUP_DOWN : Setback.OVERLOAD,
           failed.message());
     } else if (jobs.size() == 1) {
-      answerAll(error);
+      endAll(error, JobResult.Outcome.REJECTED);
     } else if (!splitByConnection()) {
       context.events.batchSplit();
       jobs.forEach(job -> job.alone = true);
@@ -356,6 +488,7 @@ final class LaneBatch {
   }
 
   private void retry(Setback setback, String reason) {
+    deadline.noteRefusal();
     long now = context.nanoTime();
     if (deadline.isOver(now)) {
       if (!hasOneKey() && splitByConnection()) {
@@ -381,8 +514,8 @@ final class LaneBatch {
 
   /** Gives each connection a batch of its own, unless there is only one. */
   private boolean splitByConnection() {
-    Map<Lanes.Seat, List<Job>> pieces = new LinkedHashMap<>();
-    jobs.forEach(job -> pieces.computeIfAbsent(job.seat, _ -> new ArrayList<>()).add(job));
+    Map<Caller, List<Job>> pieces = new LinkedHashMap<>();
+    jobs.forEach(job -> pieces.computeIfAbsent(job.caller, _ -> new ArrayList<>()).add(job));
     if (pieces.size() == 1) {
       return false;
     }
@@ -401,30 +534,45 @@ final class LaneBatch {
   // ---- ending ----
 
   private void refuse(Setback setback, String reason) {
-    for (Job job : jobs) {
-      job.answer(EngineErrors.tryAgain(reason));
-      job.result.outcome =
-          setback == Setback.GROUP_DOWN ? JobResult.Outcome.GROUP_DOWN : JobResult.Outcome.REFUSED;
-    }
-    finish();
+    endAll(
+        EngineErrors.tryAgain(reason),
+        setback == Setback.GROUP_DOWN ? JobResult.Outcome.GROUP_DOWN : JobResult.Outcome.REFUSED);
   }
 
   void answerAll(Reply reply) {
+    endAll(reply, JobResult.Outcome.ANSWERED);
+  }
+
+  private void endAll(Reply reply, JobResult.Outcome outcome) {
     for (Job job : jobs) {
       job.answer(reply);
+      job.result.outcome = outcome;
     }
     finish();
   }
 
   private void finish() {
+    if (state != State.IN_DOUBT) {
+      leaveLane();
+    }
     state = State.ENDED;
     hold(0);
+    for (Job job : jobs) {
+      job.listener.ended(job.result);
+    }
+  }
+
+  private void leaveLane() {
+    long now = context.nanoTime();
     if (claims != null) {
       claims.end();
     }
     if (!jobs.isEmpty()) {
       context.events.batchEnded(jobs.size(), runs);
     }
-    lanes.ended(lane, jobs, deadline.ageNanos(context.nanoTime()));
+    if (deadline.isRefusedForLong(now)) {
+      lane.current().noteDelay();
+    }
+    lanes.ended(lane, jobs, deadline.ageNanos(now));
   }
 }

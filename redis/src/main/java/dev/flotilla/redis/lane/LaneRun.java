@@ -5,6 +5,8 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NeedsMoreTime;
+import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.RunAborted;
 import dev.flotilla.redis.view.StaleRead;
@@ -15,13 +17,14 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs the jobs of a batch once, in their order, against what has been read so far. */
 final class LaneRun {
   /** Jobs that have not begun by then are left to the next batch, so that all get their turn. */
-  private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final Logger LOG = LoggerFactory.getLogger(LaneRun.class);
 
@@ -29,6 +32,7 @@ final class LaneRun {
   final BatchReads reads;
   final WriteBuffer writes = new WriteBuffer();
   final RandomGenerator stamps;
+  final Pace pace;
 
   /** The number of the job that is running, from 1. */
   int job;
@@ -42,30 +46,34 @@ final class LaneRun {
   /** Whether a part did not fit its key. */
   boolean stale;
 
+  /** Whether the last job that has run needs a higher pace. */
+  boolean outgrown;
+
+  /** Why a job that waited for a record has not got it. */
+  BatchReader.@Nullable Outcome interruption;
+
   int hits;
   int misses;
 
   private final List<Job> jobs;
-  private final boolean orderedReads;
+  private final BatchReader reader;
 
   /** The keys that the running plain read has looked at. */
   private final List<BatchKey> plainKeys = new ArrayList<>();
 
   /** Connections that have read at the instant of the commit, and so must not go back in time. */
-  private final Set<Lanes.Seat> atCommit = new LinkedHashSet<>();
+  private final Set<Caller> atCommit = new LinkedHashSet<>();
 
   private boolean plain;
   private boolean sawWrite;
   private int usedKeys;
 
-  /**
-   * @param orderedReads whether some connection has plain reads of several keys
-   */
-  LaneRun(LaneContext context, BatchReads reads, List<Job> jobs, boolean orderedReads, long seed) {
+  LaneRun(LaneContext context, BatchReader reader, List<Job> jobs, long seed) {
     this.context = context;
-    this.reads = reads;
+    this.reader = reader;
+    this.reads = reader.reads;
     this.jobs = jobs;
-    this.orderedReads = orderedReads;
+    this.pace = Pace.of(jobs);
     this.stamps = new SplittableRandom(seed);
   }
 
@@ -75,7 +83,7 @@ final class LaneRun {
     for (Job next : jobs) {
       run(next);
       ran++;
-      if (stale || isTooLarge() || context.nanoTime() - startNanos > MAX_NANOS) {
+      if (stale || outgrown || isTooLarge() || context.nanoTime() - startNanos > MAX_NANOS) {
         return;
       }
     }
@@ -98,10 +106,7 @@ final class LaneRun {
     sawWrite = false;
     JobResult result = new JobResult(next.database);
     next.result = result;
-    if (next.isWithdrawn()) {
-      result.outcome = JobResult.Outcome.WITHDRAWN;
-      return;
-    }
+
     try {
       result.reply = new JobContext(this, next).run();
     } catch (RunAborted | RuntimeException e) {
@@ -110,7 +115,10 @@ final class LaneRun {
       result.reply = replyTo(e);
     }
     if (plain) {
-      result.independent = !writes.hasWritten() && placePlainRead(next.seat);
+      result.independent = !writes.hasWritten() && placePlainRead(next.caller);
+    } else if (next.isCompound() || !writes.hasWritten()) {
+      // Only a single write may be overtaken by a later read.
+      atCommit.add(next.caller);
     }
   }
 
@@ -118,8 +126,9 @@ final class LaneRun {
     if (failure instanceof LimitExceeded limit) {
       return limit.reply();
     }
+    outgrown = failure instanceof NeedsMoreTime;
     // After a missing record, the commands work on a state that never existed.
-    if (!isDiscarded()) {
+    if (!isDiscarded() && !outgrown) {
       if (failure instanceof StaleRead) {
         stale = true;
       } else {
@@ -135,9 +144,9 @@ final class LaneRun {
    *
    * @return whether it is independent of the commit
    */
-  private boolean placePlainRead(Lanes.Seat connection) {
+  private boolean placePlainRead(Caller connection) {
     boolean needsCheck = sawWrite || (!atCommit.isEmpty() && atCommit.contains(connection));
-    if (orderedReads || plainKeys.size() > 1) {
+    if (reader.orderedReads || plainKeys.size() > 1) {
       for (BatchKey key : plainKeys) {
         needsCheck |= !reads.isOfSnapshot(key);
       }
@@ -156,6 +165,20 @@ final class LaneRun {
     if (complete < 0) {
       complete = ran;
     }
+  }
+
+  /**
+   * Waits for all that the last command has lacked, after which the run counts again.
+   *
+   * @throws NotReadYet if that cannot be read
+   */
+  void awaitReads() {
+    BatchReader.Outcome outcome = reader.readFromWorker();
+    if (outcome != BatchReader.Progress.COMPLETE) {
+      interruption = outcome;
+      throw NotReadYet.INSTANCE;
+    }
+    complete = -1;
   }
 
   BatchKey use(ByteString name) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Lanes {
   /** The lane of a key or of a connection, while it has jobs there. */
-  public static final class Seat {
+  static final class Seat {
     private @Nullable Lane lane;
     private int jobs;
 
@@ -56,7 +56,7 @@ public final class Lanes {
 
   public void add(Job job) {
     Seat[] seats = new Seat[job.keys.size()];
-    Lane lane = job.seat.join(null);
+    Lane lane = job.caller.seat.join(null);
     for (int i = 0; i < seats.length; i++) {
       seats[i] = keys.computeIfAbsent(job.keys.get(i), unused -> new Seat());
       lane = seats[i].join(lane);
@@ -64,7 +64,7 @@ public final class Lanes {
     if (lane == null) {
       lane = new Lane();
     }
-    job.seat.take(lane);
+    job.caller.seat.take(lane);
     for (Seat seat : seats) {
       seat.take(lane);
     }
@@ -72,23 +72,26 @@ public final class Lanes {
     offer(lane);
   }
 
-  /** A batch is over, and these jobs leave the lane with their results. */
+  /** A batch is over, and these jobs leave the lane. */
   void ended(Lane lane, List<Job> jobs, long tookNanos) {
+    int answeredConnections = release(jobs);
+    lane.current().batchEnded();
+    linger(lane.current(), answeredConnections, tookNanos);
+    offer(lane.current());
+  }
+
+  /** Takes jobs out of their lane. Returns how many clients may now send again. */
+  int release(List<Job> jobs) {
     int answeredConnections = 0;
     for (Job job : jobs) {
-      if (job.seat.leave() && !job.mayBlock()) {
+      if (job.caller.seat.leave() && !job.mayBlock()) {
         answeredConnections++;
       }
       for (ByteString key : job.keys) {
         keys.computeIfPresent(key, (unused, seat) -> seat.leave() ? null : seat);
       }
     }
-    lane.current().batchEnded();
-    linger(lane.current(), answeredConnections, tookNanos);
-    offer(lane.current());
-    for (Job job : jobs) {
-      job.listener.ended(job.result);
-    }
+    return answeredConnections;
   }
 
   /**
@@ -126,7 +129,7 @@ public final class Lanes {
       Lane lane = ready.remove().current();
       if (lane.isReady()) {
         LaneBatch batch = new LaneBatch(context, this, lane, lane.take());
-        if (!lone.start(batch)) {
+        if (batch.dropGivenUp() && !lone.start(batch)) {
           batch.start();
         }
       }

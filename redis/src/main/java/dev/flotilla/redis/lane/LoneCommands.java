@@ -59,7 +59,7 @@ final class LoneCommands {
     KvRequest.Read read =
         new KvRequest.Read(
             Query.newBuilder().setGet(get).build(), KvRequest.Consistency.LINEARIZABLE);
-    batch.await(context.router.execute(read, Patience.CALL), answer -> onRead(batch, answer));
+    batch.await(context.router.execute(read, batch.callOptions()), answer -> onRead(batch, answer));
     return true;
   }
 
@@ -72,7 +72,8 @@ final class LoneCommands {
     List<KvRequest.Write> requests = puts;
     setters = new ArrayList<>();
     puts = new ArrayList<>();
-    List<CompletableFuture<KvAnswer>> answers = context.router.executeAll(requests, Patience.CALL);
+    List<CompletableFuture<KvAnswer>> answers =
+        context.router.executeAll(requests, new BatchPersistence(batches).within(Patience.NANOS));
     for (int i = 0; i < batches.size(); i++) {
       LaneBatch batch = batches.get(i);
       batch.await(answers.get(i), answer -> onWritten(batch, answer));

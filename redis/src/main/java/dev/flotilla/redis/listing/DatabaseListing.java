@@ -70,6 +70,7 @@ public final class DatabaseListing {
     private KeyInterval covered;
     private long cursor;
     private Reply.@Nullable Failure error;
+    private @Nullable Failed failure;
     private boolean lacksMemory;
     private long examined;
     private long bytes;
@@ -99,6 +100,11 @@ public final class DatabaseListing {
 
     public Reply.@Nullable Failure error() {
       return error;
+    }
+
+    /** The request behind the error, if another try may succeed. */
+    public @Nullable Failed passingFailure() {
+      return failure;
     }
 
     /** Whether it was given up, because the balancer has no memory for it now. */
@@ -166,7 +172,7 @@ public final class DatabaseListing {
         result.covered = result.covered.intersect(new KeyInterval(found.value(), null));
         readPage(result.covered);
       } else if (cursor instanceof Failed failed) {
-        fail(EngineErrors.of(failed));
+        fail(failed);
       } else {
         fail(Reply.error("ERR invalid cursor"));
       }
@@ -185,7 +191,7 @@ public final class DatabaseListing {
             if (answer instanceof KvAnswer.Keys page) {
               onPage(page);
             } else {
-              fail(EngineErrors.of((Failed) answer));
+              fail((Failed) answer);
             }
           });
     }
@@ -224,6 +230,11 @@ public final class DatabaseListing {
           result.bytes += key.name().size() + KEY_BYTES;
         }
       }
+    }
+
+    void fail(Failed failed) {
+      result.failure = failed.code().retryable() ? failed : null;
+      fail(EngineErrors.of(failed));
     }
 
     void fail(Reply error) {

@@ -45,4 +45,9 @@ final class ContextHost implements ScriptHost {
   public boolean isDiscarded() {
     return context.isDiscarded();
   }
+
+  @Override
+  public boolean mustBeBrief() {
+    return context.mustBeBrief();
+  }
 }

@@ -12,6 +12,7 @@ import dev.flotilla.redis.lua.vm.ScriptLimitException;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
 import java.util.List;
 
@@ -42,6 +43,9 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
     } catch (ScriptLimitException e) {
       if (host.isDiscarded()) {
         throw NotReadYet.INSTANCE;
+      }
+      if (host.mustBeBrief()) {
+        throw NeedsMoreTime.INSTANCE;
       }
       throw new LimitExceeded(
           "ERR the script passed the limit of " + e.limit() + " and had no effect. script: " + sha);

@@ -18,7 +18,7 @@ public final class Broker {
 
   final Subscriptions subscriptions = new Subscriptions();
   private final UnconfirmedChanges pending = new UnconfirmedChanges();
-  private final TaskLoop loop;
+  final TaskLoop loop;
   private final MessageFeed messages;
   private final KeyEvents keyEvents;
 

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,10 @@ import org.jspecify.annotations.Nullable;
 public final class Subscriber {
   public static final long MAX_UNREAD_BYTES = 32 << 20;
 
+  /** How long a subscription waits for the groups. */
+  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long MAX_BYTES = 16 << 20;
   private static final long MAX_BYTES_OF_ALL = 64 << 20;
 
@@ -24,7 +29,9 @@ public final class Subscriber {
   public enum Fault {
     MISSED_MESSAGES,
     TOO_MUCH_UNREAD,
-    RIGHT_LOST
+    RIGHT_LOST,
+    /** A subscription has waited in vain. An error would leave its client deaf, or end it. */
+    NOT_BEGUN
   }
 
   /** What a subscriber needs of its connection. */
@@ -44,7 +51,12 @@ public final class Subscriber {
     /** What has been written, but not taken by the client. */
     long unreadBytes();
 
-    /** Closes it at once. */
+    /** Its oldest command is about to wait, perhaps for long. False refuses that. */
+    boolean beginWaiting();
+
+    void endWaiting();
+
+    /** Closes it. A change of subscriptions that is under way gets no reply. */
     void disconnect(Fault fault);
   }
 
@@ -54,6 +66,7 @@ public final class Subscriber {
   private long bytes;
   private int patterns;
   private boolean closed;
+  private boolean waiting;
 
   /** The numbers of the running command, and of the last one that its connection has received. */
   private long running;
@@ -101,7 +114,7 @@ public final class Subscriber {
         command.stream().skip(1).map(argument -> new Topic(argument, ofPatterns)).toList();
     Reply kind = Reply.bulk(spec.name());
     if (action.subscribes()) {
-      subscribe(kind, named, answer);
+      subscribe(kind, named, broker.loop.nanoTime() + PATIENCE_NANOS, answer);
     } else if (named.isEmpty()) {
       unsubscribe(
           kind, topics.stream().filter(topic -> topic.isPattern() == ofPatterns).toList(), answer);
@@ -110,9 +123,14 @@ public final class Subscriber {
     }
   }
 
-  private void subscribe(Reply kind, List<Topic> named, Consumer<Reply> answer) {
+  private void subscribe(
+      Reply kind, List<Topic> named, long deadlineNanos, Consumer<Reply> answer) {
+    if (closed) {
+      return;
+    }
     Reply refusal = refusal(named);
     if (refusal != null) {
+      stopWaiting();
       answer.accept(refusal);
       return;
     }
@@ -123,17 +141,28 @@ public final class Subscriber {
           if (closed) {
             return;
           }
-          // Others may have taken the room meanwhile.
-          Reply late = caughtUp ? refusal(named) : notBegun();
-          answer.accept(late != null ? late : confirm(kind, named, this::add));
+          if (caughtUp) {
+            stopWaiting();
+            Reply late = refusal(named); // others may have taken the room meanwhile
+            answer.accept(late != null ? late : confirm(kind, named, this::add));
+          } else if (broker.loop.nanoTime() - deadlineNanos < 0 && beginWaiting()) {
+            broker.loop.after(PAUSE_NANOS, () -> subscribe(kind, named, deadlineNanos, answer));
+          } else {
+            disconnect(Fault.NOT_BEGUN);
+          }
         });
   }
 
-  /** After LOADING redis-py connects again, which costs nothing while it has no subscription. */
-  private Reply notBegun() {
-    return Reply.error(
-        (topics.isEmpty() ? "LOADING" : "TRYAGAIN")
-            + " the subscription did not begin, because a group does not answer");
+  private boolean beginWaiting() {
+    waiting = waiting || connection.beginWaiting();
+    return waiting;
+  }
+
+  private void stopWaiting() {
+    if (waiting) {
+      waiting = false;
+      connection.endWaiting();
+    }
   }
 
   /**
@@ -261,6 +290,7 @@ public final class Subscriber {
   /** Ends all subscriptions without a word. */
   public void close() {
     closed = true;
+    stopWaiting();
     List.copyOf(topics).forEach(this::remove);
   }
 }

@@ -10,14 +10,14 @@ import java.util.function.LongSupplier;
  *
  * @param wallMillis since 1970; it orders the claims of different balancers
  * @param loop the one thread that may use the engine and its sessions; it never runs a task at once
- * @param scripts runs the batches that have scripts; if it rejects one, that gets TRYAGAIN
+ * @param workers if they keep rejecting a batch, that gets TRYAGAIN
  * @param watches for blocked commands and subscribers
  */
 public record EngineEnvironment(
     RouterEnvironment router,
     LongSupplier wallMillis,
     Executor loop,
-    Executor scripts,
+    Workers workers,
     Watches watches) {
   public long nanoTime() {
     return router.ticker().nanoTime();

@@ -1,9 +1,11 @@
 package dev.flotilla.redis.runtime;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
+import java.util.List;
 
 /** The errors that do not come from a command's handler. */
 public final class EngineErrors {
@@ -21,7 +23,23 @@ public final class EngineErrors {
   public static final Reply LOADING =
       Reply.error("LOADING the command had no effect: a group does not answer");
 
+  public static final Reply WITHDRAWN =
+      tryAgain("it, or an earlier command of its pipeline, was refused");
+
+  private static final List<ByteString> PASSING =
+      List.of(ByteString.copyFromUtf8("TRYAGAIN "), ByteString.copyFromUtf8("LOADING "));
+
   private EngineErrors() {}
+
+  public static boolean isDenial(Reply reply) {
+    return reply.equals(Reply.error(NO_PERMISSION));
+  }
+
+  /** Whether it is an error after which libraries send commands again. */
+  public static boolean isPassing(Reply reply) {
+    return reply instanceof Reply.Failure failure
+        && PASSING.stream().anyMatch(failure.text()::startsWith);
+  }
 
   public static String mebibytes(long bytes) {
     return (bytes >> 20) + " MiB";

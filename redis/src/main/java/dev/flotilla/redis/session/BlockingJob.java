@@ -113,6 +113,10 @@ final class BlockingJob implements Job.Listener, Waiter.Command {
     }
   }
 
+  /** Later commands wait for it anyway. */
+  @Override
+  public void inDoubt() {}
+
   private boolean isPatient() {
     if (failingSinceNanos == null) {
       failingSinceNanos = now();

@@ -1,15 +1,36 @@
 package dev.flotilla.redis.session;
 
-/** What libraries may conclude from an error, given what else their connection has sent. */
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandSpec;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps a connection's errors harmless, whatever its library does next. A <i>pipeline</i> is all
+ * that a client sends before it can have read a reply.
+ *
+ * <p>go-redis and Redisson send commands again after TRYAGAIN or LOADING, the former whole
+ * pipelines. So once a command is refused, the rest of its pipeline is refused too.
+ */
 final class PipelineState {
+  static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** For a command whose client is ready to wait. */
+  private static final long LONG_PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** For the MULTIs of a pipeline. Redisson sends them again after three seconds. */
+  private static final long SHORT_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   private boolean hasUsedKeys;
 
-  /** The same, since the client has last had all its replies. */
+  // Of the current pipeline.
   private boolean pipelineHasUsedKeys;
+  private boolean refused;
+  private long pausedNanos;
 
-  /** A command arrives while no other is unanswered. */
   void begin() {
     pipelineHasUsedKeys = false;
+    refused = false;
+    pausedNanos = 0;
   }
 
   void noteUseOfKeys() {
@@ -17,12 +38,42 @@ final class PipelineState {
     pipelineHasUsedKeys = true;
   }
 
+  void refuse() {
+    refused = true;
+  }
+
+  boolean isRefused() {
+    return refused;
+  }
+
+  /** Whether the command gets no turn. A subscription changes no data, and needs its reply. */
+  boolean refuses(CommandSpec command) {
+    return refused && command.needsCluster() && !command.action().changesSubscriptions();
+  }
+
+  /**
+   * Whether a command that is beyond its rate asks again after a pause, which is then counted.
+   * Workers exit when a pop or a MULTI fails, and subscribers stop listening.
+   */
+  boolean pauses(CommandSpec command, boolean inMulti) {
+    boolean isPatient =
+        command.has(CommandFlag.BLOCKING) || command.action().changesSubscriptions();
+    long patience = inMulti ? SHORT_PATIENCE_NANOS : isPatient ? LONG_PATIENCE_NANOS : 0;
+    if (pausedNanos >= patience) {
+      return false;
+    }
+    pausedNanos += PAUSE_NANOS;
+    return true;
+  }
+
   /**
    * The workers of Celery and RQ exit after TRYAGAIN, but take LOADING for a broken connection and
-   * keep trying. So one that has just connected, or has waited for a job in vain, gets that. Others
-   * do not, because redis-py may then repeat a whole pipeline of which a part has taken effect.
+   * keep trying. After LOADING, redis-py repeats a whole pipeline, of which nothing must have taken
+   * effect. Only on a new connection is that certain, because a pipeline may arrive in pieces.
+   *
+   * @param standsAlone whether it is a blocking command or a MULTI, which libraries send by itself
    */
-  boolean shouldConnectAgain(boolean hasWaited) {
-    return !(hasWaited ? pipelineHasUsedKeys : hasUsedKeys);
+  boolean shouldConnectAgain(boolean standsAlone) {
+    return !(standsAlone ? pipelineHasUsedKeys : hasUsedKeys);
   }
 }

@@ -6,14 +6,15 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.lane.Caller;
 import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.lane.Job;
 import dev.flotilla.redis.lane.JobResult;
-import dev.flotilla.redis.lane.Lanes;
-import dev.flotilla.redis.lane.MultiReplies;
+import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.view.RedisKeys;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,11 +49,11 @@ public final class RedisSession {
   private record Words(List<ByteString> command) implements Submitted {}
 
   /** One that the connection has dropped. */
-  private record Dropped(Supplier<Reply> reply) implements Submitted {}
+  private record Dropped(Supplier<Reply> reply, Fate fate) implements Submitted {}
 
   private final SessionContext context;
   private final SessionPeer peer;
-  private final Lanes.Seat seat = new Lanes.Seat();
+  private final Caller caller;
   private final Deque<Submitted> waiting = new ArrayDeque<>(1);
   private final ReplyQueue started = new ReplyQueue();
   private final MultiState multi = new MultiState();
@@ -59,12 +61,17 @@ public final class RedisSession {
   private final SessionSubscriptions subscriptions;
   private State state = State.IDLE;
   private @Nullable BlockingJob blocking;
+
+  /** Whether the next command is beyond its rate, and will ask again. */
+  private boolean paused;
+
   private long submitted;
   private int database;
 
   public RedisSession(SessionContext context, SessionPeer peer) {
     this.context = context;
     this.peer = peer;
+    this.caller = new Caller(peer);
     this.subscriptions = new SessionSubscriptions(context, peer);
   }
 
@@ -79,22 +86,45 @@ public final class RedisSession {
 
   /** Takes the place of a command that the connection has dropped. It also spoils a MULTI. */
   public void refuse(Reply error) {
-    add(new Dropped(() -> multi.reject(null, error)));
+    add(new Dropped(() -> multi.reject(null, error), fateOf(error)));
   }
 
   /** Like {@link #refuse}, for a command that is too large. */
   public void refuseOversized(Reply.Failure error) {
-    add(new Dropped(() -> multi.rejectOversized(error)));
+    add(new Dropped(() -> multi.rejectOversized(error), Fate.REJECTED));
   }
 
   private void add(Submitted command) {
     if (state != State.CLOSED) {
-      if (unanswered() == 0) {
+      if (!continuesPipeline()) {
         pipeline.begin();
       }
       submitted++;
       waiting.add(command);
     }
+  }
+
+  /**
+   * The client sends no more, and may have gone. Its commands still run, but one that is refused
+   * gets no new attempt, and none behind it takes effect.
+   */
+  public void endInput() {
+    caller.endInput();
+  }
+
+  /** The connection has replaced a reply by TRYAGAIN. No started command may be a write. */
+  public void refuseRest() {
+    pipeline.refuse();
+  }
+
+  /** Whether the commands that are submitted now will be refused, and so need no room. */
+  public boolean isRefusing() {
+    return pipeline.isRefused() && continuesPipeline();
+  }
+
+  private boolean continuesPipeline() {
+    return unanswered() > 0
+        || (pipeline.isRefused() && (caller.hasEndedInput() || peer.continuesRefusedPipeline()));
   }
 
   /** Starts the submitted commands. */
@@ -103,13 +133,13 @@ public final class RedisSession {
   }
 
   /**
-   * Drops the commands that have not started. The others may still take effect, but a blocking one
-   * only if its transaction has been sent.
+   * Drops the commands that have not started. The others may still take effect, as after {@link
+   * #endInput}, but a blocking one only if its transaction has been sent.
    */
   public void close() {
     state = State.CLOSED;
     waiting.clear();
-    started.clear();
+    caller.endInput();
     if (blocking != null) {
       blocking.abandon();
     }
@@ -154,7 +184,7 @@ public final class RedisSession {
 
   /** The number of submitted commands without a reply. */
   public int unanswered() {
-    return waiting.size() + started.size();
+    return state == State.CLOSED ? 0 : waiting.size() + started.size();
   }
 
   /** Sends the replies that are ready, and starts the commands whose turn has come. */
@@ -166,10 +196,10 @@ public final class RedisSession {
     boolean replied = false;
     try {
       while (state == State.ADVANCING) {
-        Reply reply = started.poll();
-        if (reply != null) {
+        ReplyQueue.Slot answered = started.poll();
+        if (answered != null) {
           replied = true;
-          peer.reply(reply);
+          peer.reply(answered.reply(), answered.fate());
         } else if (!startNext()) {
           break;
         }
@@ -185,14 +215,14 @@ public final class RedisSession {
   // ---- starting commands ----
 
   private boolean startNext() {
-    if (waiting.isEmpty() || !started.isOpen()) {
+    if (waiting.isEmpty() || paused || !started.isOpen()) {
       return false;
     }
     return switch (waiting.element()) {
       case Words words -> tryToStart(words.command);
       case Dropped dropped -> {
         waiting.remove();
-        started.addAnswered(dropped.reply.get());
+        answerNow(dropped.reply.get(), dropped.fate);
         yield true;
       }
     };
@@ -202,7 +232,7 @@ public final class RedisSession {
     CommandSpec spec = context.table().find(command);
     if (spec == null || !spec.accepts(command.size())) {
       waiting.remove();
-      started.addAnswered(multi.reject(spec, context.table().refusal(command)));
+      answerNow(multi.reject(spec, context.table().refusal(command)), Fate.REJECTED);
       return true;
     }
     boolean local = peer.isLocal(spec);
@@ -210,17 +240,15 @@ public final class RedisSession {
     if (!queued && !hasItsTurn(spec, command, local)) {
       return false;
     }
-    waiting.remove();
-    Reply refusal = peer.admit(spec, command);
-    if (state == State.CLOSED) {
+    Reply refusal = pipeline.refuses(spec) ? EngineErrors.WITHDRAWN : peer.admit(spec, command);
+    if (state == State.CLOSED || (refusal != null && outwaits(spec, refusal))) {
       return false;
     }
-    if (refusal == null) {
-      refusal = subscriptions.replacement(spec, command);
-    }
-    if (refusal != null) {
+    waiting.remove();
+    Reply instead = refusal == null ? subscriptions.replacement(spec, command) : refusal;
+    if (instead != null) {
       multi.noteFailureOf(spec);
-      started.addAnswered(multi.reject(spec, refusal));
+      answerNow(multi.reject(spec, instead), fateOf(instead));
     } else if (queued) {
       enqueue(spec, command, local);
     } else if (local) {
@@ -230,6 +258,30 @@ public final class RedisSession {
       start(spec, command);
     }
     return true;
+  }
+
+  /** Whether the next command is kept from this error, by a pause or by closing. */
+  private boolean outwaits(CommandSpec spec, Reply refusal) {
+    if (!EngineErrors.isPassing(refusal) || pipeline.refuses(spec)) {
+      return false;
+    }
+    if (!caller.hasEndedInput() && pipeline.pauses(spec, multi.isOpen())) {
+      paused = true;
+      context
+          .environment()
+          .after(
+              PipelineState.PAUSE_NANOS,
+              () -> {
+                paused = false;
+                advance();
+              });
+      return true;
+    }
+    if (spec.action().changesSubscriptions() && !multi.isOpen()) {
+      paused = true;
+      peer.disconnect(Subscriber.Fault.NOT_BEGUN);
+    }
+    return paused;
   }
 
   private boolean hasItsTurn(CommandSpec spec, List<ByteString> command, boolean local) {
@@ -243,10 +295,10 @@ public final class RedisSession {
   private void start(CommandSpec spec, List<ByteString> command) {
     try {
       switch (spec.action()) {
-        case BEGIN_MULTI -> started.addAnswered(multi.begin(database));
+        case BEGIN_MULTI -> answerNow(multi.begin(database));
         case EXEC -> exec(multi.exec());
-        case DISCARD -> started.addAnswered(multi.discard());
-        case UNWATCH -> started.addAnswered(multi.unwatch());
+        case DISCARD -> answerNow(multi.discard());
+        case UNWATCH -> answerNow(multi.unwatch());
         case WATCH -> {
           Invocation watch = invocation(spec, command);
           multi.check(watch);
@@ -254,7 +306,7 @@ public final class RedisSession {
         }
         case SELECT -> {
           database = Arguments.database(command.get(1));
-          started.addAnswered(Reply.OK);
+          answerNow(Reply.OK);
         }
         case FLUSH_DATABASE -> empty(Arguments.flushedDatabases(false, command, database));
         case FLUSH_ALL_DATABASES -> empty(Arguments.flushedDatabases(true, command, database));
@@ -265,13 +317,13 @@ public final class RedisSession {
               command,
               submitted - waiting.size(),
               waiting.size(),
-              reply -> answer(slot, reply));
+              reply -> answer(slot, reply, fateOf(reply)));
         }
         case NONE, PUBLISH, PING -> startJob(invocation(spec, command));
       }
     } catch (CommandError e) {
       multi.noteFailureOf(spec);
-      started.addAnswered(e.reply());
+      answerNow(e.reply(), EngineErrors.isDenial(e.reply()) ? Fate.REJECTED : Fate.RAN);
     }
   }
 
@@ -311,31 +363,49 @@ public final class RedisSession {
               command,
               (result, reply) -> {
                 blocking = null;
-                answer(slot, conclude(result, reply, true));
+                conclude(slot, result, reply, true);
               });
       blocking.start(newJob(List.of(command), null, blocking));
       return;
     }
-    context
-        .lanes()
-        .add(
-            newJob(
-                List.of(command),
-                null,
-                result -> {
-                  if (spec.action() == SessionAction.WATCH && state != State.CLOSED) {
-                    multi.watch(result.revisions());
-                    if (result.reply() instanceof Reply.Failure) {
-                      multi.noteFailureOf(spec);
-                    }
-                  }
-                  answer(slot, conclude(result, result.reply(), false));
-                }));
+    startJob(
+        slot,
+        List.of(command),
+        null,
+        result -> {
+          if (spec.action() == SessionAction.WATCH && state != State.CLOSED) {
+            multi.watch(result.revisions());
+            if (result.reply() instanceof Reply.Failure) {
+              multi.noteFailureOf(spec);
+            }
+          }
+          conclude(slot, result, result.reply(), false);
+        });
+  }
+
+  private void startJob(
+      ReplyQueue.Slot slot,
+      List<Invocation> commands,
+      @Nullable Map<ByteString, Long> watched,
+      Consumer<JobResult> whenEnded) {
+    Job.Listener listener =
+        new Job.Listener() {
+          @Override
+          public void ended(JobResult result) {
+            whenEnded.accept(result);
+          }
+
+          @Override
+          public void inDoubt() {
+            started.holdBehind(slot);
+          }
+        };
+    context.lanes().add(slot.awaits(newJob(commands, watched, listener)));
   }
 
   private Job newJob(
       List<Invocation> commands, @Nullable Map<ByteString, Long> watched, Job.Listener listener) {
-    return new Job(seat, commands, database, watched, context.random().nextLong(), listener);
+    return new Job(caller, commands, database, watched, context.random().nextLong(), listener);
   }
 
   // ---- MULTI ----
@@ -345,17 +415,16 @@ public final class RedisSession {
       if (spec.has(CommandFlag.NO_MULTI) || spec.action().changesSubscriptions()) {
         throw new CommandError("ERR Command not allowed inside a transaction");
       }
-      started.addAnswered(
-          multi.add(local ? Invocation.local(spec, command) : invocation(spec, command)));
+      answerNow(multi.add(local ? Invocation.local(spec, command) : invocation(spec, command)));
     } catch (CommandError e) {
-      started.addAnswered(multi.reject(spec, e.reply()));
+      answerNow(multi.reject(spec, e.reply()), Fate.REJECTED);
     }
   }
 
   private void exec(MultiState.Exec exec) {
     Reply abort = exec.abort();
     if (abort != null) {
-      started.addAnswered(abort);
+      answerNow(abort);
       return;
     }
     KeyRights rights = peer.rights();
@@ -363,75 +432,92 @@ public final class RedisSession {
     commands.replaceAll(command -> command.withRights(rights));
     boolean changesSession = exec.queue().changesSession();
     ReplyQueue.Slot slot = started.add(changesSession);
-    context
-        .lanes()
-        .add(
-            newJob(
-                commands,
-                exec.watched(),
-                result -> {
-                  Reply reply = conclude(result, result.reply(), false);
-                  if (changesSession && reply instanceof Reply.Array replies) {
-                    database = result.database();
-                    answerLater(
-                        slot,
-                        runLocalCommands(
-                            commands, new ArrayList<>(replies.items()), 0, new MultiReplies()));
-                  } else {
-                    answer(slot, reply);
-                  }
-                }));
+    startJob(
+        slot,
+        commands,
+        exec.watched(),
+        result -> {
+          if (changesSession && result.reply() instanceof Reply.Array replies) {
+            noteRun(result);
+            database = result.database();
+            answerLater(slot, LocalReplies.fill(commands, replies, this::runLocal));
+          } else {
+            conclude(slot, result, result.reply(), true);
+          }
+        });
   }
 
-  /** Runs the local commands of a MULTI that has committed, and fills in their replies. */
-  private CompletableFuture<Reply> runLocalCommands(
-      List<Invocation> commands, List<Reply> replies, int from, MultiReplies room) {
-    for (int i = from; i < commands.size() && state != State.CLOSED; i++) {
-      Invocation command = commands.get(i);
-      if (command.local()) {
-        int index = i;
-        return Handover.toLoop(
-                peer.runLocal(command.spec(), command.arguments()), context.environment().loop())
-            .thenCompose(reply -> {
-              replies.set(index, room.add(reply) ? reply : MultiReplies.DROPPED);
-              return runLocalCommands(commands, replies, index + 1, room);
-            });
-      }
-    }
-    return CompletableFuture.completedFuture(Reply.array(replies));
+  private CompletableFuture<Reply> runLocal(Invocation command) {
+    return state == State.CLOSED
+        ? new CompletableFuture<>()
+        : Handover.toLoop(
+            peer.runLocal(command.spec(), command.arguments()), context.environment().loop());
   }
 
   // ---- answering ----
 
-  /** Takes note of a job's result, and returns the reply to send. */
-  private Reply conclude(JobResult result, Reply reply, boolean hasWaited) {
-    JobResult.Denial denial = result.denial();
-    if (denial != null && state != State.CLOSED) {
-      peer.denied(denial.key(), denial.write());
+  /**
+   * @param standsAlone see {@link PipelineState#shouldConnectAgain}
+   */
+  private void conclude(ReplyQueue.Slot slot, JobResult result, Reply reply, boolean standsAlone) {
+    // A blocking command may replace the reply of its last run.
+    boolean isOwn = reply.equals(result.reply());
+    if (isOwn && result.outcome().isRefusal()) {
+      boolean isDown = result.outcome() == JobResult.Outcome.GROUP_DOWN;
+      boolean loading = isDown && unanswered() == 1 && pipeline.shouldConnectAgain(standsAlone);
+      answer(slot, loading ? EngineErrors.LOADING : reply, Fate.REFUSED);
+      return;
     }
-    if (!result.outcome().isRefusal() || !reply.equals(result.reply())) {
-      pipeline.noteUseOfKeys();
-      return reply;
-    }
-    boolean isDown = result.outcome() == JobResult.Outcome.GROUP_DOWN;
-    return isDown && unanswered() == 1 && pipeline.shouldConnectAgain(hasWaited)
-        ? EngineErrors.LOADING
-        : reply;
+    noteRun(result);
+    Fate own = result.outcome() == JobResult.Outcome.REJECTED ? Fate.REJECTED : Fate.RAN;
+    answer(slot, reply, isOwn ? own : unlessPassing(reply, Fate.RAN));
   }
 
-  private void answer(ReplyQueue.Slot slot, Reply reply) {
-    slot.fill(reply);
+  private void noteRun(JobResult result) {
+    pipeline.noteUseOfKeys();
+    JobResult.Denial denial = result.denial();
+    if (denial != null) {
+      peer.denied(denial.key(), denial.write());
+    }
+  }
+
+  /** For what a command gets in place of running. */
+  private static Fate fateOf(Reply reply) {
+    return unlessPassing(reply, reply instanceof Reply.Failure ? Fate.REJECTED : Fate.RAN);
+  }
+
+  private static Fate unlessPassing(Reply reply, Fate fate) {
+    return EngineErrors.isPassing(reply) ? Fate.REFUSED : fate;
+  }
+
+  private void answerNow(Reply reply) {
+    answerNow(reply, Fate.RAN);
+  }
+
+  private void answerNow(Reply reply, Fate fate) {
+    answer(started.add(false), reply, fate);
+  }
+
+  private void answer(ReplyQueue.Slot slot, Reply reply, Fate fate) {
+    started.fill(slot, reply, fate);
+    if (fate == Fate.REFUSED) {
+      pipeline.refuse();
+      started.withdrawBehind(slot);
+    }
     advance();
   }
 
   private void answerLater(ReplyQueue.Slot slot, CompletableFuture<Reply> reply) {
     if (reply.state() == Future.State.SUCCESS) {
-      answer(slot, reply.resultNow());
+      answer(slot, reply.resultNow(), unlessPassing(reply.resultNow(), Fate.RAN));
       return;
     }
     var unused =
         Handover.toLoop(reply, context.environment().loop())
-            .whenComplete(
-                (result, bug) -> answer(slot, bug == null ? result : EngineErrors.INTERNAL));
+            .whenComplete((result, bug) ->
+                answerLater(
+                    slot,
+                    CompletableFuture.completedFuture(
+                        bug == null ? result : EngineErrors.INTERNAL)));
   }
 }

@@ -1,8 +1,11 @@
 package dev.flotilla.redis.session;
 
+import dev.flotilla.redis.lane.Job;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.session.SessionPeer.Fate;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The started commands of one connection, in the order in which their replies leave. */
@@ -13,20 +16,35 @@ final class ReplyQueue {
   /** The place of one command. */
   static final class Slot {
     private final boolean isBarrier;
+    private @Nullable Job job;
+    private boolean inDoubt;
 
     /** Null until it is known. */
     private @Nullable Reply reply;
+
+    private Fate fate = Fate.RAN;
 
     private Slot(boolean isBarrier) {
       this.isBarrier = isBarrier;
     }
 
-    void fill(Reply known) {
-      reply = known;
+    /** The job that will give the reply. */
+    Job awaits(Job started) {
+      job = started;
+      return started;
+    }
+
+    Reply reply() {
+      return Objects.requireNonNull(reply);
+    }
+
+    Fate fate() {
+      return fate;
     }
   }
 
   private final Deque<Slot> slots = new ArrayDeque<>(1);
+  private int doubts;
 
   int size() {
     return slots.size();
@@ -34,7 +52,8 @@ final class ReplyQueue {
 
   /** Whether another command may start. */
   boolean isOpen() {
-    return slots.isEmpty() || (slots.size() < MAX_STARTED && !slots.getLast().isBarrier);
+    return slots.isEmpty()
+        || (slots.size() < MAX_STARTED && doubts == 0 && !slots.getLast().isBarrier);
   }
 
   /**
@@ -46,16 +65,34 @@ final class ReplyQueue {
     return slot;
   }
 
-  void addAnswered(Reply reply) {
-    add(false).fill(reply);
+  void fill(Slot slot, Reply reply, Fate fate) {
+    slot.reply = reply;
+    slot.fate = fate;
+    slot.job = null;
+    doubts -= slot.inDoubt ? 1 : 0;
+    slot.inDoubt = false;
   }
 
-  /** Takes the oldest command's reply; null if that has none yet. */
-  @Nullable Reply poll() {
-    return slots.isEmpty() || slots.getFirst().reply == null ? null : slots.remove().reply;
+  /** The lane no longer keeps later commands behind this one, so they must not run meanwhile. */
+  void holdBehind(Slot slot) {
+    slot.inDoubt = true;
+    doubts++;
+    withdrawBehind(slot);
   }
 
-  void clear() {
-    slots.clear();
+  void withdrawBehind(Slot refused) {
+    for (Slot slot : slots.reversed()) {
+      if (slot == refused) {
+        return;
+      }
+      if (slot.job != null) {
+        slot.job.withdraw();
+      }
+    }
+  }
+
+  /** Takes the oldest command; null if that has no reply yet. */
+  @Nullable Slot poll() {
+    return slots.isEmpty() || slots.getFirst().reply == null ? null : slots.remove();
   }
 }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.lane.Caller;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
@@ -12,10 +13,19 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The connection behind a {@link RedisSession}. It is called only on the engine's loop. */
-public interface SessionPeer extends Subscriber.Connection {
+public interface SessionPeer extends Subscriber.Connection, Caller.Auditor {
+  /** What has become of a command. */
+  enum Fate {
+    RAN,
+    /** It was not allowed to run. */
+    REJECTED,
+    /** It may be sent again, and so may the rest of its pipeline, none of which takes effect. */
+    REFUSED
+  }
+
   /**
-   * Asked once for each command, in order, after all earlier local commands have run. In a MULTI it
-   * is asked when the command is queued.
+   * Asked for each command, in order, after all earlier local commands have run. In a MULTI it is
+   * asked when the command is queued. After TRYAGAIN it may be asked again.
    *
    * @return null to go on, or the error that answers the command
    */
@@ -41,12 +51,10 @@ public interface SessionPeer extends Subscriber.Connection {
   CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command);
 
   /** The answer to the oldest command that has none yet. Each command gets exactly one. */
-  void reply(Reply reply);
+  void reply(Reply reply, Fate fate);
 
   RespVersion version();
 
-  /** Its oldest command is about to wait for a key. False refuses that, because too many wait. */
-  boolean beginWaiting();
-
-  void endWaiting();
+  /** Whether what arrives now belongs to a pipeline that was refused, and not to the next. */
+  boolean continuesRefusedPipeline();
 }

@@ -71,6 +71,9 @@ public interface CommandContext extends KeyView {
   /** The bytes of values and parts that were handed out or written, as a measure of work. */
   long bytesTouched();
 
+  /** Whether a script that needs many steps or much memory must throw {@link NeedsMoreTime}. */
+  boolean mustBeBrief();
+
   /** False in a MULTI or a script. */
   boolean mayBlock();
 

@@ -33,6 +33,11 @@ public interface KeyRights {
     return "";
   }
 
+  /** Whether the audit log wants the keys that the caller writes, or else those that it reads. */
+  default boolean isAudited(boolean write) {
+    return false;
+  }
+
   boolean mayRead(ByteString key);
 
   boolean mayRead(KeyInterval keys);

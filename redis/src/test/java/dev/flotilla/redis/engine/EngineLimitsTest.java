@@ -175,7 +175,9 @@ class EngineLimitsTest {
     slow.pipeline(Collections.nCopies(40, "SLOW").toArray(String[]::new));
     long start = slow.now();
     assertThat(textOf(slow.run("EXEC"))).contains("10 seconds");
-    assertThat(slow.now() - start).isEqualTo(11_000);
+    assertThat(slow.now() - start)
+        .as("with a second each on the loop and as a brief job")
+        .isEqualTo(13_000);
     assertThat(slow.run("EXISTS k")).isEqualTo(integer(0));
   }
 }

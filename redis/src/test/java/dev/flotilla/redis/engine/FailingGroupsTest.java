@@ -6,19 +6,10 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import dev.flotilla.proto.kv.v1.Attempt;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.Part;
-import dev.flotilla.proto.kv.v1.Prepare;
-import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.kv.v1.Resolve;
-import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.slot.Slots;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -143,11 +134,11 @@ class FailingGroupsTest {
 
   @Test
   void commandsOutlastTheLockOfABalancerThatDied() {
-    Command.Builder unlock = lock(a);
+    Runnable unlock = groups.lock(1, a);
     List<Client> clients = List.of(redis.connect(), redis.connect());
     clients.forEach(client -> client.send("INCR " + a));
     redis.advance(Duration.ofSeconds(8));
-    groups.command(1, unlock.build().toByteString(), 1000, _ -> {});
+    unlock.run();
 
     assertThat(clients.get(0).await()).containsExactly(integer(1));
     assertThat(clients.get(1).await()).containsExactly(integer(2));
@@ -155,7 +146,7 @@ class FailingGroupsTest {
 
   @Test
   void aLockThatNeverEndsFailsOnlyTheConnectionThatNeedsItsKey() {
-    lock(a);
+    groups.lock(1, a);
     long start = redis.now();
     Client unlucky = redis.connect();
     Client other = redis.connect();
@@ -166,22 +157,6 @@ class FailingGroupsTest {
     assertThat(redis.now() - start).isLessThan(6_500);
     assertThat(textOf(unlucky.await().getFirst())).startsWith("TRYAGAIN");
     assertThat(redis.now() - start).isBetween(15_000L, 21_000L);
-  }
-
-  /** Locks a key of group 1, and returns the command that drops the lock. */
-  private Command.Builder lock(String key) {
-    ByteString stored = ByteString.copyFromUtf8("redis/0/" + key);
-    Attempt attempt = Attempt.newBuilder().setBallot(1).setRandom(1).build();
-    Command.Builder put = Command.newBuilder().setPut(Put.newBuilder().setKey(stored));
-    Prepare.Builder prepare =
-        Prepare.newBuilder()
-            .setAttempt(attempt)
-            .setPart(Part.newBuilder().addOps(put).addPositions(0));
-    groups.command(
-        1, Command.newBuilder().setPrepare(prepare).build().toByteString(), 1000, _ -> {});
-    redis.advance(Duration.ofMillis(1));
-    SlotLock.Builder slot = SlotLock.newBuilder().setSlot(Slots.of(stored));
-    return Command.newBuilder().setResolve(Resolve.newBuilder().setAttempt(attempt).addLocks(slot));
   }
 
   @Test
@@ -216,7 +191,9 @@ class FailingGroupsTest {
     for (int i = 0; i < 100; i++) {
       script.append(" 'KEYS *").append(i).append("'");
     }
-    assertThat(textOf(redis.run(script.toString()))).contains("30 seconds");
+    long start = redis.now();
+    assertThat(textOf(redis.run(script.toString()))).contains("had no effect");
+    assertThat(redis.now() - start).isLessThan(6_500);
   }
 
   @Test

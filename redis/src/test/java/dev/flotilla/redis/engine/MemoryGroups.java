@@ -20,8 +20,14 @@ import dev.flotilla.proto.client.v1.LeaderHint;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
@@ -107,6 +113,30 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   public void set(int group, Trouble trouble) {
     troubles[group] = trouble;
+  }
+
+  /** Writes a key of database 0 at once, between two steps of whatever is under way. */
+  public void put(int group, String key, String value) {
+    Put.Builder put =
+        Put.newBuilder()
+            .setKey(ByteString.copyFromUtf8("redis/0/" + key))
+            .setValue(ByteString.copyFromUtf8(value));
+    execute(group, Command.newBuilder().setPut(put).build().toByteArray());
+  }
+
+  /** Locks a key as a balancer would that then dies. Returns what drops the lock. */
+  public Runnable lock(int group, String key) {
+    ByteString stored = ByteString.copyFromUtf8("redis/0/" + key);
+    Attempt attempt = Attempt.newBuilder().setBallot(1).setRandom(1).build();
+    Command.Builder put = Command.newBuilder().setPut(Put.newBuilder().setKey(stored));
+    Prepare.Builder prepare =
+        Prepare.newBuilder()
+            .setAttempt(attempt)
+            .setPart(Part.newBuilder().addOps(put).addPositions(0));
+    execute(group, Command.newBuilder().setPrepare(prepare).build().toByteArray());
+    SlotLock.Builder slot = SlotLock.newBuilder().setSlot(Slots.of(stored));
+    Resolve.Builder drop = Resolve.newBuilder().setAttempt(attempt).addLocks(slot);
+    return () -> execute(group, Command.newBuilder().setResolve(drop).build().toByteArray());
   }
 
   /** Applies what the state machines have scheduled until now: expiries and garbage. */

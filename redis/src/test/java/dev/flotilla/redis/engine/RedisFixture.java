@@ -20,8 +20,10 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.view.KeyRights;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,6 +145,9 @@ public final class RedisFixture {
     /** Runs the batches that have scripts. */
     public Executor scripts = loop;
 
+    /** Runs the jobs that compute for long. */
+    public Executor lengthy = loop;
+
     private Balancer(int level, CommandTable table) {
       RouterEnvironment environment = new RouterEnvironment(loop, loop, random);
       router =
@@ -165,8 +170,7 @@ public final class RedisFixture {
           new RedisEngine(
               router,
               table,
-              new EngineEnvironment(
-                  environment, loop::millis, loop, task -> scripts.execute(task), watches::watch),
+              new EngineEnvironment(environment, loop::millis, loop, new Threads(), watches::watch),
               MAX_VALUE_BYTES,
               new Counts());
       router.warmUp();
@@ -175,6 +179,23 @@ public final class RedisFixture {
 
     public Client connect() {
       return new Client(engine);
+    }
+
+    private final class Threads implements Workers {
+      @Override
+      public Executor brief() {
+        return scripts;
+      }
+
+      @Override
+      public Executor lengthy() {
+        return lengthy;
+      }
+
+      @Override
+      public void await(CompletableFuture<?> future) {
+        loop.runUntil(future::isDone);
+      }
     }
 
     private final class Counts implements EngineEvents {
@@ -299,8 +320,18 @@ public final class RedisFixture {
       }
 
       @Override
-      public void reply(Reply reply) {
+      public void reply(Reply reply, Fate fate) {
         unflushed.add(reply);
+      }
+
+      @Override
+      public boolean continuesRefusedPipeline() {
+        return false;
+      }
+
+      @Override
+      public boolean audit(CommandSpec command, List<ByteString> keys) {
+        return true;
       }
 
       @Override

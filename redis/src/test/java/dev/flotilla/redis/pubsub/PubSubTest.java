@@ -264,28 +264,59 @@ class PubSubTest {
     assertThat(run(other.connect(), "PUBSUB NUMSUB c")).containsExactly("[c, :1]");
   }
 
-  /** RQ's listener subscribes again after LOADING, and ends after TRYAGAIN. */
-  @Test
-  void aFirstSubscriptionGetsLoadingWhileTheGroupsAreDown() {
-    Client client = redis.connect();
-    IntStream.rangeClosed(1, MemoryGroups.COUNT)
-        .forEach(group -> redis.groups.set(group, MemoryGroups.Trouble.DOWN));
+  private void setAllGroups(MemoryGroups.Trouble trouble) {
+    IntStream.rangeClosed(1, MemoryGroups.COUNT).forEach(group -> redis.groups.set(group, trouble));
+  }
 
-    assertThat(run(client, "SUBSCRIBE a", "PSUBSCRIBE b*"))
-        .hasSize(2)
-        .allSatisfy(refused -> assertThat(refused).startsWith("-LOADING"));
+  /** After any error, ioredis 5 ends its process, and others stay connected and hear nothing. */
+  @Test
+  void aSubscriptionWaitsForTheEndOfAnOutage() {
+    Client client = redis.connect();
+    setAllGroups(MemoryGroups.Trouble.DOWN);
+    client.send("SUBSCRIBE a", "PSUBSCRIBE b*");
+    redis.advance(Duration.ofSeconds(20));
+    assertThat(client.take()).isEmpty();
+    assertThat(client.blocked).isTrue();
+
+    setAllGroups(MemoryGroups.Trouble.NONE);
+    assertThat(client.await()).hasSize(2).allMatch(Reply.Push.class::isInstance);
+    assertThat(client.blocked).isFalse();
+    assertThat(ReplyText.of(redis.run("PUBLISH a 1"))).isEqualTo(":1");
+    redis.advance(Duration.ofSeconds(5));
+    assertThat(received(client)).hasSize(1);
   }
 
   @Test
-  void subscribingFailsWhileTheGroupsAreDownButUnsubscribingDoesNot() {
-    Client client = subscriber("SUBSCRIBE a");
-    IntStream.rangeClosed(1, MemoryGroups.COUNT)
-        .forEach(group -> redis.groups.set(group, MemoryGroups.Trouble.DOWN));
+  void aSubscriptionWaitsForItsRate() {
+    Client client = redis.connect();
+    int[] refusals = {100};
+    client.admission = _ -> refusals[0]-- > 0 ? Reply.error("TRYAGAIN too fast") : null;
+    assertThat(run(client, "SUBSCRIBE a")).containsExactly("[subscribe, a, :1]");
+  }
 
-    assertThat(run(client, "SUBSCRIBE b", "UNSUBSCRIBE"))
-        .satisfiesExactly(
-            refused -> assertThat(refused).startsWith("-TRYAGAIN"),
-            confirmed -> assertThat(confirmed).isEqualTo("[unsubscribe, a, :0]"));
+  @Test
+  void aSubscriptionThatCannotBeginClosesItsConnectionWithoutAReply() {
+    Client limited = redis.connect();
+    limited.admission = _ -> Reply.error("TRYAGAIN too fast");
+    List<Client> clients = List.of(subscriber("SUBSCRIBE a"), redis.connect(), limited);
+    setAllGroups(MemoryGroups.Trouble.DOWN);
+
+    clients.forEach(client -> client.send("SUBSCRIBE b"));
+    redis.advance(Duration.ofSeconds(70));
+
+    assertThat(clients)
+        .allSatisfy(client -> {
+          assertThat(client.take()).isEmpty();
+          assertThat(client.disconnected).isNotNull();
+        });
+  }
+
+  @Test
+  void unsubscribingWorksWhileTheGroupsAreDown() {
+    Client client = subscriber("SUBSCRIBE a");
+    setAllGroups(MemoryGroups.Trouble.DOWN);
+
+    assertThat(run(client, "UNSUBSCRIBE")).containsExactly("[unsubscribe, a, :0]");
   }
 
   @Test

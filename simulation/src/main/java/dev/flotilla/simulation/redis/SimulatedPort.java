@@ -15,8 +15,10 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +59,7 @@ final class SimulatedPort {
             process.environment(),
             () -> HostClock.wallMillisAt(world.timeline().nowNanos()) + skewMillis,
             process,
-            task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task),
+            new OneThread(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch);
     this.engine =
         new RedisEngine(
@@ -110,8 +113,18 @@ final class SimulatedPort {
     }
 
     @Override
-    public void reply(Reply reply) {
+    public void reply(Reply reply, Fate fate) {
       replies.add(reply);
+    }
+
+    @Override
+    public boolean continuesRefusedPipeline() {
+      return false;
+    }
+
+    @Override
+    public boolean audit(CommandSpec command, List<ByteString> keys) {
+      return true;
     }
 
     @Override
@@ -176,6 +189,18 @@ final class SimulatedPort {
     @Override
     public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command) {
       throw new UnsupportedOperationException();
+    }
+  }
+
+  private record OneThread(Executor brief) implements Workers {
+    @Override
+    public Executor lengthy() {
+      return brief;
+    }
+
+    @Override
+    public void await(CompletableFuture<?> future) {
+      throw new UnsupportedOperationException("the workload has no script that waits");
     }
   }
 

@@ -37,12 +37,12 @@ final class BatchCall {
   static final int MAX_BYTES = 64 << 10;
 
   private final Router router;
-  private final long timeoutNanos;
+  private final CallOptions options;
   private final long startNanos;
 
-  BatchCall(Router router, long timeoutNanos) {
+  BatchCall(Router router, CallOptions options) {
     this.router = router;
-    this.timeoutNanos = timeoutNanos;
+    this.options = options;
     this.startNanos = router.now();
   }
 
@@ -73,7 +73,7 @@ final class BatchCall {
   }
 
   private CallOptions remainingTime() {
-    return new CallOptions(timeoutNanos, null).after(router.now() - startNanos);
+    return options.after(router.now() - startNanos);
   }
 
   private static int sizeOf(KvRequest.Write write) {
@@ -137,7 +137,7 @@ final class BatchCall {
       @Nullable KvAnswer[] decided = new KvAnswer[writes.size()];
       try {
         for (int i = 0; i < decided.length; i++) {
-          decided[i] = answerOf(i, answer, tookNanos < timeoutNanos);
+          decided[i] = answerOf(i, answer, tookNanos < options.timeoutNanos());
           if (decided[i] == null) {
             sendAlone(i);
           }

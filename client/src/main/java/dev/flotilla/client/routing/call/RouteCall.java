@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
+import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.GroupRequest;
@@ -63,6 +64,7 @@ final class RouteCall<A extends GroupAnswer> {
   private final long ownSeq;
   private final long startNanos;
   private final long deadlineNanos;
+  private final Persistence persistence;
   private final CompletableFuture<A> answer = new CompletableFuture<>();
 
   /** The group that counts this request. Written under the monitor, and never once it is done. */
@@ -89,7 +91,9 @@ final class RouteCall<A extends GroupAnswer> {
       GroupRequest<A> request,
       @Nullable CallerIdentity identity,
       boolean own,
-      long timeoutNanos) {
+      long timeoutNanos,
+      Persistence persistence) {
+    this.persistence = persistence;
     this.router = router;
     this.group = group;
     this.request = request;
@@ -157,6 +161,10 @@ final class RouteCall<A extends GroupAnswer> {
   // ---- choosing a node ----
 
   private void proceed(int atStep, boolean first) {
+    if (!first && !persistence.mayRepeat(isInDoubt())) {
+      fail(atStep, FailureCode.OVERLOADED, "its caller has stopped waiting");
+      return;
+    }
     if (!first && !followSlot(atStep)) {
       return;
     }
@@ -183,6 +191,10 @@ final class RouteCall<A extends GroupAnswer> {
 
   private boolean isStaleRead() {
     return request.consistency() == Consistency.STALE;
+  }
+
+  private synchronized boolean isInDoubt() {
+    return maybeApplied;
   }
 
   private synchronized boolean isAt(int someStep) {

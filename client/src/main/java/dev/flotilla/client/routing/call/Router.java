@@ -112,7 +112,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
       return executeAtFreshLevel(request, call, now() + timeoutNanos(call));
     }
     if (request instanceof KvRequest.Txn txn) {
-      return transactions.execute(txn, call.identity(), timeoutNanos(call));
+      return transactions.execute(txn, withTimeout(call));
     }
     SlotRequest toSlot = new SlotRequest(request);
     GroupRoute route = table.route(toSlot);
@@ -169,7 +169,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   public List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions call) {
     return combinesWrites(call)
-        ? new BatchCall(this, timeoutNanos(call)).start(requests)
+        ? new BatchCall(this, withTimeout(call)).start(requests)
         : KvService.super.executeAll(requests, call);
   }
 
@@ -230,7 +230,13 @@ public final class Router implements KvService, MvccService, LiveLayout {
             "too many commands to the group are in flight");
       }
     }
-    return new RouteCall<>(this, route, request, identity, own, timeoutNanos(call)).start();
+    return new RouteCall<>(
+            this, route, request, identity, own, timeoutNanos(call), call.persistence())
+        .start();
+  }
+
+  private CallOptions withTimeout(CallOptions call) {
+    return new CallOptions(timeoutNanos(call), call.identity(), call.persistence());
   }
 
   private long timeoutNanos(CallOptions call) {

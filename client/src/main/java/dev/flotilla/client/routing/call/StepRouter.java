@@ -2,6 +2,7 @@ package dev.flotilla.client.routing.call;
 
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
@@ -27,7 +28,13 @@ public final class StepRouter {
    * @param deadlineNanos on the clock of {@link #now}
    */
   public CompletableFuture<GroupAnswer> execute(StepRequest step, long deadlineNanos) {
-    return router.execute(step, new CallOptions(Math.max(1, deadlineNanos - now()), null));
+    return execute(step, deadlineNanos, Persistence.UNTIL_DEADLINE);
+  }
+
+  public CompletableFuture<GroupAnswer> execute(
+      StepRequest step, long deadlineNanos, Persistence persistence) {
+    return router.execute(
+        step, new CallOptions(Math.max(1, deadlineNanos - now()), null, persistence));
   }
 
   public SlotTable slots() {

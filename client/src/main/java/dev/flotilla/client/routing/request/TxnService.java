@@ -1,24 +1,22 @@
 package dev.flotilla.client.routing.request;
 
-import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Executes the transactions of a router. Thread-safe. Futures always complete normally. */
 public interface TxnService {
   /** Of a router that sends none, such as the control plane's. */
   TxnService NONE =
-      (txn, identity, timeoutNanos) ->
+      (txn, options) ->
           CompletableFuture.completedFuture(
               KvAnswer.Failed.notApplied(
                   0, 0, FailureCode.INTERNAL, "this router was made without a coordinator"));
 
   /**
-   * @param identity null = the router numbers the transaction
+   * @param options with a timeout; without an identity, the router numbers the transaction
    */
-  CompletableFuture<KvAnswer> execute(
-      KvRequest.Txn txn, @Nullable CallerIdentity identity, long timeoutNanos);
+  CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options);
 
   /** See {@code Router.closeTransactions}. */
   default CompletableFuture<Void> close() {

@@ -58,7 +58,7 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
           environment,
           RouterOptions.defaults(),
           RouterEvents.NONE,
-          unused -> (txn, identity, timeout) -> CompletableFuture.completedFuture(COMMITTED));
+          unused -> (txn, options) -> CompletableFuture.completedFuture(COMMITTED));
   private final Map<String, ByteString> meta = new TreeMap<>();
   private boolean metaIsDown;
   private int readsOfTheLevel;

@@ -21,4 +21,7 @@ public interface ScriptHost {
 
   /** Whether the run has met an unread key, and now only serves to find further ones. */
   boolean isDiscarded();
+
+  /** Whether the run shares its thread with others that must not wait for long. */
+  boolean mustBeBrief();
 }

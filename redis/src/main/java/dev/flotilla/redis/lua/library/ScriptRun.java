@@ -25,6 +25,9 @@ public final class ScriptRun extends LuaMachine {
   /** A script that waits for a key which only seems absent would use all its steps in vain. */
   private static final long STEPS_ONCE_DISCARDED = 1_000_000;
 
+  /** Some milliseconds, and at most 16 MiB of memory, because each 64 bytes take a step. */
+  private static final long STEPS_OF_BRIEF_RUN = 250_000;
+
   private static final LuaTable STRING_METATABLE;
   private static final LuaTable GLOBALS;
 
@@ -79,6 +82,9 @@ public final class ScriptRun extends LuaMachine {
     LuaTable globals =
         GLOBALS.with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(values, budget));
     ScriptRun run = new ScriptRun(budget, globals, host);
+    if (host.mustBeBrief()) {
+      budget.leaveAtMost(STEPS_OF_BRIEF_RUN);
+    }
     run.hurryIfDiscarded();
     try {
       Object results = run.call(LuaClosure.of(budget, code, globals));

@@ -1,0 +1,24 @@
+package dev.flotilla.client.routing;
+
+/**
+ * Lets a caller end a call before its deadline, or keep it beyond. The router asks on any thread,
+ * so the methods must be quick and thread-safe.
+ */
+public interface Persistence {
+  Persistence UNTIL_DEADLINE = new Persistence() {};
+
+  /**
+   * Asked before each attempt that follows a failed one, or a wait for a leader or a lock.
+   *
+   * @param inDoubt whether an earlier attempt may have taken effect
+   * @return false ends the call
+   */
+  default boolean mayRepeat(boolean inDoubt) {
+    return true;
+  }
+
+  /** Asked when a transaction would end with an unknown outcome. True gives it its time anew. */
+  default boolean awaitsOutcome() {
+    return false;
+  }
+}

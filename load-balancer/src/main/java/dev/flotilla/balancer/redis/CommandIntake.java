@@ -1,0 +1,205 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.resp.Decoded;
+import dev.flotilla.redis.resp.Reply;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Passes a connection's commands from its reader to its session, while the gate has room. */
+final class CommandIntake {
+  private static final Reply NO_RULES =
+      Reply.error("LOADING the balancer has not loaded the access rules yet");
+  private static final Reply NO_MEMORY =
+      Reply.error("TRYAGAIN the balancer has no memory for the command");
+  private static final Reply TOO_BUSY = Reply.error("TRYAGAIN too many operations are in flight");
+
+  private final RedisConnection connection;
+  private final RedisClients clients;
+  private final CommandService service;
+  private final GateShare share;
+  private final ConnectionMemory memory;
+  private final CommandReader reader;
+  private final UnansweredCommands unanswered;
+  private final RedisClient client;
+  private boolean waitsForRoom;
+  private long waitingSinceNanos;
+
+  CommandIntake(
+      RedisConnection connection,
+      RedisClients clients,
+      CommandService service,
+      GateShare share,
+      ConnectionMemory memory,
+      CommandReader reader,
+      UnansweredCommands unanswered) {
+    this.connection = connection;
+    this.clients = clients;
+    this.service = service;
+    this.share = share;
+    this.memory = memory;
+    this.reader = reader;
+    this.unanswered = unanswered;
+    this.client = connection.client();
+  }
+
+  /**
+   * Takes as many commands as it can.
+   *
+   * @param inTurn whether all connections that have waited longer have just had their chance
+   */
+  void take(boolean inTurn, long now) {
+    boolean hasRoom = true;
+    while (hasRoom && !reader.isEmpty() && mayTakeMore()) {
+      hasRoom = step(inTurn, now);
+    }
+    setWaiting(!hasRoom, now);
+  }
+
+  boolean waitsForRoom() {
+    return waitsForRoom;
+  }
+
+  void stop() {
+    reader.clear();
+    setWaiting(false, 0);
+  }
+
+  /** The limits of a stranger's next command depend on the outcome of its AUTH. */
+  private boolean mayTakeMore() {
+    return unanswered.isEmpty() || (!unanswered.isFull() && client.identity().isAuthenticated());
+  }
+
+  /** Decodes or submits something. Returns false if it must wait. */
+  private boolean step(boolean inTurn, long now) {
+    if (clients.isStarting()) {
+      return false;
+    }
+    Decoded next = reader.peek();
+    if (next != null && !clients.hasRules()) {
+      return closeForLackOfRules(now);
+    }
+    switch (next) {
+      case null -> {
+        if (reader.isInsideCommand() && !hasMemory(inTurn)) {
+          return giveUp(NO_MEMORY, now);
+        }
+        reader.decode(client.identity().isAuthenticated(), now);
+        // A part of a command is progress. A whole one must still be let in.
+        if (reader.peek() == null) {
+          setWaiting(false, now);
+        }
+      }
+      case Decoded.Words words -> {
+        return submit(words, inTurn, now);
+      }
+      case Decoded.Oversized oversized -> {
+        if (!hasMemory(false)) {
+          return giveUp(oversized.error(), now);
+        }
+        reader.take();
+        unanswered.add(null, 0, now);
+        client.session().refuseOversized(oversized.error());
+      }
+      case Decoded.Malformed malformed -> connection.fail(malformed.error(), CloseReason.NOT_REDIS);
+      case Decoded.HttpLine _ -> connection.drop(CloseReason.NOT_REDIS);
+    }
+    return true;
+  }
+
+  private boolean submit(Decoded.Words words, boolean inTurn, long now) {
+    PortCommand command = service.find(words.words());
+    var _ = client.identity().permit(); // the right caller pays
+    if (!hasMemory(inTurn)) {
+      return giveUp(NO_MEMORY, now);
+    }
+    if (command != null && needsPlace(command.spec) && !share.countAs(RequestKind.OPERATION)) {
+      return giveUp(TOO_BUSY, now);
+    }
+    reader.take();
+    setWaiting(false, now);
+    connection.noteProgress(now);
+    // EXEC takes over what the session has kept.
+    boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
+    unanswered.add(command, words.heapBytes() + (isExec ? client.session().keptBytes() : 0), now);
+    client.used(command, now);
+    client.session().submit(words.words());
+    return true;
+  }
+
+  /** Whether it counts among the operations in flight. */
+  private boolean needsPlace(CommandSpec command) {
+    return command.needsCluster()
+        && !connection.isBlocked()
+        && (!client.session().isRefusing() || command.action().changesSubscriptions());
+  }
+
+  private boolean hasMemory(boolean inTurn) {
+    return memory.tryHold() || (connection.isQuiet() && memory.mayBorrow(inTurn));
+  }
+
+  /**
+   * If it stayed open, the rules could arrive after a refused MULTI, and the rest would run. After
+   * an error in its handshake, ioredis fails all that waits, and a SUBSCRIBE among that ends its
+   * process. So those commands wait, and then get no reply.
+   */
+  private boolean closeForLackOfRules(long now) {
+    PortCommand command = nextCommand();
+    if (command == null
+        || (command.local == null && !command.spec.action().changesSubscriptions())) {
+      connection.fail(NO_RULES, CloseReason.NO_RULES);
+    } else if (hasWaitedInVain(now)) {
+      connection.finish(CloseReason.NO_RULES);
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  /** Refuses the next command if it has waited in vain. Returns whether it has. */
+  private boolean giveUp(Reply error, long now) {
+    if (!hasWaitedInVain(now)) {
+      return false;
+    }
+    PortCommand command = nextCommand();
+    if (command != null && command.spec.action().changesSubscriptions()) {
+      connection.finish(CloseReason.NO_ROOM); // after an error its client would not ask again
+    } else if (!mayChangeConnection(command) && reader.dropCommand()) {
+      unanswered.add(command, 0, now);
+      client.session().refuse(error);
+    } else {
+      connection.fail(error, CloseReason.NO_ROOM);
+    }
+    return true;
+  }
+
+  /** For the longest timeout, and with nothing of this connection's own in its way. */
+  private boolean hasWaitedInVain(long now) {
+    long maxNanos = clients.host().gate().limits().maxTimeout().toNanos();
+    return waitsForRoom && now - waitingSinceNanos >= maxNanos && connection.isQuiet();
+  }
+
+  private @Nullable PortCommand nextCommand() {
+    List<ByteString> words = reader.commandWords();
+    return words.isEmpty() ? null : service.find(words);
+  }
+
+  /** Whether the commands behind the next one could mean something else without it. */
+  private boolean mayChangeConnection(@Nullable PortCommand next) {
+    return next == null
+        ? reader.peek() == null && reader.commandWords().isEmpty() // its name is still to come
+        : next.spec.has(CommandFlag.CHANGES_CONNECTION);
+  }
+
+  private void setWaiting(boolean waits, long now) {
+    if (waits != waitsForRoom) {
+      waitsForRoom = waits;
+      waitingSinceNanos = now;
+      clients.setWaiting(connection, waits);
+    }
+  }
+}

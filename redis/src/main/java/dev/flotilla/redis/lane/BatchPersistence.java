@@ -1,0 +1,35 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Persistence;
+import java.util.List;
+
+/** Tells the router whether the batches that share a request still want it. */
+record BatchPersistence(List<LaneBatch> batches) implements Persistence {
+  CallOptions within(long timeoutNanos) {
+    return new CallOptions(timeoutNanos, null, this);
+  }
+
+  /**
+   * A request that has had no effect ends for one job that is given up, and the others try again
+   * without it. One in doubt goes on while anybody needs its answer.
+   */
+  @Override
+  public boolean mayRepeat(boolean inDoubt) {
+    int all = 0;
+    int givenUp = 0;
+    for (LaneBatch batch : batches) {
+      boolean forLong = batch.noteRefusal();
+      for (Job job : batch.jobs()) {
+        all++;
+        givenUp += job.isGivenUp(forLong) ? 1 : 0;
+      }
+    }
+    return inDoubt ? givenUp < all : givenUp == 0;
+  }
+
+  @Override
+  public boolean awaitsOutcome() {
+    return batches.getFirst().awaitsOutcome(); // a transaction has only one
+  }
+}

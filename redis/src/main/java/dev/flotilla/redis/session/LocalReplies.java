@@ -1,0 +1,58 @@
+package dev.flotilla.redis.session;
+
+import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.lane.MultiReplies;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Runs the local commands of a MULTI that has committed, one by one, and fills in their replies.
+ */
+final class LocalReplies {
+  private final List<Invocation> commands;
+  private final List<Reply> replies;
+  private final Function<Invocation, CompletableFuture<Reply>> runner;
+  private final MultiReplies room = new MultiReplies();
+
+  private LocalReplies(
+      List<Invocation> commands,
+      Reply.Array replies,
+      Function<Invocation, CompletableFuture<Reply>> runner) {
+    this.commands = commands;
+    this.replies = new ArrayList<>(replies.items());
+    this.runner = runner;
+  }
+
+  static CompletableFuture<Reply> fill(
+      List<Invocation> commands,
+      Reply.Array replies,
+      Function<Invocation, CompletableFuture<Reply>> runner) {
+    return new LocalReplies(commands, replies, runner).from(0);
+  }
+
+  private CompletableFuture<Reply> from(int first) {
+    for (int i = first; i < commands.size(); i++) {
+      if (commands.get(i).local()) {
+        int index = i;
+        return runner
+            .apply(commands.get(i))
+            .thenCompose(reply -> {
+              replies.set(index, room.add(reply) ? inside(reply) : MultiReplies.DROPPED);
+              return from(index + 1);
+            });
+      }
+    }
+    return CompletableFuture.completedFuture(Reply.array(replies));
+  }
+
+  /** After a TRYAGAIN among its replies, Redisson would send the whole MULTI again. */
+  private static Reply inside(Reply reply) {
+    return EngineErrors.isPassing(reply)
+        ? Reply.error("ERR " + ((Reply.Failure) reply).text().toStringUtf8())
+        : reply;
+  }
+}
