@@ -12,6 +12,7 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import java.util.HashMap;
@@ -246,9 +247,10 @@ final class ClientCommands {
     // As in Redis, the last of two equal options counts.
     Map<String, Predicate<RedisClient>> filters = new HashMap<>();
     filters.put("SKIPME", client -> client != caller);
-    for (int i = 2; i < words.size(); i += 2) {
-      String option = Arguments.keyword(words.get(i));
-      filters.put(option, filter(caller, option, words.get(i + 1)));
+    Options options = new Options(words, 2);
+    while (options.hasNext()) {
+      String option = options.keyword();
+      filters.put(option, filter(caller, option, options.next()));
     }
     return client -> filters.values().stream().allMatch(filter -> filter.test(client));
   }

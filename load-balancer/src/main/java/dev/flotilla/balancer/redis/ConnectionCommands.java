@@ -17,6 +17,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
@@ -162,15 +163,14 @@ final class ConnectionCommands {
     RespVersion version = words.size() == 1 ? client.version() : version(words.get(1));
     Login login = null;
     String name = client.name;
-    for (int i = 2; i < words.size(); ) {
-      if (Arguments.is(words.get(i), "AUTH") && i + 2 < words.size()) {
-        login = new Login(words.get(i + 1).toStringUtf8(), words.get(i + 2));
-        i += 3;
-      } else if (Arguments.is(words.get(i), "SETNAME") && i + 1 < words.size()) {
-        name = ClientCommands.clientName(words.get(i + 1));
-        i += 2;
+    Options options = new Options(words, 2);
+    while (options.hasNext()) {
+      if (options.take("AUTH", 2)) {
+        login = new Login(options.next().toStringUtf8(), options.next());
+      } else if (options.take("SETNAME", 1)) {
+        name = ClientCommands.clientName(options.next());
       } else {
-        throw Errors.quoting("ERR Syntax error in HELLO option '", words.get(i), "'");
+        throw Errors.quoting("ERR Syntax error in HELLO option '", options.next(), "'");
       }
     }
     String newName = name;

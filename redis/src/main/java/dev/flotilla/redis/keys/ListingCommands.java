@@ -11,6 +11,7 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
@@ -28,8 +29,8 @@ public final class ListingCommands {
   private static final int MIN_SCANNED = 100;
 
   /**
-   * A script runs again from its start for each page, so small pages cost it much. Scripts pass
-   * pages to {@code unpack}, which Redis limits to about 8,000 values.
+   * A script runs again from its start for its first pages, so small pages cost it much. Scripts
+   * pass pages to {@code unpack}, which Redis limits to about 8,000 values.
    */
   private static final int MIN_SCANNED_IN_SCRIPT = 1000;
 
@@ -92,15 +93,12 @@ public final class ListingCommands {
     ByteString pattern = ANY;
     ByteString type = null;
     long count = MIN_SCANNED;
-    for (int i = 2; i < arguments.size(); i += 2) {
-      if (i + 1 == arguments.size()) {
-        throw Errors.syntax();
-      }
-      ByteString value = arguments.get(i + 1);
-      switch (Arguments.keyword(arguments.get(i))) {
-        case "MATCH" -> pattern = value;
-        case "TYPE" -> type = value;
-        case "COUNT" -> count = Arguments.integer(value);
+    Options options = new Options(arguments, 2);
+    while (options.hasNext()) {
+      switch (options.require(2).keyword()) {
+        case "MATCH" -> pattern = options.next();
+        case "TYPE" -> type = options.next();
+        case "COUNT" -> count = options.integer();
         default -> throw Errors.syntax();
       }
       if (count < 1) {

@@ -22,7 +22,8 @@ record ImpatientRouter(KvService router, SplittableRandom random, int hastyPerce
 
   private CallOptions shortened(CallOptions options) {
     return random.nextInt(100) < hastyPercent
-        ? new CallOptions(random.nextInt(1, MAX_HASTY_NANOS), options.identity())
+        ? new CallOptions(
+            random.nextInt(1, MAX_HASTY_NANOS), options.identity(), options.persistence())
         : options;
   }
 

@@ -9,6 +9,7 @@ import dev.flotilla.simulation.redis.Shelf.Sent;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -98,10 +99,17 @@ public final class RedisWorkload {
         lines,
         replies -> {
           int end = 0;
+          boolean refused = false;
           for (Sent step : sent) {
             end += step.step.lines().size();
             if (end <= replies.size()) {
-              answered(step, replies.get(end - 1));
+              String reply = replies.get(end - 1);
+              answered(step, reply);
+              if (refused && !step.refused) {
+                throw new Violation(
+                    "nothing takes effect behind a refused command", lines + " gave " + replies);
+              }
+              refused |= step.refused && !reply.startsWith("-OOM");
             }
           }
         });
@@ -112,6 +120,7 @@ public final class RedisWorkload {
       world.marks().hit(Mark.REDIS_TIMEOUT);
     } else if (reply.startsWith("-TRYAGAIN")
         || reply.startsWith("-LOADING")
+        || reply.startsWith("-EXECABORT")
         || reply.startsWith("-OOM")) {
       world.marks().hit(Mark.REDIS_REFUSED);
       step.refused = true;

@@ -36,9 +36,14 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedPort {
   private static final int MAX_SCRIPT_NANOS = 2_000_000;
 
+  private static final int MAX_GAP_NANOS = 3_000_000;
+  private static final int MAX_PATIENCE_NANOS = 1_500_000_000;
+  private static final Reply TOO_FAST = Reply.error("TRYAGAIN beyond the rate");
+
   final RouterProcess process;
   private final World world;
   private final RedisEngine engine;
+  private final SplittableRandom clients;
   private final List<Link> waiting = new ArrayList<>();
 
   SimulatedPort(World world, RouterProcess process, int maxValueBytes, SplittableRandom random) {
@@ -68,6 +73,7 @@ final class SimulatedPort {
             environment,
             maxValueBytes,
             new Hits());
+    this.clients = random.split();
   }
 
   Link connect() {
@@ -83,11 +89,16 @@ final class SimulatedPort {
     return engine.isIdle();
   }
 
-  /** One connection, with one pipeline at a time. */
+  /**
+   * One connection, with one pipeline at a time. That may arrive in two pieces, meet a rate limit,
+   * and be followed by the end of the client's input.
+   */
   final class Link implements SessionPeer {
     private final RedisSession session = engine.open(this);
     private List<Reply> replies = new ArrayList<>();
     private Consumer<List<Reply>> done = _ -> {};
+    private int expected;
+    private boolean inPipeline;
 
     /**
      * @param onReplies gets fewer replies than there are lines if the connection breaks
@@ -100,10 +111,26 @@ final class SimulatedPort {
         return;
       }
       waiting.add(this);
+      expected = lines.size();
+      int cut = clients.nextInt(4) == 0 ? 1 + clients.nextInt(expected) : expected;
       process.execute(() -> {
-        lines.forEach(line -> session.submit(RedisText.command(line)));
-        session.flush();
+        inPipeline = false;
+        submit(lines.subList(0, cut));
+        if (cut < lines.size()) {
+          process.after(
+              clients.nextInt(MAX_GAP_NANOS), () -> submit(lines.subList(cut, lines.size())));
+        } else if (clients.nextInt(10) == 0) {
+          process.after(clients.nextInt(MAX_PATIENCE_NANOS), session::endInput);
+        }
       });
+    }
+
+    private void submit(List<String> lines) {
+      for (String line : lines) {
+        session.submit(RedisText.command(line));
+        inPipeline = true;
+      }
+      session.flush();
     }
 
     private void finish() {
@@ -119,7 +146,7 @@ final class SimulatedPort {
 
     @Override
     public boolean continuesRefusedPipeline() {
-      return false;
+      return inPipeline;
     }
 
     @Override
@@ -129,14 +156,14 @@ final class SimulatedPort {
 
     @Override
     public void flush() {
-      if (session.unanswered() == 0) {
+      if (replies.size() == expected) {
         finish();
       }
     }
 
     @Override
     public @Nullable Reply admit(CommandSpec spec, List<ByteString> command) {
-      return null;
+      return spec.needsCluster() && clients.nextInt(100) == 0 ? TOO_FAST : null;
     }
 
     @Override

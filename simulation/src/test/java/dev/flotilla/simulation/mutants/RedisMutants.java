@@ -21,6 +21,11 @@ final class RedisMutants {
                 "snapshot ? KvRequest.Txn.looseRead(ops, claim)"),
         of("redis-pipeline-unordered", Focus.BUSY_REDIS, "a pipeline is spread over lanes")
             .edit("Lanes", "Lane lane = job.caller.seat.join(null);", "Lane lane = null;"),
+        of("redis-refused-pipeline-goes-on", Focus.BUSY_REDIS, "commands run behind a TRYAGAIN")
+            .edit(
+                "PipelineState",
+                "return refused && command.needsCluster()",
+                "return false && command.needsCluster()"),
         of("redis-watch-ignored", Focus.BUSY_REDIS, "EXEC misses a change since its WATCH")
             .edit("JobContext", "key.changeRevision != entry.getValue()", "false"),
         of("redis-stale-page", Focus.BUSY_REDIS, "the cache ignores the stamp of a page")

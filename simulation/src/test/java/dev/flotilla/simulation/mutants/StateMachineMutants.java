@@ -110,8 +110,8 @@ final class StateMachineMutants {
             .in(Focus.RETRIES)
             .edit(
                 "CounterOperation",
-                "(add.hasMin() && sum < add.getMin())",
-                "key.nextRevision() < 0"),
+                "DecimalCounter.sum(before, add)",
+                "DecimalCounter.sum(before, add.toBuilder().clearMin().build())"),
         Mutant.of(
                 "foreign-slots-served",
                 "design 6",

@@ -14,10 +14,16 @@ import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SetArgs;
 import io.lettuce.core.SslOptions;
 import io.lettuce.core.api.sync.RedisCommands;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,6 +34,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Real libraries reach two balancers through the HAProxy recipe, with TLS and a token. */
@@ -139,6 +147,39 @@ final class RedisLibrariesIT {
 
   private static RedisURI uri(String login) {
     return RedisURI.create("rediss://" + login + "localhost:" + proxy.port());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  @Order(3)
+  void aPipelineThatEndsWithItsInputGetsEveryReply(boolean throughProxy, boolean tellsTls)
+      throws IOException {
+    String list = "shop:half-closed:" + throughProxy + tellsTls;
+    try (Socket plain = new Socket("127.0.0.1", throughProxy ? proxy.port() : cluster.port(0));
+        Socket tls =
+            trustingCluster()
+                .getSocketFactory()
+                .createSocket(plain, "localhost", plain.getPort(), false)) {
+      String pipeline =
+          RespSocket.command("AUTH", "ann", token)
+              + RespSocket.command("RPUSH", list, "x").repeat(1_000);
+      tls.setSoTimeout((int) RedisCluster.PATIENCE.toMillis());
+      tls.getOutputStream().write(pipeline.getBytes(StandardCharsets.US_ASCII));
+      if (tellsTls) {
+        tls.shutdownOutput();
+      }
+      if (!plain.isOutputShutdown()) {
+        plain.shutdownOutput();
+      }
+      String replies = new String(tls.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+      assertThat(replies.lines()).hasSize(1_001).endsWith(":1000");
+    }
+  }
+
+  private static SSLContext trustingCluster() throws IOException {
+    SslContextBuilder builder =
+        SslContextBuilder.forClient().sslProvider(SslProvider.JDK).trustManager(authority.toFile());
+    return ((JdkSslContext) builder.build()).context();
   }
 
   /** Which balancer a connection has reached. */
