@@ -430,7 +430,7 @@ class SecureClusterTest {
     for (HostPort address :
         List.of(config.balancer().advertise(), config.node(1).http().advertise())) {
       try (HttpClient plain = HttpClient.newHttpClient()) {
-        int reach = address.equals(config.balancer().advertise()) ? 200 : 400;
+        int reach = address.equals(config.balancer().advertise()) ? 200 : 404;
         Map<String, Integer> expected = Map.of("/livez", 200, "/reachz", reach, "/metrics", 400);
         for (Map.Entry<String, Integer> one : expected.entrySet()) {
           HttpResponse<String> answer =
