@@ -242,8 +242,8 @@ final class RedisClient implements SessionPeer {
   }
 
   @Override
-  public boolean continuesRefusedPipeline() {
-    return connection.continuesRefusedPipeline();
+  public boolean continuesPipeline() {
+    return connection.continuesPipeline();
   }
 
   @Override

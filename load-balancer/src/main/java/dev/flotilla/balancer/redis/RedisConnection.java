@@ -92,6 +92,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
 
   private boolean workIsDue;
 
+  /** Whether more had arrived when the latest reply became known. */
+  private boolean wasAheadOfReply;
+
   /** When it was last seen authenticated, or began to linger. */
   private long graceSinceNanos;
 
@@ -173,14 +176,19 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    writer.discard();
-    endInput();
+    if (input == Input.ENDED || writer.isDiscarding()) {
+      writer.discard();
+      endInput();
+    } else {
+      close(); // the balancer has closed the channel, as for a revoked certificate
+    }
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (cause instanceof IOException || cause instanceof DecoderException) {
       log.debug("a Redis connection broke", cause);
+      writer.discard();
       channel.close();
     } else {
       log.error("a Redis connection failed unexpectedly", cause);
@@ -220,7 +228,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
         || (clients.isStopping() && isGoodMomentToStop())) {
       finish();
     } else if (isBlocked() && reader.isFull() && input != Input.ENDED) {
-      endBlockedCommand(CloseReason.BACKLOG.lastError(), CloseReason.BACKLOG);
+      finish(CloseReason.BACKLOG);
     }
     settle();
     // Only a read shows that a blocked client has gone, and one that is stuck writing never reads.
@@ -269,7 +277,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
       return; // it is closed, or has quit
     }
     workSoon();
+    wasAheadOfReply = !reader.isBetweenCommands();
     if (wait == Wait.INTERRUPTED && reply instanceof Reply.Null) {
+      if (closedFor == CloseReason.BACKLOG) {
+        writer.add(client.version(), closedFor.lastError(), now());
+      }
       forgetUnanswered(); // it has not timed out; its client asks again at another balancer
       return;
     }
@@ -303,8 +315,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     return error;
   }
 
-  boolean continuesRefusedPipeline() {
-    return refused.isOpen();
+  boolean continuesPipeline() {
+    return wasAheadOfReply || refused.isOpen();
   }
 
   /** Sends something that answers no command, after the replies that are ready. */
@@ -427,15 +439,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     client.session().refuse(error);
     finish(reason);
     client.session().flush();
-  }
-
-  /** Answers the blocked command with an error, and closes. The commands behind it never run. */
-  private void endBlockedCommand(Reply error, CloseReason reason) {
-    if (!unanswered.oldestChangesSubscriptions()) {
-      writer.add(client.version(), error, now());
-    }
-    note(reason);
-    quit();
   }
 
   void finish(CloseReason reason) {

@@ -118,6 +118,10 @@ final class ReplyWriter implements ChannelFutureListener {
     progressNanos = nowNanos;
   }
 
+  boolean isDiscarding() {
+    return discarding;
+  }
+
   /** Nobody listens any more, so this drops the present replies and all later ones. */
   void discard() {
     discarding = true;

@@ -19,6 +19,9 @@ record BatchPersistence(List<LaneBatch> batches) implements Persistence {
     int all = 0;
     int givenUp = 0;
     for (LaneBatch batch : batches) {
+      if (batch.hasEnded()) {
+        continue; // its group has answered
+      }
       boolean forLong = batch.noteRefusal();
       for (Job job : batch.jobs()) {
         all++;

@@ -16,7 +16,10 @@ public final class Job {
     /** The job has left its lane with this result. */
     void ended(JobResult result);
 
-    /** The job has left its lane, but it may take long to learn whether it has taken effect. */
+    /**
+     * The job has left its lane, but it may take long to learn whether it has taken effect. Of a
+     * connection's jobs in one commit, only the last is told.
+     */
     void inDoubt();
   }
 

@@ -30,6 +30,8 @@ public final class JobResult {
   public enum Outcome {
     /** Its reply is final, even if that is an error. */
     ANSWERED,
+    /** It may or may not take effect. */
+    UNKNOWN,
     /** It was not allowed to run, and would not be if it were sent again. */
     REJECTED,
     /** It had no effect, and may be sent again. */

@@ -55,10 +55,9 @@ final class LaneBatch {
   private final Lane lane;
   private final BatchDeadline deadline;
 
-  /** The router reads it on other threads. */
+  // The router reads these two on other threads.
   private volatile List<Job> jobs;
-
-  private State state = State.PREPARING;
+  private volatile State state = State.PREPARING;
   private @Nullable BatchClaims claims;
 
   /** The key of the last conflict. */
@@ -381,27 +380,27 @@ final class LaneBatch {
     return true;
   }
 
-  /** Only the connections that want to know wait on. The lane is free for the others. */
+  /**
+   * Frees the lane for others. All jobs of the commit wait on, because after a TIMEOUT their
+   * connections would go on, and a later copy of the commit could undo that.
+   */
   private void leaveLaneInDoubt() {
     if (state != State.COMMITTING) {
       return;
     }
     state = State.IN_DOUBT;
     leaveLane();
-    Set<Caller> patient = new LinkedHashSet<>();
-    jobs.stream().filter(Job::awaitsOutcome).forEach(job -> patient.add(job.caller));
-    List<Job> all = jobs;
-    jobs = all.stream().filter(job -> patient.contains(job.caller)).toList();
-    for (Job job : all) {
-      if (patient.contains(job.caller)) {
+    Set<Caller> told = new LinkedHashSet<>();
+    for (Job job : jobs.reversed()) {
+      if (told.add(job.caller)) {
         job.listener.inDoubt();
-      } else {
-        if (!job.result.independent) {
-          job.answer(EngineErrors.timeout("its commit got no answer in time"));
-        }
-        job.listener.ended(job.result);
       }
     }
+  }
+
+  /** Any thread may ask. */
+  boolean hasEnded() {
+    return state == State.ENDED;
   }
 
   // ---- setbacks ----
@@ -465,6 +464,7 @@ final class LaneBatch {
       for (Job job : jobs) {
         if (state == State.PREPARING || !job.result.independent) {
           job.answer(error);
+          job.result.outcome = JobResult.Outcome.UNKNOWN;
         }
       }
       finish();

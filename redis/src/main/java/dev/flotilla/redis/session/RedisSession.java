@@ -124,7 +124,8 @@ public final class RedisSession {
 
   private boolean continuesPipeline() {
     return unanswered() > 0
-        || (pipeline.isRefused() && (caller.hasEndedInput() || peer.continuesRefusedPipeline()));
+        || peer.continuesPipeline()
+        || (pipeline.isRefused() && caller.hasEndedInput());
   }
 
   /** Starts the submitted commands. */
@@ -273,6 +274,9 @@ public final class RedisSession {
               PipelineState.PAUSE_NANOS,
               () -> {
                 paused = false;
+                if (caller.hasEndedInput()) {
+                  pipeline.refuse();
+                }
                 advance();
               });
       return true;
@@ -366,13 +370,22 @@ public final class RedisSession {
                 conclude(slot, result, reply, true);
               });
       blocking.start(newJob(List.of(command), null, blocking));
-      return;
+    } else {
+      startJob(slot, command);
     }
+  }
+
+  private void startJob(ReplyQueue.Slot slot, Invocation command) {
+    CommandSpec spec = command.spec();
     startJob(
         slot,
         List.of(command),
         null,
         result -> {
+          if (!spec.needsCluster() && result.outcome().isRefusal()) {
+            startJob(slot, command); // it has only shared the fate of its batch
+            return;
+          }
           if (spec.action() == SessionAction.WATCH && state != State.CLOSED) {
             multi.watch(result.revisions());
             if (result.reply() instanceof Reply.Failure) {
@@ -469,6 +482,9 @@ public final class RedisSession {
       return;
     }
     noteRun(result);
+    if (result.outcome() == JobResult.Outcome.UNKNOWN && caller.hasEndedInput()) {
+      refuseBehind(slot); // its client has probably timed out, and sent them again
+    }
     Fate own = result.outcome() == JobResult.Outcome.REJECTED ? Fate.REJECTED : Fate.RAN;
     answer(slot, reply, isOwn ? own : unlessPassing(reply, Fate.RAN));
   }
@@ -501,10 +517,14 @@ public final class RedisSession {
   private void answer(ReplyQueue.Slot slot, Reply reply, Fate fate) {
     started.fill(slot, reply, fate);
     if (fate == Fate.REFUSED) {
-      pipeline.refuse();
-      started.withdrawBehind(slot);
+      refuseBehind(slot);
     }
     advance();
+  }
+
+  private void refuseBehind(ReplyQueue.Slot slot) {
+    pipeline.refuse();
+    started.withdrawBehind(slot);
   }
 
   private void answerLater(ReplyQueue.Slot slot, CompletableFuture<Reply> reply) {

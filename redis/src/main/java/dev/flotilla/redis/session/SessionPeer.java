@@ -55,6 +55,6 @@ public interface SessionPeer extends Subscriber.Connection, Caller.Auditor {
 
   RespVersion version();
 
-  /** Whether what arrives now belongs to a pipeline that was refused, and not to the next. */
-  boolean continuesRefusedPipeline();
+  /** Whether the next command was sent before the client can have read the last reply. */
+  boolean continuesPipeline();
 }

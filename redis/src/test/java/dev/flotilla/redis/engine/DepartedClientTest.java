@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
+import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,25 @@ class DepartedClientTest {
     timeOutAndThen(unlock);
     assertThat(redis.run("GET " + b)).isEqualTo(NULL);
     assertThat(client.session.unanswered()).isZero();
+  }
+
+  @Test
+  void soIsAllBehindACommandWithAnUnknownOutcome() {
+    groups.set(1, Trouble.ANSWERS_LOST);
+    client.send("SET " + a + " 1");
+    redis.advance(Duration.ofMillis(1));
+    client.send("WATCH " + b, "INCR " + b);
+    timeOutAndThen(() -> {});
+    assertThat(redis.run("GET " + b)).isEqualTo(NULL);
+  }
+
+  @Test
+  void aPopThatWaitsForItsRateTakesNothing() {
+    redis.run("RPUSH q job");
+    client.admission = _ -> Reply.error("TRYAGAIN too fast");
+    client.send("BLPOP q 0");
+    timeOutAndThen(() -> client.admission = _ -> null);
+    assertThat(redis.run("LLEN q")).isEqualTo(integer(1));
   }
 
   @ParameterizedTest

@@ -169,7 +169,7 @@ class LongJobsTest {
     List<Runnable> held = new ArrayList<>();
     balancer.scripts = held::add;
     Client client = redis.connect();
-    client.send("SINTERCARD 2 big big");
+    client.send("SUNIONSTORE copy big none");
     assertThat(client.take()).isEmpty();
 
     balancer.scripts = redis.loop;

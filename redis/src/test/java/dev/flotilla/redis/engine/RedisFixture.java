@@ -325,7 +325,7 @@ public final class RedisFixture {
       }
 
       @Override
-      public boolean continuesRefusedPipeline() {
+      public boolean continuesPipeline() {
         return false;
       }
 

@@ -108,6 +108,18 @@ class RefusedPipelineTest {
     assertThat(client.run("GET " + a)).isEqualTo(NULL);
   }
 
+  /** Libraries take an error to PING for a broken connection. */
+  @Test
+  void aCommandThatNeedsNoClusterIsStillAnswered() {
+    groups.set(1, Trouble.DOWN);
+    client.send("INCR " + a, "COMMAND COUNT");
+    redis.advance(Duration.ofMillis(1));
+    client.send("COMMAND COUNT", "INCR " + b, "COMMAND COUNT");
+    assertThat(client.await())
+        .extracting(Reply.Failure.class::isInstance)
+        .containsExactly(true, false, false, true, false);
+  }
+
   @Test
   void aScriptsOwnErrorRefusesNothing() {
     assertThat(

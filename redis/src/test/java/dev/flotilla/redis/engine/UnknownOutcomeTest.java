@@ -2,6 +2,8 @@ package dev.flotilla.redis.engine;
 
 import static dev.flotilla.redis.engine.ScriptedCommands.textOf;
 import static dev.flotilla.redis.resp.Reply.NULL;
+import static dev.flotilla.redis.resp.Reply.OK;
+import static dev.flotilla.redis.resp.Reply.QUEUED;
 import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -51,17 +53,33 @@ class UnknownOutcomeTest {
     assertThat(redis.run("LLEN " + a)).isEqualTo(integer(1));
   }
 
+  /** After TIMEOUT it would go on, and the commit that is still sent could undo its next write. */
+  @Test
+  void aWriteThatSharesItsCommitWaitsToo() {
+    Client sameBatch = redis.connect();
+    client.pipeline("MULTI", "INCR " + a);
+    loseAnswersFor(20);
+    client.send("EXEC");
+    sameBatch.send("INCR " + a);
+    assertThat(sameBatch.await()).containsExactly(integer(2));
+  }
+
+  @Test
+  void soDoesTheRestOfItsPipeline() {
+    loseAnswersFor(20);
+    assertThat(client.pipeline("INCR " + a, "MULTI", "INCR " + a, "EXEC", "INCR " + a))
+        .containsExactly(integer(1), OK, QUEUED, Reply.array(integer(2)), integer(3));
+  }
+
   @Test
   void othersDoNotWaitWithItAndItsConnectionStaysInOrder() {
-    Client sameBatch = redis.connect();
     client.pipeline("MULTI", "INCR " + a);
     loseAnswersFor(20);
     long start = redis.now();
     client.send("EXEC");
-    sameBatch.send("INCR " + a);
+    redis.advance(Duration.ofMillis(1));
 
-    assertThat(textOf(sameBatch.await().getFirst())).startsWith("TIMEOUT");
-    assertThat(redis.run("GET " + a)).isEqualTo(bulk("2"));
+    assertThat(redis.run("GET " + a)).isEqualTo(bulk("1"));
     assertThat(redis.now() - start).isLessThan(4_000);
     client.send("INCR " + b);
     redis.advance(Duration.ofSeconds(1));

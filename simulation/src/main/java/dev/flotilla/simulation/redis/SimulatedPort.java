@@ -145,7 +145,7 @@ final class SimulatedPort {
     }
 
     @Override
-    public boolean continuesRefusedPipeline() {
+    public boolean continuesPipeline() {
       return inPipeline;
     }
 
