@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua.vm;
 
+import org.luaj.vm2.Lua;
 import dev.flotilla.redis.lua.vm.LuaLexer.Kind;
 import dev.flotilla.redis.lua.vm.LuaLexer.Token;
 import java.io.IOException;
@@ -44,6 +45,12 @@ public final class LuaCompiler {
   private final Map<String, Integer> strings = new HashMap<>();
   private final Map<Double, Integer> numbers = new HashMap<>();
   private final StringBuilder copy = new StringBuilder();
+
+  /**
+   * In Lua 5.1, a variadic function has the local {@code arg} after its parameters. If the source
+   * has that name, the copy declares it as one more parameter.
+   */
+  private boolean namesArg;
 
   private LuaCompiler(String source, String chunkName) {
     this.source = source;
@@ -99,7 +106,7 @@ public final class LuaCompiler {
 
   /** Returns where each token starts in the copy, and then where the copy ends. */
   private int[] writeCopy(List<Token> tokens, int lines) {
-    boolean namesArg =
+    namesArg =
         tokens.stream().anyMatch(t -> t.kind() == Kind.NAME && t.value().equals("arg"));
     int[] starts = new int[tokens.size() + 1];
     int line = 1;
@@ -109,6 +116,9 @@ public final class LuaCompiler {
       copy.repeat('\n', token.line() - line);
       line = token.line();
       starts[i] = copy.length();
+      if (inHeader && namesArg && token.is("...") && beginsParameter(tokens.get(i - 1))) {
+        copy.append(placeholder("arg")).append(',');
+      }
       switch (token.kind()) {
         case NAME ->
             copy.append(token.value().equals("self") ? "self" : placeholder(token.value()));
@@ -122,16 +132,15 @@ public final class LuaCompiler {
         case SYMBOL -> copy.append(symbol((String) token.value()));
       }
       copy.append(' ');
-      if (inHeader && namesArg && token.is(")") && tokens.get(i - 1).is("...")) {
-        // In Lua 5.1, a variadic function finds its arguments in the table "arg".
-        copy.append("local " + placeholder("arg") + "={" + placeholder("n") + "=");
-        copy.append(placeholder("select") + "('" + placeholder("#") + "',...),...}; ");
-      }
       inHeader = token.is("function") || (inHeader && !token.is(")"));
     }
     copy.repeat('\n', lines - line);
     starts[tokens.size()] = copy.length();
     return starts;
+  }
+
+  private static boolean beginsParameter(Token token) {
+    return token.is("(") || token.is(",");
   }
 
   private static boolean endsOperand(Token token) {
@@ -199,6 +208,8 @@ public final class LuaCompiler {
       locals[i] = new LuaCode.Local((String) original(local.varname), local.startpc, local.endpc);
       bytes += 72 + locals[i].name().length();
     }
+    // The chunk itself is variadic too, but has no parameter.
+    boolean hasArg = namesArg && function.is_vararg != 0 && function.numparams > 0;
     return new LuaCode(
         chunkName,
         function.code,
@@ -207,10 +218,22 @@ public final class LuaCompiler {
         functions,
         captures,
         locals,
-        function.numparams,
+        function.numparams - (hasArg ? 1 : 0),
         function.is_vararg != 0,
+        hasArg && !usesDots(function.code),
         function.maxstacksize,
         bytes + chunkName.length());
+  }
+
+  private static boolean usesDots(int[] instructions) {
+    for (int pc = 0; pc < instructions.length; pc++) {
+      int opcode = LuaCode.opcode(instructions[pc]);
+      if (opcode == Lua.OP_VARARG) {
+        return true;
+      }
+      pc += opcode == Lua.OP_SETLIST && LuaCode.c(instructions[pc]) == 0 ? 1 : 0; // a plain number
+    }
+    return false;
   }
 
   private String spelling(Token token) {

@@ -168,8 +168,21 @@ public class LuaMachine {
     if (extra > 0) {
       frame.varargs = Arrays.copyOfRange(arguments, code.parameters(), arguments.length);
     }
+    if (code.variadic() && code.parameters() < code.registers()) {
+      frame.registers[code.parameters()] = code.fillsArg() ? argTable(frame.varargs) : NIL;
+    }
     push(frame);
     return frame;
+  }
+
+  private LuaTable argTable(Object[] values) {
+    budget.step(values.length / 2);
+    LuaTable table = new LuaTable(budget, values.length, 1);
+    for (int i = 0; i < values.length; i++) {
+      table.set(i + 1, values[i]);
+    }
+    table.set("n", (double) values.length);
+    return table;
   }
 
   final Object callBuiltin(LuaBuiltin builtin, Object[] arguments) {
