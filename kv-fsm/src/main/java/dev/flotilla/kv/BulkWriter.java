@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import java.util.Map;
 import dev.flotilla.kv.engine.KvEngine;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,7 +24,7 @@ final class BulkWriter implements KvEngine.KvWrites {
   private final KvEngine engine;
   private final List<byte[]> keys = new ArrayList<>();
   private final List<byte[]> values = new ArrayList<>();
-  private final List<byte[]> index = new ArrayList<>();
+  private final List<Map.Entry<byte[], byte[]>> index = new ArrayList<>();
   private long batchBytes;
   private long indexBytes;
 
@@ -46,8 +47,12 @@ final class BulkWriter implements KvEngine.KvWrites {
 
   /** Adds an entry without a value. */
   void index(byte[] key) {
-    index.add(key);
-    indexBytes += key.length + OVERHEAD_BYTES;
+    index(key, EMPTY);
+  }
+
+  void index(byte[] key, byte[] value) {
+    index.add(Map.entry(key, value));
+    indexBytes += key.length + value.length + 2 * OVERHEAD_BYTES;
     if (indexBytes >= INDEX_BYTES) {
       writeIndex();
     }
@@ -73,8 +78,8 @@ final class BulkWriter implements KvEngine.KvWrites {
   }
 
   private void writeIndex() {
-    index.sort(Arrays::compareUnsigned);
-    index.forEach(key -> put(key, EMPTY));
+    index.sort(Map.Entry.comparingByKey(Arrays::compareUnsigned));
+    index.forEach(entry -> put(entry.getKey(), entry.getValue()));
     index.clear();
     indexBytes = 0;
   }

@@ -186,7 +186,7 @@ final class CommandExecutor {
   private byte[] applyAll(Batch batch) {
     BatchResult results = new BatchResult(batch.getCommandsCount());
     Set<ByteString> newKeys = NewKeys.of(batch, state);
-    engine.willRead(() -> LikelyReads.of(batch, newKeys));
+    engine.willRead(() -> state.summaries().without(LikelyReads.of(batch, newKeys)));
     for (Command command : batch.getCommandsList()) {
       KeyOperation operation = KeyOperations.of(command);
       results.add(

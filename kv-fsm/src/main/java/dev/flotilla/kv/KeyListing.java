@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.record.RecordStore;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.engine.KvEngine;
@@ -34,7 +35,7 @@ final class KeyListing {
   private static final int MAX_KEYS = 1_000;
   private static final int MAX_BYTES = 1 << 20;
 
-  /** A record is read with its value, whether the value is listed or not. */
+  /** A record without a summary is read with its value, whether the value is listed or not. */
   private static final int MAX_READ_BYTES = 8 << 20;
 
   /** After this many records, their size tells how many more the page will read. */
@@ -42,7 +43,7 @@ final class KeyListing {
 
   private final KvEngine engine;
   private final KvState state;
-  private final ExpiryIndex expiry;
+  private final RecordStore records;
   private final long nowMillis;
   private final Query query;
   private final List list;
@@ -61,10 +62,10 @@ final class KeyListing {
   private long readBytes;
   private ValueType typeMet = ValueType.VALUE_TYPE_STRING;
 
-  KeyListing(KvEngine engine, KvState state, ExpiryIndex expiry, Query query, long nowMillis) {
+  KeyListing(KvEngine engine, KvState state, RecordStore records, Query query, long nowMillis) {
     this.engine = engine;
     this.state = state;
-    this.expiry = expiry;
+    this.records = records;
     this.nowMillis = nowMillis;
     this.query = query;
     this.list = query.getList();
@@ -94,7 +95,7 @@ final class KeyListing {
         break;
       }
       if (due == null && i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
-        engine.willRead(() -> likelyReads(count));
+        engine.willRead(() -> state.summaries().without(likelyReads(count)));
       }
       if (!add(names.get(i))) {
         return result.setNextKey(names.get(i)).build();
@@ -144,7 +145,7 @@ final class KeyListing {
 
   /** Null if there are so many that reading the page's records costs less. */
   private @Nullable Set<ByteString> dueRecords(int pageKeys) {
-    java.util.List<ExpiryIndex.Due> entries = expiry.due(nowMillis, pageKeys);
+    java.util.List<ExpiryIndex.Due> entries = records.expiry().due(nowMillis, pageKeys);
     return entries.size() == pageKeys
         ? null
         : entries.stream()
@@ -191,12 +192,11 @@ final class KeyListing {
       result.addKeys(KeyInfo.newBuilder().setKey(name)); // collect has limited the names' bytes
       return true;
     }
-    byte[] stored = engine.get(recordKey);
-    if (stored == null) {
+    DataRecord record = records.data(recordKey);
+    if (record == null) {
       throw new IllegalStateException("the index names a key that is not there");
     }
-    readBytes += stored.length;
-    DataRecord record = DataRecord.parse(stored);
+    readBytes += record.start().length;
     if (!record.isLive(nowMillis)) {
       return true;
     }

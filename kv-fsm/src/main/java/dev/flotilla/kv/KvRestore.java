@@ -123,6 +123,7 @@ public record KvRestore(
     RecordValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
     state.count(kind.countedKeys(), kind.countedBytes(key, value));
     kind.forEachIndexKey(key, value, writer::index);
+    state.summaries().add(key, value, writer::index);
     state.addToDigest(StateDigest.change(key, null, value.bytes()));
     writer.put(key, value.bytes());
   }

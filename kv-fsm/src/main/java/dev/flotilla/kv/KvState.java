@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.record.Summaries;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.record.KeyCodec;
@@ -25,6 +26,7 @@ final class KvState extends MovableState {
   private final ChangeHistory history;
   private final SessionFilter sessions = new SessionFilter(this);
   private final LockTable locks = new LockTable();
+  private final Summaries summaries = new Summaries(this);
   private final Claims claims = new Claims();
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
@@ -41,12 +43,18 @@ final class KvState extends MovableState {
   public void load() {
     Arrays.fill(slotRevisions, NOT_LOADED);
     super.load();
+    summaries.load();
     sessions.reset();
     locks.load(this);
     history.reset(applied().index());
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
     slotTableRecord = slotTable.encode();
+  }
+
+  @Override
+  protected void committing() {
+    summaries.seal();
   }
 
   @Override
@@ -84,6 +92,10 @@ final class KvState extends MovableState {
     return locks;
   }
 
+  Summaries summaries() {
+    return summaries;
+  }
+
   Claims claims() {
     return claims;
   }
@@ -91,7 +103,7 @@ final class KvState extends MovableState {
   /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
   RecordStore openRecords(ExpiryIndex expiry) {
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
-    return new RecordStore(this, expiry, table, locks, history::expire);
+    return new RecordStore(this, expiry, table, locks, summaries, history::expire);
   }
 
   ChangeHistory history() {

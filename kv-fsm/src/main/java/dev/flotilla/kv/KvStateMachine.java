@@ -72,13 +72,13 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             new MoveExecutor(state(), records.sessions(), records),
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
-    queries = new QueryExecutor(engine, state(), expiry(), new TxnQueries(keyValues, records));
+    queries = new QueryExecutor(engine, state(), records, new TxnQueries(keyValues, records));
     stats = state().stats();
   }
 
   @Override
   protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
-    return LikelyReads.of(entries);
+    return state().summaries().without(LikelyReads.of(entries));
   }
 
   @Override

@@ -7,7 +7,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
-import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
@@ -29,14 +29,14 @@ final class QueryExecutor {
 
   private final KvEngine engine;
   private final KvState state;
-  private final ExpiryIndex expiry;
+  private final RecordStore records;
   private final TxnQueries transactions;
 
-  QueryExecutor(KvEngine engine, KvState state, ExpiryIndex expiry, TxnQueries transactions) {
+  QueryExecutor(KvEngine engine, KvState state, RecordStore records, TxnQueries transactions) {
     this.transactions = transactions;
     this.engine = engine;
     this.state = state;
-    this.expiry = expiry;
+    this.records = records;
   }
 
   /**
@@ -79,7 +79,7 @@ final class QueryExecutor {
     state.countRequest();
     return state.transfers().any() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, UPDATE_CLIENT)
-        : new KeyListing(engine, state, expiry, query, nowMillis).run();
+        : new KeyListing(engine, state, records, query, nowMillis).run();
   }
 
   private MessageLite history(
@@ -112,8 +112,7 @@ final class QueryExecutor {
     if (lock != null && waitsFor(lock, query, nowMillis)) {
       return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
     }
-    byte[] stored = engine.get(KeyCodec.data(slot, key));
-    DataRecord record = stored == null ? null : DataRecord.parse(stored);
+    DataRecord record = records.data(KeyCodec.data(slot, key));
     if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }

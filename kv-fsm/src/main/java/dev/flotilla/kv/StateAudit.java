@@ -29,7 +29,7 @@ import java.util.TreeSet;
  *
  * @param indexed hash of the existing entries of all indexes, and of the table of locks
  * @param expected hash of the entries that the records require. It also differs from {@code
- *     indexed} if parts do not belong to exactly one key or garbage record
+ *     indexed} if parts do not belong to exactly one key or garbage record, or if a summary is wrong
  */
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
   private static final byte[] EMPTY = new byte[0];
@@ -56,6 +56,7 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         .forEach(
             (key, decision) -> sums.indexed += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
+    sums.expected += state.summaries().countWrong();
     sums.owners.forEach((parts, owners) -> {
       // A move copies and deletes a slot's records one after the other.
       if (owners != 1 && !state.transfers().holds(KeyCodec.slotOf(parts))) {

@@ -116,9 +116,9 @@ class ListingTest {
   /** Else a list of names would keep writes waiting while it reads gigabytes. */
   @Test
   void aPageOfLargeRecordsEndsEarly() {
-    List<String> keys = IntStream.range(0, 10).mapToObj(i -> "k" + i).toList();
-    putAll(keys.stream(), "v".repeat(1 << 20));
-    assertThat(replica.query(list("", 1_000)).getKeysCount()).isEqualTo(8);
+    List<String> keys = IntStream.range(100, 370).mapToObj(i -> "k" + i).toList();
+    putAll(keys.stream(), "v".repeat(32_000)); // too short for a summary, so it is read
+    assertThat(replica.query(list("", 1_000)).getKeysCount()).isEqualTo(263);
     assertThat(all(KeyInterval.ofPrefix(utf8("")), 1_000)).isEqualTo(keys);
   }
 

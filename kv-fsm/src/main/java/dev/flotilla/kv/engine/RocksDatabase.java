@@ -139,6 +139,9 @@ final class RocksDatabase implements AutoCloseable {
     return new BlockBasedTableConfig()
         .setBlockCache(resources.cache())
         .setFilterPolicy(opened(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
+        // A record that does not fit begins a new block. Otherwise a large value would be read with
+        // the small records before it, such as the sessions of its slot.
+        .setBlockSizeDeviation(99)
         .setIndexType(IndexType.kTwoLevelIndexSearch)
         // Stores differences, which makes an index about half as large.
         .setIndexBlockRestartInterval(4)

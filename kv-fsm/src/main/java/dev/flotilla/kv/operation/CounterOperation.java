@@ -48,6 +48,9 @@ enum CounterOperation implements KeyOperation {
       if (current != null && current.isTyped()) {
         return Evaluation.wrongType(current);
       }
+      if (current != null && current.valueBytes() > DecimalCounter.MAX_BYTES) {
+        return Evaluation.unchanged(key, Code.NOT_A_NUMBER, 0); // and the value stays unread
+      }
       OptionalLong counter =
           current == null ? OptionalLong.of(0) : DecimalCounter.parse(current.value());
       if (counter.isEmpty()) {

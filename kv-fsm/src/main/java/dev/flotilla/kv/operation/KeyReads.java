@@ -39,7 +39,9 @@ public final class KeyReads {
     } else if (record.isTyped()) {
       return KeyResult.wrongType(record).toProto();
     }
-    if (!read.getOmitValue()) {
+    if (isLeftOut(record, read)) {
+      result.setValueBytes(record.valueBytes());
+    } else if (!read.getOmitValue()) {
       result.setValue(record.value());
     }
     return result
@@ -49,5 +51,12 @@ public final class KeyReads {
         .setChangeRevision(record.changeRevision())
         .setExpiresInMillis(expiresAtMillis == 0 ? 0 : expiresAtMillis - key.clockMillis())
         .build();
+  }
+
+  private static boolean isLeftOut(DataRecord record, Read read) {
+    return read.getAnyType()
+        && read.getMaxStringBytes() != 0
+        && !record.isTyped()
+        && Integer.compareUnsigned(record.valueBytes(), read.getMaxStringBytes()) > 0;
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.record;
 
+import dev.flotilla.kv.state.RecordHash;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
@@ -16,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * @param changeRevision slotRev at the last change, including TTL updates
  * @param expiresAtMillis on the replicated clock; 0 = never
  * @param parts null unless the key is typed and has been given parts
- * @param valueOffset offset of the value in {@code bytes}
+ * @param start the record, or only what precedes its value if that is unread
+ * @param valueOffset offset of the value in the record
+ * @param unread null unless the record comes from its summary
  */
 public record DataRecord(
     long revision,
@@ -25,8 +28,9 @@ public record DataRecord(
     long expiresAtMillis,
     ValueType type,
     @Nullable PartsId parts,
-    byte[] bytes,
-    int valueOffset)
+    byte[] start,
+    int valueOffset,
+    @Nullable UnreadRecord unread)
     implements RecordValue {
 
   /**
@@ -39,6 +43,10 @@ public record DataRecord(
   public record PartsId(long revision, int ordinal) {}
 
   public static DataRecord parse(byte[] bytes) {
+    return parse(bytes, null);
+  }
+
+  static DataRecord parse(byte[] bytes, @Nullable UnreadRecord unread) {
     boolean isTyped = bytes.length > 0 && bytes[0] == RecordFormat.TYPED_VERSION;
     RecordReader reader =
         new RecordReader(bytes, isTyped ? RecordFormat.TYPED_VERSION : RecordFormat.VERSION);
@@ -60,7 +68,8 @@ public record DataRecord(
         type,
         parts,
         bytes,
-        reader.position());
+        reader.position(),
+        unread);
   }
 
   /** The same value with another expiry. */
@@ -120,7 +129,8 @@ public record DataRecord(
         type,
         parts,
         bytes,
-        bytes.length - value.size());
+        bytes.length - value.size(),
+        null);
   }
 
   public boolean isLive(long clockMillis) {
@@ -133,11 +143,22 @@ public record DataRecord(
   }
 
   @Override
-  public int valueBytes() {
-    return bytes.length - valueOffset;
+  public byte[] bytes() {
+    return unread == null ? start : unread.bytes();
   }
 
+  @Override
+  public RecordHash hash() {
+    return unread == null ? RecordHash.of(start) : unread.hash();
+  }
+
+  @Override
+  public int valueBytes() {
+    return (unread == null ? start.length : unread.hash().bytes()) - valueOffset;
+  }
+
+  /** Call it only before the record is replaced, because it may read it. */
   public ByteString value() {
-    return UnsafeByteOperations.unsafeWrap(bytes, valueOffset, valueBytes());
+    return UnsafeByteOperations.unsafeWrap(bytes(), valueOffset, valueBytes());
   }
 }

@@ -29,6 +29,10 @@ public final class KeyCodec {
 
   public static final byte[] SLOT_TABLE = RecordKeys.group(0x01);
   public static final byte[] TRANSFERS = RecordKeys.group(0x02);
+  static final byte[] SUMMARIES_SEAL = RecordKeys.group(0x03);
+
+  /** Summaries lie among the group's own records, where the audit of earlier releases ends. */
+  private static final byte[] SUMMARIES = RecordKeys.group(0x04);
 
   private KeyCodec() {}
 
@@ -148,6 +152,18 @@ public final class KeyCodec {
   /** The key of a record's entry in the index of locks and decisions. */
   static byte[] unfinished(byte[] recordKey) {
     return inArea(UNFINISHED, recordKey);
+  }
+
+  /** The key of a record's summary. */
+  static byte[] summary(byte[] recordKey) {
+    byte[] key = Arrays.copyOf(SUMMARIES, SUMMARIES.length + recordKey.length);
+    System.arraycopy(recordKey, 0, key, SUMMARIES.length, recordKey.length);
+    return key;
+  }
+
+  /** The record that a key of {@link #summary} names. */
+  static byte[] summarized(byte[] summaryKey) {
+    return Arrays.copyOfRange(summaryKey, SUMMARIES.length, summaryKey.length);
   }
 
   private static byte[] inArea(int area, byte[] recordKey) {

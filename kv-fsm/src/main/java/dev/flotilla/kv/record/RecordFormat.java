@@ -28,6 +28,8 @@ import dev.flotilla.kv.state.StateDigest;
  * 0xFFFF  0x01                                   slot table      epoch settings(5) runs { from length state epoch }*
  * 0xFFFF  0x02                                   moves           outgoing, then incoming:
  *                                                                id phase count { slot }* pages digest(8) frozenIndex cursor
+ * 0xFFFF  0x03                                   summaries' seal generation digest(8)
+ * 0xFFFF  0x04  key of a large data record       summary         generation hash(8) length, the record up to its value
  * </pre>
  *
  * {@link RecordKeys} describes the expiry index and the header. An answer in a session is {@code

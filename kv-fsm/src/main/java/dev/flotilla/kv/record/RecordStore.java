@@ -16,6 +16,7 @@ public final class RecordStore {
   private final SessionTable sessions;
   private final LockTable locks;
   private final PartStore parts;
+  private final Summaries summaries;
   private final BiConsumer<byte[], DataRecord> onExpired;
 
   /**
@@ -26,17 +27,23 @@ public final class RecordStore {
       ExpiryIndex expiry,
       SessionTable sessions,
       LockTable locks,
+      Summaries summaries,
       BiConsumer<byte[], DataRecord> onExpired) {
     this.state = state;
     this.expiry = expiry;
     this.sessions = sessions;
     this.locks = locks;
+    this.summaries = summaries;
     this.onExpired = onExpired;
     parts = new PartStore(state, this);
   }
 
-  /** The record of a user's key, even if it has expired. */
+  /** The record of a user's key, even if it has expired. A large value is read on demand. */
   public @Nullable DataRecord data(byte[] key) {
+    DataRecord summary = summaries.find(key);
+    if (summary != null) {
+      return summary;
+    }
     byte[] bytes = state.get(key);
     return bytes == null ? null : DataRecord.parse(bytes);
   }
@@ -96,8 +103,9 @@ public final class RecordStore {
       state.staged().delete(indexKey);
     }
     kind.track(key, before, after, locks);
-    return state.replace(
-        key, before == null ? null : before.bytes(), after == null ? null : after.bytes());
+    summaries.replace(key, before, after);
+    return state.replaceHashed(
+        key, before == null ? null : before.hash(), after == null ? null : after.bytes());
   }
 
   /** Handles a record whose entry in the expiry index is due. */

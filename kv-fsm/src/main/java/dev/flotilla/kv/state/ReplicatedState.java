@@ -105,11 +105,16 @@ public abstract class ReplicatedState {
    * @return the change of the digest
    */
   public final long replace(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
-    long change = StateDigest.change(key, before, after);
+    return replaceHashed(key, before == null ? null : RecordHash.of(before), after);
+  }
+
+  /** The same for a record that need not have been read. */
+  public final long replaceHashed(byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
+    long change = StateDigest.replacing(key, before, after);
     digest += change;
     if (before != null) {
       staged.free(
-          after == null ? key.length + before.length : Math.max(0, before.length - after.length));
+          after == null ? key.length + before.bytes() : Math.max(0, before.bytes() - after.length));
     }
     if (after == null) {
       staged.delete(key);
@@ -124,6 +129,11 @@ public abstract class ReplicatedState {
 
   /** Called for every {@link #replace}. */
   protected void replaced(byte[] key, byte @Nullable [] after, long digestChange) {}
+
+  /** The sum of the hashes of all replicated records. */
+  public final long digest() {
+    return digest;
+  }
 
   /** Counts records that were written to the engine directly, which only a restore does. */
   public final void addToDigest(long change) {
@@ -163,6 +173,7 @@ public abstract class ReplicatedState {
    */
   public final void commit(AppliedPosition position) {
     beforeCommit.forEach(Runnable::run);
+    committing();
     staged.put(
         RecordKeys.HEADER,
         new RecordWriter(48)
@@ -177,6 +188,9 @@ public abstract class ReplicatedState {
     staged.commit();
     applied = position;
   }
+
+  /** Called by each commit, once the digest is final. */
+  protected void committing() {}
 
   /** Registers a hook that stages frequently changing records once per commit. */
   public final void beforeCommit(Runnable action) {

@@ -16,15 +16,23 @@ public final class StateDigest {
 
   /** The change of the digest when a record is replaced; null = absent. */
   public static long change(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
+    return replacing(key, before == null ? null : RecordHash.of(before), after);
+  }
+
+  static long replacing(byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
     long keyHash = XXH3.hashBytesToLong(key);
     long change = 0;
     if (before != null) {
-      change -= XXH3.hashLongLongToLong(keyHash, XXH3.hashBytesToLong(before));
+      change -= XXH3.hashLongLongToLong(keyHash, before.hash());
     }
     if (after != null) {
-      change += XXH3.hashLongLongToLong(keyHash, XXH3.hashBytesToLong(after));
+      change += XXH3.hashLongLongToLong(keyHash, hash(after));
     }
     return change;
+  }
+
+  static long hash(byte[] record) {
+    return XXH3.hashBytesToLong(record);
   }
 
   /** The hash of the whole state: records, clock and the record that describes the group. */

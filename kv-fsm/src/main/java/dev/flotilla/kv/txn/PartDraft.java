@@ -80,7 +80,7 @@ final class PartDraft {
         return held;
       }
       DataRecord record = records.data(recordKey);
-      int bytes = record == null ? 0 : record.bytes().length;
+      int bytes = record == null ? 0 : record.valueBytes();
       if (heldBytes + bytes <= MAX_HELD_BYTES) {
         heldBytes += bytes;
         held = record;

@@ -1,0 +1,31 @@
+package dev.flotilla.kv.record;
+
+import dev.flotilla.kv.state.RecordHash;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A large record, which is read when its value is first needed. */
+final class UnreadRecord {
+  private final RecordHash hash;
+  private final Supplier<byte @Nullable []> read;
+  private byte @Nullable [] bytes;
+
+  UnreadRecord(RecordHash hash, Supplier<byte @Nullable []> read) {
+    this.hash = hash;
+    this.read = read;
+  }
+
+  RecordHash hash() {
+    return hash;
+  }
+
+  byte[] bytes() {
+    if (bytes == null) {
+      bytes = read.get();
+    }
+    if (bytes == null || bytes.length != hash.bytes()) {
+      throw new IllegalStateException("a summary describes a record that is not there");
+    }
+    return bytes;
+  }
+}
