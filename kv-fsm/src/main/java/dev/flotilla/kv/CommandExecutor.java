@@ -128,33 +128,6 @@ final class CommandExecutor {
     };
   }
 
-  /**
-   * Deletes free disk space, and so do ticks, which remove expired keys, and moves to others. The
-   * steps that end a transaction count too: until they apply, its keys can be neither read nor
-   * deleted. So do the parts of a transaction that store no value, because a group cannot tell
-   * whether its checks guard deletes elsewhere.
-   */
-  static boolean freesSpace(byte[] bytes) {
-    Command command = Messages.parse(Command.parser(), bytes);
-    if (command == null) {
-      return false;
-    }
-    KeyOperation operation = KeyOperations.of(command);
-    return operation != null
-        ? operation.freesSpace()
-        : command.hasTick()
-            || command.hasResolve()
-            || command.hasForget()
-            || command.hasAbort()
-            || ((command.hasPrepare() || command.hasCommit()) && storesNoValue(command))
-            || (command.getOpCase() == Command.OpCase.OP_NOT_SET && MoveExecutor.freesSpace(bytes));
-  }
-
-  private static boolean storesNoValue(Command step) {
-    return CommandOperation.of(step).inner(step).stream()
-        .allMatch(op -> op.hasDelete() || CommandOperation.of(op).onlyReads());
-  }
-
   private CommandResult write(KeyOperation operation, Command command) {
     return switch (check(operation, command)) {
       case Refused refused -> refused.answer();

@@ -99,7 +99,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   public boolean freesSpace(byte[] command) {
-    return CommandExecutor.freesSpace(command);
+    return FullDisk.freesSpace(command);
+  }
+
+  @Override
+  public boolean leadsToSpace(byte[] command) {
+    return FullDisk.leadsToSpace(command);
   }
 
   /** Only a transaction's operations may exceed the size of one key and its value. */

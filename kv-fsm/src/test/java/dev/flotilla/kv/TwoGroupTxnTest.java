@@ -219,6 +219,18 @@ final class TwoGroupTxnTest {
   }
 
   @Test
+  void aFullDiskAcceptsForAWhileWhatLeadsToRoom() {
+    Command touch = Commands.touch("a", 1_000, Commands.ALWAYS, false);
+    Command pop = put("b", "1").toBuilder().setMakesRoom(true).build();
+
+    assertThat(List.of(touch, txn(touch, delete("c")), prepare(FIRST, pop, read("d"))))
+        .allMatch(step -> other.machine.leadsToSpace(step.toByteArray()))
+        .noneMatch(step -> other.machine.freesSpace(step.toByteArray()));
+    assertThat(List.of(pop, add("a", 1), txn(touch, put("b", "1")), txn(pop, add("c", 1))))
+        .noneMatch(step -> other.machine.leadsToSpace(step.toByteArray()));
+  }
+
+  @Test
   void aGroupLocksALimitedNumberOfKeys() {
     List<Command> prepares = new ArrayList<>();
     for (int ballot = 1; ballot <= TxnLimits.MAX_LOCKED_KEYS / TxnLimits.MAX_OPS; ballot++) {

@@ -28,11 +28,6 @@ public interface KeyOperation {
     return description().valueBytes(command);
   }
 
-  /** Whether a group with a full disk still accepts it. */
-  default boolean freesSpace() {
-    return false;
-  }
-
   /** Adds every field. A field of a later release is added only if it is set. */
   void fingerprint(Command command, CommandFingerprint fingerprint);
 

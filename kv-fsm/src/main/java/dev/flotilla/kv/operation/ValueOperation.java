@@ -90,11 +90,6 @@ enum ValueOperation implements KeyOperation {
     }
 
     @Override
-    public boolean freesSpace() {
-      return true;
-    }
-
-    @Override
     public void fingerprint(Command command, CommandFingerprint fingerprint) {
       Delete delete = command.getDelete();
       fingerprint.add(delete.getKey()).add(delete.getCondition()).add(delete.getReturnValue());

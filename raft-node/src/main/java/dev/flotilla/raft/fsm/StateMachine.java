@@ -125,6 +125,15 @@ public interface StateMachine extends AutoCloseable {
   }
 
   /**
+   * Whether the command helps to make the state smaller, although it writes something, as a new
+   * expiry does. A nearly full disk accepts it for less long than one that {@link #freesSpace}, so
+   * that it cannot keep those out. Depends on nothing but the command; called from any thread.
+   */
+  default boolean leadsToSpace(byte[] command) {
+    return false;
+  }
+
+  /**
    * Whether a command or query is accepted although it exceeds the group's limit on their size. It
    * must fit into a message between nodes. Depends on nothing but the request; called from any
    * thread.

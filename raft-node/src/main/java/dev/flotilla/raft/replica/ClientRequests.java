@@ -91,15 +91,21 @@ final class ClientRequests {
 
   /**
    * Whether the disk is too full for a command, in the log or in the state machine. Commands that
-   * free room may use most of the reserve.
+   * free room may use most of the reserve, and those that lead to it half.
    */
   boolean lacksSpaceFor(ByteString command) {
     if (!hasSpace) {
       return true;
     }
-    return context.disk.isFull(context.nowNanos)
-        && (context.disk.isCritical(context.nowNanos)
-            || !stateMachine.freesSpace(command.toByteArray()));
+    if (!context.disk.isFull(context.nowNanos)) {
+      return false;
+    }
+    if (context.disk.isCritical(context.nowNanos)) {
+      return true;
+    }
+    byte[] bytes = command.toByteArray();
+    return !stateMachine.freesSpace(bytes)
+        && !(context.disk.hasHalfTheReserve(context.nowNanos) && stateMachine.leadsToSpace(bytes));
   }
 
   /** Accepts one request from the queue, or refuses it. */

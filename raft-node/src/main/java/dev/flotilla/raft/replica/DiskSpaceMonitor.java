@@ -76,6 +76,11 @@ public final class DiskSpaceMonitor {
     return full;
   }
 
+  /** Whether leaders still accept commands that only lead to free space. */
+  boolean hasHalfTheReserve(long nowNanos) {
+    return usableBytes(nowNanos) >= reserveBytes / 2;
+  }
+
   /** Whether leaders refuse all commands, and followers ignore appended ones. */
   boolean isCritical(long nowNanos) {
     measure(nowNanos);

@@ -126,6 +126,24 @@ final class DiskTroubleTest {
     }
   }
 
+  @Test
+  void whatOnlyLeadsToRoomLeavesHalfTheReserveToDeletes() throws IOException {
+    try (RuntimeCluster cluster = withAReserve()) {
+      int leader = cluster.awaitLeader(GROUP);
+      leave(cluster, leader, RESERVE * 3 / 4);
+      cluster.run(1_100);
+      assertThat(cluster.awaitReply(cluster.command(leader, "set shrinking 2")).getOutcome())
+          .isEqualTo(Outcome.OUTCOME_APPLIED);
+
+      leave(cluster, leader, RESERVE * 3 / 8);
+      cluster.run(1_100);
+      assertThat(cluster.awaitReply(cluster.command(leader, "set shrinking 1")).getError())
+          .isEqualTo(ErrorCode.ERROR_CODE_DISK_FULL);
+      assertThat(cluster.awaitReply(cluster.command(leader, "delete k1")).getOutcome())
+          .isEqualTo(Outcome.OUTCOME_APPLIED);
+    }
+  }
+
   /** The others go on; it stays in the group, and catches up when there is room. */
   @Test
   void aFollowerWithoutRoomHoldsNobodyUpAndRecovers() throws IOException {

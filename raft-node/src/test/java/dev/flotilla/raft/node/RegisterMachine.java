@@ -110,6 +110,11 @@ public final class RegisterMachine implements StateMachine {
   }
 
   @Override
+  public boolean leadsToSpace(byte[] command) {
+    return new String(command, StandardCharsets.UTF_8).startsWith("set shrinking ");
+  }
+
+  @Override
   public boolean screensCommands() {
     return screens;
   }

@@ -146,6 +146,11 @@ record CheckedStateMachine(
   }
 
   @Override
+  public boolean leadsToSpace(byte[] command) {
+    return machine.leadsToSpace(command);
+  }
+
+  @Override
   public boolean acceptsLarge(byte[] request, boolean isCommand) {
     return machine.acceptsLarge(request, isCommand);
   }
