@@ -157,6 +157,12 @@ public enum CommandOperation implements Operation<Command> {
     }
 
     @Override
+    public int level(Command command) {
+      // In the log, an older replica would count the whole value against the answer's limit.
+      return command.getRead().getMaxStringBytes() != 0 ? Levels.V0_5 : super.level(command);
+    }
+
+    @Override
     int partBytes(Command command) {
       return command.getRead().getPartsCount() * TxnLimits.PART_OVERHEAD_BYTES;
     }
@@ -255,7 +261,7 @@ public enum CommandOperation implements Operation<Command> {
     for (int i = 0; i < inner.size(); i++) {
       CommandOperation operation = of(inner.get(i));
       // Every version skips or refuses the others.
-      if (operation.onKey) {
+      if (operation.fitsTransaction()) {
         needed = Math.max(needed, operation.level(inner.get(i)));
       }
     }

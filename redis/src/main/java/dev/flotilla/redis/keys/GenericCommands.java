@@ -1,5 +1,6 @@
 package dev.flotilla.redis.keys;
 
+import dev.flotilla.redis.view.ItemSummary;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
@@ -126,14 +127,14 @@ public final class GenericCommands {
   private static Reply exists(CommandContext context, List<ByteString> arguments) {
     int count = 0;
     for (ByteString key : new Options(arguments, 1).rest()) {
-      count += context.get(key) != null ? 1 : 0;
+      count += context.peek(key) != null ? 1 : 0;
     }
     return Reply.integer(count);
   }
 
   private static Reply type(CommandContext context, List<ByteString> arguments) {
-    Item item = context.get(arguments.get(1));
-    return item == null ? NONE : Reply.status(item.knownType().redisName());
+    ItemSummary item = context.peek(arguments.get(1));
+    return item == null ? NONE : Reply.status(item.type().known().redisName());
   }
 
   /** A root knows the bytes below it, so nothing has to be sampled. */
@@ -145,15 +146,14 @@ public final class GenericCommands {
       }
     }
     ByteString key = arguments.get(2);
-    Item item = context.get(key);
-    if (item == null) {
-      return Reply.NULL;
+    ItemSummary found = context.peek(key);
+    if (found != null && found.type() == KeyType.STRING) {
+      return Reply.integer((long) key.size() + found.valueBytes());
     }
-    return Reply.integer(
-        key.size()
-            + (item.type() == KeyType.STRING
-                ? item.value().size()
-                : StoredCollection.storedBytes(item)));
+    Item item = found == null ? null : context.get(key);
+    return item == null
+        ? Reply.NULL
+        : Reply.integer(key.size() + StoredCollection.storedBytes(item));
   }
 
   private static Reply rename(CommandContext context, List<ByteString> arguments) {
@@ -211,7 +211,7 @@ public final class GenericCommands {
   private static boolean copyKey(
       CommandContext source, ByteString from, KeyView target, ByteString to, boolean replace) {
     Item item = source.get(from);
-    if (item == null || (!replace && target.get(to) != null)) {
+    if (item == null || (!replace && target.peek(to) != null)) {
       return false;
     }
     if (item.type() == KeyType.STRING) {

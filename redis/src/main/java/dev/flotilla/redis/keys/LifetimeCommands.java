@@ -15,7 +15,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
-import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ItemSummary;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -147,7 +147,7 @@ public final class LifetimeCommands {
     return (context, arguments) -> {
       Set<Condition> conditions = conditions(arguments);
       long amount = Arguments.integer(arguments.get(2));
-      Item item = context.get(arguments.get(1));
+      ItemSummary item = context.peek(arguments.get(1));
       long origin = scale.origin(context);
       if (amount > (Long.MAX_VALUE - origin) / scale.unit || amount < Long.MIN_VALUE / scale.unit) {
         throw Errors.invalidExpireTime(command);
@@ -188,7 +188,7 @@ public final class LifetimeCommands {
 
   private static CommandHandler read(Scale scale) {
     return (context, arguments) -> {
-      Item item = context.get(arguments.get(1));
+      ItemSummary item = context.peek(arguments.get(1));
       if (item == null || item.expiresAtMillis() == 0) {
         return item == null ? ABSENT : NEVER;
       }
@@ -198,7 +198,7 @@ public final class LifetimeCommands {
   }
 
   private static Reply persist(CommandContext context, List<ByteString> arguments) {
-    Item item = context.get(arguments.get(1));
+    ItemSummary item = context.peek(arguments.get(1));
     if (item == null || item.expiresAtMillis() == 0) {
       return Reply.ZERO;
     }

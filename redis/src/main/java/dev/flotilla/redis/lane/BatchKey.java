@@ -37,7 +37,15 @@ final class BatchKey {
   /** The number of the request that has read it, from 1; 0 = not read yet. */
   int request;
 
+  /** Its value is empty if it was left out. */
   @Nullable Item stored;
+
+  /** The size of a string that the read has left out; 0 = none. */
+  int leftOutBytes;
+
+  /** Reads may leave out a larger string. */
+  int wantedStringBytes = BatchReads.SHORT_STRING_BYTES;
+
   long changeRevision;
 
   /** The parts that were read; empty = absent. */
@@ -70,7 +78,19 @@ final class BatchKey {
   }
 
   @Nullable Item current() {
-    return version == null ? stored : version.item;
+    if (version == null) {
+      return stored;
+    }
+    Item item = version.item;
+    // The value may have arrived after the new expiry was set.
+    return item == null || stored == null || version.valueChanged
+        ? item
+        : new Item(item.type(), stored.value(), item.expiresAtMillis());
+  }
+
+  /** Whether the current value is the stored one, and that is not known. */
+  boolean lacksValue() {
+    return (version == null || !version.valueChanged) && (!isRead() || leftOutBytes > 0);
   }
 
   void forgetRun() {

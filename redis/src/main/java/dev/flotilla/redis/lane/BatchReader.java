@@ -87,7 +87,7 @@ final class BatchReader {
       if (!command.isBlind()) {
         for (ByteString key : command.keys()) {
           if (key.size() <= RedisKeys.MAX_KEY_BYTES) {
-            reads.want(reads.key(key));
+            reads.wantFor(command.spec(), reads.key(key));
           }
         }
       }
@@ -169,7 +169,7 @@ final class BatchReader {
   }
 
   private void readKeys(Consumer<Outcome> next) {
-    List<Command> ops = reads.nextRequest();
+    List<Command> ops = reads.nextRequest(context.router.layout().level());
     Claim claim = batch.claim(ops);
     boolean snapshot = wantsSnapshot;
     wantsSnapshot = false;

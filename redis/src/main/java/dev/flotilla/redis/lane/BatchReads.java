@@ -1,5 +1,8 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.proto.level.Levels;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -28,6 +31,12 @@ import org.jspecify.annotations.Nullable;
 final class BatchReads {
   /** The values, parts and names of keys that one batch may hold. */
   static final long MAX_BYTES = 64 << 20;
+
+  /** A string up to this size comes with its key, although no command has asked for it. */
+  static final int SHORT_STRING_BYTES = 1 << 10;
+
+  /** The same for the keys that a script declares, because it may well ask. */
+  private static final int SCRIPT_STRING_BYTES = 16 << 10;
 
   /** Any key tells the time, also an absent one. */
   private static final ByteString CLOCK = ByteString.copyFromUtf8("redis/clock");
@@ -81,6 +90,22 @@ final class BatchReads {
     }
   }
 
+  /** Wants the key with its value, however large that is. */
+  void wantValue(BatchKey key) {
+    want(key);
+    key.wantedStringBytes = Integer.MAX_VALUE;
+  }
+
+  /** Wants a key that the command names, with as much as it probably needs. */
+  void wantFor(CommandSpec command, BatchKey key) {
+    want(key);
+    if (command.has(CommandFlag.READS_STRINGS)) {
+      wantValue(key);
+    } else if (command.has(CommandFlag.RUNS_SCRIPT)) {
+      key.wantedStringBytes = Math.max(key.wantedStringBytes, SCRIPT_STRING_BYTES);
+    }
+  }
+
   void want(BatchKey key, long part) {
     want(key);
     Set<Long> parts = key.wantedParts;
@@ -109,6 +134,7 @@ final class BatchReads {
       if (old.isRead()) {
         BatchKey key = key(old.name);
         want(key);
+        key.wantedStringBytes = Math.max(key.wantedStringBytes, old.wantedStringBytes);
         old.parts.keySet().forEach(part -> want(key, part));
       }
     }
@@ -163,8 +189,12 @@ final class BatchReads {
     return !wanted.isEmpty();
   }
 
-  /** Asks for as many of the wanted keys and parts as fit into one request. */
-  List<Command> nextRequest() {
+  /**
+   * Asks for as many of the wanted keys and parts as fit into one request.
+   *
+   * @param level of the cluster
+   */
+  List<Command> nextRequest(int level) {
     List<Command> ops = new ArrayList<>();
     int parts = 0;
     int room = TxnLimits.MAX_BYTES;
@@ -173,8 +203,12 @@ final class BatchReads {
       if (room < TxnLimits.PART_OVERHEAD_BYTES || ops.size() == TxnLimits.MAX_OPS) {
         break;
       }
-      Read.Builder read =
-          Read.newBuilder().setKey(key.name).setAnyType(true).setOmitValue(key.isRead());
+      Read.Builder read = Read.newBuilder().setKey(key.name).setAnyType(true);
+      if (key.isRead()) {
+        read.setOmitValue(key.leftOutBytes == 0 || key.leftOutBytes > key.wantedStringBytes);
+      } else if (level >= Levels.V0_5 && key.wantedStringBytes != Integer.MAX_VALUE) {
+        read.setMaxStringBytes(key.wantedStringBytes);
+      }
       for (long part : Objects.requireNonNull(key.wantedParts)) {
         if (room < TxnLimits.PART_OVERHEAD_BYTES || parts == TxnLimits.MAX_PARTS) {
           break;
@@ -192,7 +226,7 @@ final class BatchReads {
   /**
    * Takes the answer to the last request. What did not fit into it is still wanted.
    *
-   * @return false if a key that the commit would check has already changed
+   * @return false if a key has already changed that the commit would check, or whose value came late
    */
   boolean accept(List<CommandResult> results, boolean snapshot) {
     requests++;
@@ -202,7 +236,8 @@ final class BatchReads {
       CommandResult result = results.get(i);
       if (result.getStatus() != Status.STATUS_VALUE_TOO_LARGE) {
         BatchKey key = asked.get(i);
-        unchanged &= !key.checked || !key.isRead() || key.changeRevision == revisionOf(result);
+        boolean mustStay = key.isRead() && (key.checked || key.leftOutBytes > 0);
+        unchanged &= !mustStay || key.changeRevision == revisionOf(result);
         accept(key, result);
       }
     }
@@ -223,8 +258,13 @@ final class BatchReads {
       if (present) {
         KeyType type = KeyType.of(result.getType());
         key.stored = new Item(type, result.getValue(), result.getExpiresAtMillis());
+        key.leftOutBytes = result.getValueBytes();
         bytes += result.getValue().size();
       }
+    } else if (key.stored != null && result.hasValue() && key.changeRevision == revisionOf(result)) {
+      key.stored = new Item(key.stored.type(), result.getValue(), key.stored.expiresAtMillis());
+      key.leftOutBytes = 0;
+      bytes += result.getValue().size();
     }
     Set<Long> parts = Objects.requireNonNull(key.wantedParts);
     if (!parts.isEmpty()) {

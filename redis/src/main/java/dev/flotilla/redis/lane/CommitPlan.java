@@ -39,8 +39,10 @@ final class CommitPlan {
   /**
    * @param contended the key of the last conflict, or null
    * @param messages the writes that publish its messages
+   * @param makesRoom whether a group with a full disk is to accept it
    */
-  CommitPlan(BatchReads reads, @Nullable ByteString contended, List<Command> messages) {
+  CommitPlan(
+      BatchReads reads, @Nullable ByteString contended, List<Command> messages, boolean makesRoom) {
     this.reads = reads;
     int anchor = 0;
     int anchorRank = -1;
@@ -69,6 +71,9 @@ final class CommitPlan {
       ops.addAll(0, messages);
       writes = true;
       messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
+    }
+    if (makesRoom) {
+      ops.replaceAll(op -> op.hasCheck() ? op : op.toBuilder().setMakesRoom(true).build());
     }
   }
 
@@ -138,7 +143,7 @@ final class CommitPlan {
       Command op = ops.get(i);
       ByteString name = CommandOperation.of(op).key(op);
       BatchKey key = reads.key(name);
-      if (!key.checked || op.hasTouch() || op.getPut().getTtlMillis() != 0) {
+      if (!key.checked || key.lacksValue() || op.hasTouch() || op.getPut().getTtlMillis() != 0) {
         recent.forget(name);
       } else if (!op.hasPut()) {
         long revision = op.hasCheck() ? key.changeRevision : 0;

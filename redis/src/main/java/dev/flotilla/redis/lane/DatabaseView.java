@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.redis.view.ItemSummary;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.command.PlainSet;
@@ -32,7 +33,13 @@ final class DatabaseView implements KeyView {
     if (caller != null) {
       caller.require(name, write);
     }
-    return run.use(name);
+    BatchKey opened = run.use(name);
+    if (caller == null && write) {
+      // Two balancers may change the same list of scripts.
+      opened.checked |= opened.isRead();
+      run.space.grows();
+    }
+    return opened;
   }
 
   private @Nullable Item look(BatchKey key) {
@@ -50,12 +57,31 @@ final class DatabaseView implements KeyView {
 
   @Override
   public @Nullable Item get(ByteString key) {
-    Item item = look(open(key, false));
+    BatchKey source = open(key, false);
+    if (source.lacksValue()) {
+      run.reads.wantValue(source);
+      run.miss();
+    }
+    Item item = look(source);
     if (caller != null) {
       caller.lookedUp(item != null);
       caller.touched(item == null ? 0 : item.value().size());
     }
-    return item;
+    return source.lacksValue() ? null : item;
+  }
+
+  @Override
+  public @Nullable ItemSummary peek(ByteString key) {
+    BatchKey source = open(key, false);
+    Item item = look(source);
+    if (caller != null) {
+      caller.lookedUp(item != null);
+    }
+    if (item == null) {
+      return null;
+    }
+    int valueBytes = source.lacksValue() ? source.leftOutBytes : item.value().size();
+    return new ItemSummary(item.type(), valueBytes, item.expiresAtMillis());
   }
 
   @Override

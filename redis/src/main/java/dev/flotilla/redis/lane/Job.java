@@ -50,6 +50,9 @@ public final class Job {
   /** Whether it has stood behind a batch that was refused for long. */
   volatile boolean delayed;
 
+  /** Whether a full disk has refused it once. It then runs without storing its scripts. */
+  boolean hasMetFullDisk;
+
   /** Whether its command has blocked before. */
   boolean retry;
 

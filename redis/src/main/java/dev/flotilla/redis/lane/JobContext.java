@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.redis.view.ItemSummary;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandFlag;
@@ -136,6 +137,7 @@ final class JobContext implements CommandContext {
       return Reply.error("ERR the command '" + spec.name() + "' cannot be used here");
     }
     countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
+    run.space.note(spec, inScript);
     WriteBuffer.Savepoint start = run.writes.savepoint();
     boolean waits =
         run.pace == Pace.WAITING && !run.isDiscarded() && !spec.has(CommandFlag.RUNS_SCRIPT);
@@ -235,6 +237,21 @@ final class JobContext implements CommandContext {
   @Override
   public void requireInternalWrite(ByteString key) {
     require(RedisKeys.ROOT.concat(key), true);
+  }
+
+  @Override
+  public String user() {
+    return rights.user();
+  }
+
+  @Override
+  public boolean hasMetFullDisk() {
+    return job.hasMetFullDisk;
+  }
+
+  @Override
+  public void allowOnFullDisk() {
+    run.space.allowScript();
   }
 
   @Override
@@ -408,6 +425,11 @@ final class JobContext implements CommandContext {
   @Override
   public @Nullable Item get(ByteString key) {
     return view.get(key);
+  }
+
+  @Override
+  public @Nullable ItemSummary peek(ByteString key) {
+    return view.peek(key);
   }
 
   @Override

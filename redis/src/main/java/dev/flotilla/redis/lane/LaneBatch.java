@@ -307,7 +307,7 @@ final class LaneBatch {
 
   private void commit(LaneRun run) {
     CommitPlan plan =
-        new CommitPlan(run.reads, contended, run.writes.messageWrites(context.maxValueBytes));
+        new CommitPlan(run.reads, contended, run.writes.messageWrites(context.maxValueBytes), run.space.makesRoom());
     String excess = plan.excess();
     if (excess != null) {
       shrinkOrRefuse(excess);
@@ -479,7 +479,13 @@ final class LaneBatch {
           EngineErrors.isGroupDown(failed) ? Setback.GROUP_DOWN : Setback.OVERLOAD,
           failed.message());
     } else if (jobs.size() == 1) {
-      endAll(error, JobResult.Outcome.REJECTED);
+      Job job = jobs.getFirst();
+      if (EngineErrors.isDiskFull(failed) && job.runsScript() && !job.hasMetFullDisk) {
+        job.hasMetFullDisk = true;
+        attempt();
+      } else {
+        endAll(error, JobResult.Outcome.REJECTED);
+      }
     } else if (!splitByConnection()) {
       context.events.batchSplit();
       jobs.forEach(job -> job.alone = true);

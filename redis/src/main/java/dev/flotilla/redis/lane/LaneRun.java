@@ -31,6 +31,7 @@ final class LaneRun {
   final LaneContext context;
   final BatchReads reads;
   final WriteBuffer writes = new WriteBuffer();
+  final SpaceNeed space = new SpaceNeed();
   final RandomGenerator stamps;
   final Pace pace;
 

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.list;
 
+import static dev.flotilla.redis.command.CommandFlag.MAKES_ROOM;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
@@ -88,7 +89,7 @@ final class ListPops {
             "Moves an element from one list to another.",
             (context, arguments) -> move(context, arguments, Ends.parse(arguments)),
             WRITE,
-            DENYOOM)
+            DENYOOM, MAKES_ROOM)
         .add(
             "BLMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT) timeout",
             6,
@@ -98,7 +99,7 @@ final class ListPops {
             WRITE,
             DENYOOM,
             NOSCRIPT,
-            new CommandTrait.WaitsFor(KeyType.LIST))
+            new CommandTrait.WaitsFor(KeyType.LIST), MAKES_ROOM)
         .add(
             "RPOPLPUSH source destination",
             3,
@@ -106,7 +107,7 @@ final class ListPops {
             "Moves the last element to the start of another list.",
             (context, arguments) -> move(context, arguments, Ends.RIGHT_TO_LEFT),
             WRITE,
-            DENYOOM)
+            DENYOOM, MAKES_ROOM)
         .add(
             "BRPOPLPUSH source destination timeout",
             4,
@@ -116,7 +117,7 @@ final class ListPops {
             WRITE,
             DENYOOM,
             NOSCRIPT,
-            new CommandTrait.WaitsFor(KeyType.LIST));
+            new CommandTrait.WaitsFor(KeyType.LIST), MAKES_ROOM);
   }
 
   private record Ends(boolean fromEnd, boolean toEnd) {

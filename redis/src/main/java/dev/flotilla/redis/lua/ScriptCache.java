@@ -1,5 +1,7 @@
 package dev.flotilla.redis.lua;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
@@ -17,8 +19,8 @@ final class ScriptCache {
     /** The generation in which a client last gave or used the script. */
     volatile @Nullable ByteString generation;
 
-    /** Until this time the script runs without a look at its record. */
-    volatile long trustedUntil;
+    /** By user: until this time the script runs without a look at its record. */
+    final Map<String, Long> trustedUntil = new ConcurrentHashMap<>();
 
     Entry(String sha, ByteString source, CompiledScript script) {
       this.sha = sha;

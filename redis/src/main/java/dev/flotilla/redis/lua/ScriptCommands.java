@@ -138,6 +138,9 @@ public final class ScriptCommands {
     if (readOnly && script.shebang().declaresWrites()) {
       return Reply.error("ERR Can not execute a script with write flag using *_ro command.");
     }
+    if (script.shebang().allowsOom()) {
+      context.allowOnFullDisk();
+    }
     return script.run(
         arguments.subList(3, 3 + keys),
         arguments.subList(3 + keys, arguments.size()),

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * give it to one balancer and call it at another.
  *
  * <p>A record expires unless its script is used, because some programs generate a new script for
- * each call. A balancer that still has the script then stores it again. SCRIPT FLUSH starts a new
+ * each call. It goes sooner if it falls off every {@link ScriptShelf}. A balancer that still has the script then stores it again. SCRIPT FLUSH starts a new
  * <i>generation</i>: a record begins with the name of its generation, and counts only in that one.
  */
 final class ScriptStore {
@@ -94,7 +94,7 @@ final class ScriptStore {
   }
 
   private boolean isTrusted(CommandContext context, ScriptCache.Entry entry) {
-    long until = entry.trustedUntil;
+    long until = entry.trustedUntil.getOrDefault(context.user(), 0L);
     return until > distrustUntil + TRUST_MILLIS && context.now() < until;
   }
 
@@ -115,24 +115,39 @@ final class ScriptStore {
     ByteString generation = generation(context);
     ByteString key = key(entry.sha);
     Item item = context.internal().get(key);
+    ScriptShelf shelf = new ScriptShelf(context, millis, ScriptStore::key);
+    boolean isOnShelf = shelf.has(entry.sha);
     long now = context.now();
     if (context.isDiscarded()) {
       return;
     }
     entry.generation = generation;
+    if (context.hasMetFullDisk()) {
+      trust(context, entry);
+      return;
+    }
+    if (!fits(context, entry.source)) {
+      return;
+    }
+    long left = item == null ? 0 : item.expiresAtMillis() - now;
     if (item == null || !entry.source.equals(sourceIn(item, generation))) {
-      if (fits(context, entry.source)) {
-        context.internal().put(key, KeyType.STRING, generation.concat(entry.source), now + millis);
+      context.internal().put(key, KeyType.STRING, generation.concat(entry.source), now + millis);
+    } else if (left < millis / 2) {
+      context.internal().expire(key, now + millis);
+    } else if (isOnShelf) {
+      // A record with all its time left may be this batch's own write, which can still be lost.
+      if (left != SHORT_MILLIS && left != LONG_MILLIS) {
+        trust(context, entry);
       }
       return;
     }
-    long left = item.expiresAtMillis() - now;
-    if (left < millis / 2) {
-      context.internal().expire(key, now + millis);
-    } else if (left != SHORT_MILLIS && left != LONG_MILLIS) {
-      // A record with all its time left may be this batch's own write, which can still be lost.
-      entry.trustedUntil = now + TRUST_MILLIS;
-    }
+    shelf.add(entry.sha, entry.source.size());
+  }
+
+  private static void trust(CommandContext context, ScriptCache.Entry entry) {
+    long now = context.now();
+    entry.trustedUntil.values().removeIf(until -> until <= now);
+    entry.trustedUntil.put(context.user(), now + TRUST_MILLIS);
   }
 
   /** The source in a record. Whoever may write the record cannot make it another script. */
@@ -157,7 +172,8 @@ final class ScriptStore {
   }
 
   private static boolean fits(CommandContext context, ByteString source) {
-    return FIRST_GENERATION.size() + source.size() <= context.maxValueBytes();
+    return Math.max(ScriptShelf.ENTRY_BYTES, FIRST_GENERATION.size() + source.size())
+        <= context.maxValueBytes();
   }
 
   private static ByteString generationNamed(long number) {

@@ -8,19 +8,19 @@ import dev.flotilla.redis.view.CommandError;
 import java.util.List;
 
 /**
- * A script's first line, if it is like {@code #!lua flags=no-writes}. The other flags concern
- * replicas, cluster mode and {@code maxmemory}, and change nothing here.
+ * A script's first line, if it is like {@code #!lua flags=no-writes,allow-oom}. The other flags concern
+ * replicas and cluster mode, and change nothing here.
  *
  * @param length without the line's end, so that the lines keep their numbers; 0 if there is none
  */
-record Shebang(int length, boolean noWrites) {
+record Shebang(int length, boolean noWrites, boolean allowsOom) {
   private static final ByteString START = ByteString.copyFromUtf8("#!");
   private static final List<String> FLAGS =
       List.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
 
   static Shebang of(ByteString source) {
     if (!source.startsWith(START)) {
-      return new Shebang(0, false);
+      return new Shebang(0, false, false);
     }
     int length = ScriptText.of(source).indexOf('\n');
     if (length < 0) {
@@ -34,6 +34,7 @@ record Shebang(int length, boolean noWrites) {
       throw Errors.quoting("ERR Unexpected engine in script shebang: ", words.getFirst(), "");
     }
     boolean noWrites = false;
+    boolean allowsOom = false;
     for (ByteString word : words.subList(1, words.size())) {
       String option = ScriptText.of(word);
       if (!option.startsWith("flags=")) {
@@ -46,9 +47,10 @@ record Shebang(int length, boolean noWrites) {
               "ERR Unexpected flag in script shebang: ", ScriptText.bytes(flag), "");
         }
         noWrites |= flag.equals("no-writes");
+        allowsOom |= flag.equals("allow-oom");
       }
     }
-    return new Shebang(length, noWrites);
+    return new Shebang(length, noWrites, allowsOom);
   }
 
   /** Whether the script says that it writes, which every first line without the flag does. */

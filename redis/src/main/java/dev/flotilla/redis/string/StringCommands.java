@@ -1,5 +1,7 @@
 package dev.flotilla.redis.string;
 
+import dev.flotilla.redis.view.ItemSummary;
+import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.BLIND_WRITE;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
@@ -39,7 +41,7 @@ public final class StringCommands {
     KeyPositions key = KeyPositions.FIRST;
     table
         .group(CommandGroup.STRING)
-        .add("GET key", 2, key, "Returns a string.", StringCommands::get, READONLY, FAST, PLAIN_GET)
+        .add("GET key", 2, key, "Returns a string.", StringCommands::get, READONLY, FAST, PLAIN_GET, READS_STRINGS)
         .add(
             "SET key value [NX | XX] [GET] [" + TIMES + " | KEEPTTL]",
             -3,
@@ -84,7 +86,7 @@ public final class StringCommands {
             StringCommands::getset,
             WRITE,
             DENYOOM,
-            FAST)
+            FAST, READS_STRINGS)
         .add(
             "GETDEL key",
             2,
@@ -92,7 +94,7 @@ public final class StringCommands {
             "Returns a string and deletes its key.",
             StringCommands::getdel,
             WRITE,
-            FAST)
+            FAST, READS_STRINGS)
         .add(
             "GETEX key [" + TIMES + " | PERSIST]",
             -2,
@@ -100,7 +102,7 @@ public final class StringCommands {
             "Returns a string and changes its expiry.",
             StringCommands::getex,
             WRITE,
-            FAST)
+            FAST, READS_STRINGS)
         .add(
             "MGET key [key ...]",
             -2,
@@ -108,7 +110,7 @@ public final class StringCommands {
             "Returns several strings.",
             StringCommands::mget,
             READONLY,
-            FAST)
+            FAST, READS_STRINGS)
         .add(
             "MSET key value [key value ...]",
             -3,
@@ -179,7 +181,7 @@ public final class StringCommands {
             StringCommands::append,
             WRITE,
             DENYOOM,
-            FAST)
+            FAST, READS_STRINGS)
         .add(
             "STRLEN key",
             2,
@@ -194,14 +196,14 @@ public final class StringCommands {
             key,
             "Returns a part of a string.",
             StringCommands::getrange,
-            READONLY)
+            READONLY, READS_STRINGS)
         .add(
             "SUBSTR key start end",
             4,
             key,
             "Is the old name of GETRANGE.",
             StringCommands::getrange,
-            READONLY)
+            READONLY, READS_STRINGS)
         .add(
             "SETRANGE key offset value",
             4,
@@ -209,7 +211,7 @@ public final class StringCommands {
             "Overwrites a part of a string.",
             StringCommands::setrange,
             WRITE,
-            DENYOOM);
+            DENYOOM, READS_STRINGS);
   }
 
   private static Reply get(CommandContext context, List<ByteString> arguments) {
@@ -225,10 +227,10 @@ public final class StringCommands {
     if (options.returnsOld
         || options.condition != Condition.ALWAYS
         || options.expiry == Expiry.KEEPTTL) {
-      Item old = options.returnsOld ? context.get(key, KeyType.STRING) : context.get(key);
       if (options.returnsOld) {
-        reply = Reply.bulk(old == null ? null : old.value());
+        reply = get(context, arguments);
       }
+      ItemSummary old = context.peek(key);
       if (options.condition == (old == null ? Condition.IF_PRESENT : Condition.IF_ABSENT)) {
         return options.returnsOld ? reply : Reply.NULL;
       }
@@ -303,7 +305,7 @@ public final class StringCommands {
     }
     Options pairs = new Options(arguments, 1);
     while (pairs.hasNext()) {
-      if (context.get(pairs.next(2).getFirst()) != null) {
+      if (context.peek(pairs.next(2).getFirst()) != null) {
         return Reply.ZERO;
       }
     }
@@ -354,7 +356,11 @@ public final class StringCommands {
   }
 
   private static Reply strlen(CommandContext context, List<ByteString> arguments) {
-    return Reply.integer(Strings.getOrEmpty(context, arguments.get(1)).size());
+    ItemSummary item = context.peek(arguments.get(1));
+    if (item != null && item.type().known() != KeyType.STRING) {
+      throw CommandError.wrongType();
+    }
+    return Reply.integer(item == null ? 0 : item.valueBytes());
   }
 
   private static Reply getrange(CommandContext context, List<ByteString> arguments) {

@@ -31,7 +31,7 @@ public interface CommandContext extends KeyView {
 
   /**
    * The port's own keys, such as {@code scripts/SHA}, which are stored below {@code redis/}. They
-   * need no rights, and reads of them are not checked at the commit.
+   * need no rights, and the commit checks only those that were read and then written.
    */
   KeyView internal();
 
@@ -67,6 +67,15 @@ public interface CommandContext extends KeyView {
    * @throws CommandError {@code NOPERM} unless the caller may write that key
    */
   void requireInternalWrite(ByteString key);
+
+  /** See {@link KeyRights#user}. */
+  String user();
+
+  /** Whether a full disk has refused an earlier run, so that this one stores only what it must. */
+  boolean hasMetFullDisk();
+
+  /** Lets the running script add data although a disk is nearly full. */
+  void allowOnFullDisk();
 
   /** The bytes of values and parts that were handed out or written, as a measure of work. */
   long bytesTouched();

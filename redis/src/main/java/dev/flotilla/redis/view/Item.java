@@ -15,9 +15,6 @@ public record Item(KeyType type, ByteString value, long expiresAtMillis) {
    * @throws CommandError if it is {@link KeyType#UNKNOWN}
    */
   public KeyType knownType() {
-    if (type == KeyType.UNKNOWN) {
-      throw new CommandError("ERR the key has a type that only a later release knows");
-    }
-    return type;
+    return type.known();
   }
 }

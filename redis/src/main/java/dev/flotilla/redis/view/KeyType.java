@@ -104,6 +104,18 @@ public enum KeyType {
     return ALL.stream().filter(type -> !type.trees.isEmpty()).toList();
   }
 
+  /**
+   * This type, for a command whose answer depends on it.
+   *
+   * @throws CommandError if it is {@link #UNKNOWN}
+   */
+  public KeyType known() {
+    if (this == UNKNOWN) {
+      throw new CommandError("ERR the key has a type that only a later release knows");
+    }
+    return this;
+  }
+
   public ValueType stored() {
     return stored;
   }

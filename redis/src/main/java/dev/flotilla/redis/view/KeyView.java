@@ -26,6 +26,14 @@ public interface KeyView {
     return item;
   }
 
+  /** Like {@link #get}, for a command that does not need the value, which may be large. */
+  default @Nullable ItemSummary peek(ByteString key) {
+    Item item = get(key);
+    return item == null
+        ? null
+        : new ItemSummary(item.type(), item.value().size(), item.expiresAtMillis());
+  }
+
   /**
    * Creates the key or replaces it, with all its parts. It needs no read.
    *

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.range.KeyInterval;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -50,7 +51,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     NONE,
     /** It takes no request. */
     DOWN,
-    /** It takes only commands that free space. */
+    /** It takes only commands that free space, or lead to it. */
     DISK_FULL,
     /** It executes commands, but their answers never arrive. */
     ANSWERS_LOST
@@ -66,6 +67,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   /** Changes the results of queries, to play the nodes of a later release. */
   public UnaryOperator<byte[]> queryResults = UnaryOperator.identity();
+
+  /** The size of all answers so far. */
+  public long answeredBytes;
 
   /** A watch's query, which waits for a log entry. */
   private record Poll(int group, long minIndex, Runnable answer) {}
@@ -150,6 +154,17 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     }
   }
 
+  /** How many keys with this prefix the groups store. */
+  public long storedKeys(String prefix) {
+    KeyInterval keys = KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix));
+    long[] count = {0};
+    for (InMemoryEngine engine : engines) {
+      engine.scan(
+          KeyCodec.ordered(keys.start()), KeyCodec.ordered(keys.end()), (_, _) -> ++count[0] > 0);
+    }
+    return count[0];
+  }
+
   long storedParts() {
     sweep();
     long[] parts = {0};
@@ -202,7 +217,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     if (troubles[group] == Trouble.DOWN) {
       return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_UNAVAILABLE);
     }
-    if (troubles[group] == Trouble.DISK_FULL && !machine.freesSpace(command)) {
+    if (troubles[group] == Trouble.DISK_FULL
+        && !machine.freesSpace(command)
+        && !machine.leadsToSpace(command)) {
       return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_DISK_FULL);
     }
     Optional<byte[]> refusal =
@@ -273,7 +290,8 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     return applied(group, result, machine.applied().index());
   }
 
-  private static Reply applied(int group, byte[] result, long index) {
+  private Reply applied(int group, byte[] result, long index) {
+    answeredBytes += result.length;
     return Reply.newBuilder()
         .setOutcome(Outcome.OUTCOME_APPLIED)
         .setResult(ByteString.copyFrom(result))

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.history.DirectFeeds;
@@ -74,7 +75,7 @@ public final class RedisFixture {
 
   /** With commands of its own, so that it shares no compiled scripts. */
   public Balancer addBalancer(CommandTable commands) {
-    return new Balancer(Levels.V0_4, commands);
+    return new Balancer(Levels.NEWEST, commands);
   }
 
   Balancer addBalancerAtLevel(int level) {
@@ -128,6 +129,36 @@ public final class RedisFixture {
   /** The parts in all groups, once the garbage is swept. It also audits the groups. */
   public long storedParts() {
     return groups.storedParts();
+  }
+
+  /** The rights of a user who may read all keys, and write none. */
+  public static KeyRights reader(String name) {
+    return new KeyRights() {
+      @Override
+      public String user() {
+        return name;
+      }
+
+      @Override
+      public boolean mayRead(ByteString key) {
+        return true;
+      }
+
+      @Override
+      public boolean mayRead(KeyInterval keys) {
+        return true;
+      }
+
+      @Override
+      public boolean mayWrite(ByteString key) {
+        return false;
+      }
+
+      @Override
+      public boolean mayWrite(KeyInterval keys) {
+        return false;
+      }
+    };
   }
 
   /** An engine, with the counts of its events. */

@@ -1,0 +1,136 @@
+package dev.flotilla.redis.lua;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ItemSummary;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.KeyView;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * The scripts that are stored for one user and one length of time. A new one pushes the oldest off
+ * the shelf, and a script that is on no shelf is deleted. So no user takes a script from another,
+ * and no flood of EVAL takes one that was loaded.
+ *
+ * <p>A shelf is stored, and changes in the same commit as its scripts, so its limit holds for all
+ * balancers together. The scripts' hashes divide it into lists, each with its share of the limit,
+ * so that two commands rarely change the same record.
+ *
+ * <pre>
+ * redis/script-lists/SHELF/N   { hash(20) size(4) }*, the oldest first
+ * redis/script-shelves/SHA     { SHELF(16) }*, those that have the script
+ * </pre>
+ */
+final class ScriptShelf {
+  private static final int HASH_BYTES = 20;
+  static final int ENTRY_BYTES = HASH_BYTES + Integer.BYTES;
+
+  private static final int NAME_BYTES = 16;
+  private static final int LISTS = 64;
+  private static final int MAX_LIST_SCRIPTS = 32;
+  private static final int MAX_LIST_BYTES = 1 << 20;
+
+  /** Of the shelves that have one script, so many are remembered. */
+  private static final int MAX_SHELVES = 1024;
+
+  private final CommandContext context;
+  private final KeyView records;
+  private final long millis;
+  private final Function<String, ByteString> scriptKey;
+  private final ByteString name;
+
+  /**
+   * The shelf of the context's user.
+   *
+   * @param millis how long its scripts are kept
+   * @param scriptKey gives the key of the script with a hash
+   */
+  ScriptShelf(CommandContext context, long millis, Function<String, ByteString> scriptKey) {
+    this.context = context;
+    this.records = context.internal();
+    this.millis = millis;
+    this.scriptKey = scriptKey;
+    String hash = ScriptText.sha1(ByteString.copyFromUtf8(millis + " " + context.user()));
+    this.name = ByteString.copyFromUtf8(hash.substring(0, NAME_BYTES));
+  }
+
+  boolean has(String sha) {
+    boolean isKnown = read(shelvesKey(sha), NAME_BYTES).contains(name);
+    List<ByteString> list = read(listKey(sha), ENTRY_BYTES);
+    return isKnown && list.stream().anyMatch(entry -> hashIn(entry).equals(sha));
+  }
+
+  /** Makes the script the newest of its list. */
+  void add(String sha, int sourceBytes) {
+    List<ByteString> list = read(listKey(sha), ENTRY_BYTES);
+    list.removeIf(entry -> hashIn(entry).equals(sha));
+    ByteBuffer added = ByteBuffer.allocate(ENTRY_BYTES).put(HexFormat.of().parseHex(sha));
+    list.add(ByteString.copyFrom(added.putInt(sourceBytes).array()));
+    while (list.size() > 1 && isOverfull(list)) {
+      release(hashIn(list.removeFirst()));
+    }
+    write(listKey(sha), list);
+
+    List<ByteString> shelves = read(shelvesKey(sha), NAME_BYTES);
+    shelves.remove(name);
+    shelves.add(name);
+    int excess = shelves.size() - Math.min(MAX_SHELVES, context.maxValueBytes() / NAME_BYTES);
+    write(shelvesKey(sha), shelves.subList(Math.max(0, excess), shelves.size()));
+  }
+
+  private boolean isOverfull(List<ByteString> list) {
+    return list.size() > Math.min(MAX_LIST_SCRIPTS, context.maxValueBytes() / ENTRY_BYTES)
+        || list.stream().mapToLong(ScriptShelf::sizeIn).sum() > MAX_LIST_BYTES;
+  }
+
+  private void release(String sha) {
+    List<ByteString> shelves = read(shelvesKey(sha), NAME_BYTES);
+    shelves.remove(name);
+    if (shelves.isEmpty()) {
+      records.delete(shelvesKey(sha));
+      records.delete(scriptKey.apply(sha));
+    } else {
+      write(shelvesKey(sha), shelves);
+    }
+  }
+
+  private List<ByteString> read(ByteString key, int entryBytes) {
+    Item item = records.get(key);
+    ByteString value = item == null ? ByteString.EMPTY : item.value();
+    List<ByteString> entries = new ArrayList<>();
+    for (int end = entryBytes; end <= value.size(); end += entryBytes) {
+      entries.add(value.substring(end - entryBytes, end));
+    }
+    return entries;
+  }
+
+  /** The record lasts as long as the scripts that it is about. */
+  private void write(ByteString key, List<ByteString> entries) {
+    ItemSummary old = records.peek(key);
+    long expiresAt = Math.max(context.now() + millis, old == null ? 0 : old.expiresAtMillis());
+    records.put(key, KeyType.STRING, ByteString.copyFrom(entries), expiresAt);
+  }
+
+  private static String hashIn(ByteString entry) {
+    return HexFormat.of().formatHex(entry.toByteArray(), 0, HASH_BYTES);
+  }
+
+  private static int sizeIn(ByteString entry) {
+    return ByteBuffer.wrap(entry.toByteArray()).getInt(HASH_BYTES);
+  }
+
+  private ByteString listKey(String sha) {
+    int list = HexFormat.fromHexDigits(sha, 0, 2) % LISTS;
+    return ByteString.copyFromUtf8("script-lists/" + name.toStringUtf8() + "/" + list);
+  }
+
+  private static ByteString shelvesKey(String sha) {
+    return ByteString.copyFromUtf8("script-shelves/" + sha);
+  }
+}
