@@ -32,7 +32,7 @@ final class BatchKeyspace implements Keyspace {
   @Override
   public Page scan(ByteString pattern, @Nullable ByteString type, long cursor, int limit) {
     Question question =
-        new Question(RedisKeys.prefix(database), pattern, type, cursor, limit, false);
+        new Question(job.user(), RedisKeys.prefix(database), pattern, type, cursor, limit, false);
     DatabaseListing.Result listed = ask(question, false);
     return new Page(listed.cursor(), names(question, listed));
   }
@@ -61,7 +61,7 @@ final class BatchKeyspace implements Keyspace {
   }
 
   private Question all(ByteString pattern, boolean countOnly) {
-    return new Question(RedisKeys.prefix(database), pattern, null, 0, Long.MAX_VALUE, countOnly);
+    return new Question(job.user(), RedisKeys.prefix(database), pattern, null, 0, Long.MAX_VALUE, countOnly);
   }
 
   private DatabaseListing.Result ask(Question question, boolean write) {

@@ -37,12 +37,14 @@ public final class DatabaseListing {
   private static final int KEY_BYTES = 64;
 
   /**
+   * @param user whose limit a new cursor counts against
    * @param type the name of the only type to list; null = all
    * @param cursor where to begin; 0 = at the first key
    * @param limit how many keys to look at
    * @param countOnly the names are not needed
    */
   public record Question(
+      String user,
       ByteString prefix,
       ByteString pattern,
       @Nullable ByteString type,
@@ -125,7 +127,7 @@ public final class DatabaseListing {
   public DatabaseListing(KvService router, RouterEnvironment environment, Executor loop) {
     this.scan = new MergingScan(router, environment.ticker(), environment.timer());
     this.deletes = new RangeDelete(router, scan);
-    this.cursors = new ScanCursors(router, environment.random());
+    this.cursors = new ScanCursors(router, environment);
     this.loop = loop;
   }
 
@@ -137,7 +139,7 @@ public final class DatabaseListing {
     if (question.cursor == 0) {
       lister.readPage(lister.result.covered);
     } else {
-      then(cursors.find(question.cursor), lister.done, lister::resume);
+      then(cursors.find(question.user, question.cursor), lister.done, lister::resume);
     }
     return lister.done;
   }
@@ -206,13 +208,14 @@ public final class DatabaseListing {
         result.lacksMemory = true;
         done.complete(result);
       } else if (next == null) {
+        cursors.end(question.user, question.cursor);
         done.complete(result);
       } else if (result.examined < question.limit) {
         readPage(result.covered.startingAt(next));
       } else {
         result.covered = new KeyInterval(result.covered.start(), next);
         then(
-            cursors.store(next),
+            cursors.store(question.user, question.cursor, next),
             done,
             number -> {
               result.cursor = number;

@@ -1,5 +1,9 @@
 package dev.flotilla.redis.listing;
 
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.redis.listing.UserCursors.Cursor;
+import dev.flotilla.proto.kv.v1.Delete;
+import java.time.Duration;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -10,49 +14,59 @@ import dev.flotilla.redis.runtime.Patience;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives SCAN's positions numbers, which every balancer can look up for an hour. Thread-safe. The
- * futures complete normally.
+ * Gives SCAN's positions numbers, which every balancer can look up for an hour. A balancer deletes
+ * those that it has issued beyond a user's limit. Thread-safe. The futures complete normally.
+ *
+ * <p>The upper bits of a number name its scan, and each cursor inherits them from the one before.
+ * So a balancer knows which of its cursors a scan has passed, even if another has answered between.
  */
 final class ScanCursors {
   /** JavaScript's numbers hold no more. */
-  private static final long LIMIT = 1L << 53;
+  private static final int BITS = 53;
 
-  private static final long TTL_MILLIS = TimeUnit.HOURS.toMillis(1);
-  private static final int MAX_UNSTORED = 1024;
+  private static final int POSITION_BITS = 33;
+  private static final Duration LIFETIME = Duration.ofHours(1);
 
   private final KvService router;
-  private final RandomGenerator random;
+  private final RouterEnvironment environment;
 
-  /** Those that no group has taken, as on a full disk. They work at this balancer only. */
-  private final SequencedMap<Long, ByteString> unstored = new LinkedHashMap<>();
+  /** In the order of their last cursors. */
+  private final SequencedMap<String, UserCursors> users = new LinkedHashMap<>();
 
-  ScanCursors(KvService router, RandomGenerator random) {
+  ScanCursors(KvService router, RouterEnvironment environment) {
     this.router = router;
-    this.random = random;
+    this.environment = environment;
   }
 
-  CompletableFuture<Long> store(ByteString nextKey) {
-    long number = random.nextLong(1, LIMIT);
+  /**
+   * A cursor that no group takes works at this balancer only.
+   *
+   * @param previous the cursor of this call of SCAN
+   */
+  CompletableFuture<Long> store(String user, long previous, ByteString nextKey) {
+    RandomGenerator random = environment.random();
+    long scan = previous == 0 ? random.nextLong(1L << (BITS - POSITION_BITS)) : scanOf(previous);
+    long number = scan << POSITION_BITS | random.nextLong(1, 1L << POSITION_BITS);
     Put.Builder put =
-        Put.newBuilder().setKey(name(number)).setValue(nextKey).setTtlMillis(TTL_MILLIS);
-    return router
-        .execute(new KvRequest.Write(Command.newBuilder().setPut(put)), Patience.CALL)
-        .thenApply(answer -> {
-          if (!(answer instanceof KvAnswer.Written)) {
-            keep(number, nextKey);
+        Put.newBuilder().setKey(name(number)).setValue(nextKey).setTtlMillis(LIFETIME.toMillis());
+    return write(Command.newBuilder().setPut(put))
+        .thenCompose(answer -> {
+          Cursor excess = add(user, number, answer instanceof KvAnswer.Written ? null : nextKey);
+          if (excess == null || hasExpired(excess.issuedNanos())) {
+            return CompletableFuture.completedFuture(number);
           }
-          return number;
+          Delete.Builder delete = Delete.newBuilder().setKey(name(excess.number()));
+          return write(Command.newBuilder().setDelete(delete)).thenApply(_ -> number);
         });
   }
 
   /** The next key is the value of a {@link KvAnswer.Found}. */
-  CompletableFuture<KvAnswer> find(long number) {
-    ByteString kept = kept(number);
+  CompletableFuture<KvAnswer> find(String user, long number) {
+    ByteString kept = unstored(user, number);
     if (kept != null) {
       return CompletableFuture.completedFuture(
           new KvAnswer.Found(0, 0, 0, kept, kept.size(), 0, 0));
@@ -63,18 +77,46 @@ final class ScanCursors {
         Patience.CALL);
   }
 
-  private static ByteString name(long number) {
-    return ByteString.copyFromUtf8("redis/cursors/" + number);
-  }
-
-  private synchronized void keep(long number, ByteString nextKey) {
-    unstored.put(number, nextKey);
-    if (unstored.size() > MAX_UNSTORED) {
-      unstored.pollFirstEntry();
+  /** Notes that the call with this cursor has listed the last key. */
+  synchronized void end(String user, long number) {
+    UserCursors cursors = users.get(user);
+    if (cursors != null && number != 0) {
+      cursors.pass(scanOf(number));
     }
   }
 
-  private synchronized @Nullable ByteString kept(long number) {
-    return unstored.get(number);
+  private synchronized @Nullable Cursor add(String user, long number, @Nullable ByteString kept) {
+    UserCursors cursors = users.computeIfAbsent(user, _ -> new UserCursors());
+    users.putLast(user, cursors);
+    Cursor excess = cursors.add(new Cursor(number, scanOf(number), nanoTime()), kept);
+    while (users.size() > 1 && hasExpired(users.sequencedValues().getFirst().lastNanos())) {
+      users.pollFirstEntry();
+    }
+    return excess;
+  }
+
+  private synchronized @Nullable ByteString unstored(String user, long number) {
+    UserCursors cursors = users.get(user);
+    return cursors == null ? null : cursors.unstored(number);
+  }
+
+  private CompletableFuture<KvAnswer> write(Command.Builder command) {
+    return router.execute(new KvRequest.Write(command), Patience.CALL);
+  }
+
+  private boolean hasExpired(long issuedNanos) {
+    return nanoTime() - issuedNanos > LIFETIME.toNanos();
+  }
+
+  private long nanoTime() {
+    return environment.ticker().nanoTime();
+  }
+
+  private static long scanOf(long number) {
+    return number >>> POSITION_BITS;
+  }
+
+  private static ByteString name(long number) {
+    return ByteString.copyFromUtf8("redis/cursors/" + number);
   }
 }

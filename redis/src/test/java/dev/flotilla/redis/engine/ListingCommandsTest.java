@@ -19,6 +19,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ListingCommandsTest {
+  private static final int MAX_CURSORS = 2_048;
+
   private final RedisFixture redis = ScriptedCommands.fixture();
 
   private static List<String> names(Reply keys) {
@@ -69,6 +71,44 @@ class ListingCommandsTest {
     assertThat(lua.call("EVAL", script, "0")).isEqualTo(integer(2500));
     assertThat(lua.balancer().runs - before).isLessThan(10);
     assertThat(lua.run("DBSIZE")).isEqualTo(integer(0));
+  }
+
+  private static String step(Client client, String cursor) {
+    Reply next = ((Reply.Array) client.run("SCAN " + cursor)).items().getFirst();
+    return ((Reply.Bulk) next).value().toStringUtf8();
+  }
+
+  @Test
+  void aUsersOldestCursorsAreForgottenButNotThoseOfOthers() {
+    redis.run("FILL k 101 0");
+    Client ann = redis.connect();
+    ann.rights = RedisFixture.reader("ann");
+    Client other = redis.connect();
+    String ofOther = step(other, "0");
+    String oldest = step(ann, "0");
+    String newest = oldest;
+    for (int i = 0; i < MAX_CURSORS + 10; i++) {
+      newest = step(ann, "0");
+    }
+
+    assertThat(redis.groups.storedKeys("redis/cursors/")).isBetween(1_000L, MAX_CURSORS + 1L);
+    assertThat(textOf(ann.run("SCAN " + oldest))).isEqualTo("ERR invalid cursor");
+    assertThat(step(ann, newest)).isEqualTo("0");
+    assertThat(step(other, ofOther)).isEqualTo("0");
+  }
+
+  @Test
+  void aSlowScanOutlastsTheFastOnesOfItsUser() {
+    redis.run("FILL k 301 0");
+    Client here = redis.connect();
+    Client there = redis.addBalancer().connect();
+    String slow = step(here, "0");
+    for (int i = 0; i < MAX_CURSORS / 2 + 10; i++) {
+      assertThat(scan("", here, there, here, here)).hasSize(301);
+    }
+
+    assertThat(redis.groups.storedKeys("redis/cursors/")).isLessThanOrEqualTo(2 * MAX_CURSORS);
+    assertThat(step(here, slow)).isNotEqualTo("0");
   }
 
   @Test
