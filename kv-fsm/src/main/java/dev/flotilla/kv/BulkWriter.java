@@ -1,10 +1,10 @@
 package dev.flotilla.kv;
 
-import java.util.Map;
 import dev.flotilla.kv.engine.KvEngine;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**

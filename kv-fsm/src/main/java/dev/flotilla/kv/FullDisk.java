@@ -25,7 +25,8 @@ final class FullDisk {
             || command.hasForget()
             || command.hasAbort()
             || isStepOf(command, FullDisk::storesNothing)
-            || (command.getOpCase() == Command.OpCase.OP_NOT_SET && MoveExecutor.freesSpace(bytes)));
+            || (command.getOpCase() == Command.OpCase.OP_NOT_SET
+                && MoveExecutor.freesSpace(bytes)));
   }
 
   /**

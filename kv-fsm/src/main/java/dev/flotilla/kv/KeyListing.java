@@ -1,12 +1,12 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.record.RecordStore;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.KeyInfo;

@@ -1,12 +1,12 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.record.Summaries;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.record.Summaries;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.SessionTable;

@@ -29,7 +29,8 @@ import java.util.TreeSet;
  *
  * @param indexed hash of the existing entries of all indexes, and of the table of locks
  * @param expected hash of the entries that the records require. It also differs from {@code
- *     indexed} if parts do not belong to exactly one key or garbage record, or if a summary is wrong
+ *     indexed} if parts do not belong to exactly one key or garbage record, or if a summary is
+ *     wrong
  */
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
   private static final byte[] EMPTY = new byte[0];

@@ -1,8 +1,8 @@
 package dev.flotilla.kv.record;
 
-import dev.flotilla.kv.state.RecordHash;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.ValueType;

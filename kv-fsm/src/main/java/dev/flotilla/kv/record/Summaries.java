@@ -26,7 +26,9 @@ public final class Summaries {
 
   private final ReplicatedState state;
 
-  /** Spare most reads the search for a summary: the slots that were searched, and those with one. */
+  /**
+   * Spare most reads the search for a summary: the slots that were searched, and those with one.
+   */
   private final BitSet searchedSlots = new BitSet();
 
   private final BitSet usedSlots = new BitSet();

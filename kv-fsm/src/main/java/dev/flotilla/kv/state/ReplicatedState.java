@@ -109,7 +109,8 @@ public abstract class ReplicatedState {
   }
 
   /** The same for a record that need not have been read. */
-  public final long replaceHashed(byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
+  public final long replaceHashed(
+      byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
     long change = StateDigest.replacing(key, before, after);
     digest += change;
     if (before != null) {

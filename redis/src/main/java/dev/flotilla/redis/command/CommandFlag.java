@@ -33,7 +33,9 @@ public enum CommandFlag implements CommandTrait {
   BLIND_WRITE,
   /** It returns the string of its only key, so one plain read of a group can answer it. */
   PLAIN_GET,
-  /** It needs the content of the strings that it names, so the first read fetches large ones too. */
+  /**
+   * It needs the content of the strings that it names, so the first read fetches large ones too.
+   */
   READS_STRINGS,
   /** It writes, and is allowed on a full disk. Each write without {@link #DENYOOM} has this. */
   MAKES_ROOM,

@@ -1,6 +1,5 @@
 package dev.flotilla.redis.keys;
 
-import dev.flotilla.redis.view.ItemSummary;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
@@ -19,6 +18,7 @@ import dev.flotilla.redis.tree.TreeCopy;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ItemSummary;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.NotReadYet;

@@ -61,7 +61,8 @@ final class BatchKeyspace implements Keyspace {
   }
 
   private Question all(ByteString pattern, boolean countOnly) {
-    return new Question(job.user(), RedisKeys.prefix(database), pattern, null, 0, Long.MAX_VALUE, countOnly);
+    return new Question(
+        job.user(), RedisKeys.prefix(database), pattern, null, 0, Long.MAX_VALUE, countOnly);
   }
 
   private DatabaseListing.Result ask(Question question, boolean write) {

@@ -1,15 +1,15 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.redis.command.CommandSpec;
-import dev.flotilla.redis.command.CommandFlag;
-import dev.flotilla.proto.level.Levels;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Item;
@@ -226,7 +226,8 @@ final class BatchReads {
   /**
    * Takes the answer to the last request. What did not fit into it is still wanted.
    *
-   * @return false if a key has already changed that the commit would check, or whose value came late
+   * @return false if a key has already changed that the commit would check, or whose value came
+   *     late
    */
   boolean accept(List<CommandResult> results, boolean snapshot) {
     requests++;
@@ -261,7 +262,9 @@ final class BatchReads {
         key.leftOutBytes = result.getValueBytes();
         bytes += result.getValue().size();
       }
-    } else if (key.stored != null && result.hasValue() && key.changeRevision == revisionOf(result)) {
+    } else if (key.stored != null
+        && result.hasValue()
+        && key.changeRevision == revisionOf(result)) {
       key.stored = new Item(key.stored.type(), result.getValue(), key.stored.expiresAtMillis());
       key.leftOutBytes = 0;
       bytes += result.getValue().size();

@@ -1,12 +1,12 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.redis.view.ItemSummary;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ItemSummary;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;

@@ -1,6 +1,5 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.redis.view.ItemSummary;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandFlag;
@@ -15,6 +14,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ItemSummary;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;

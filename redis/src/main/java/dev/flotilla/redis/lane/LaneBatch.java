@@ -307,7 +307,11 @@ final class LaneBatch {
 
   private void commit(LaneRun run) {
     CommitPlan plan =
-        new CommitPlan(run.reads, contended, run.writes.messageWrites(context.maxValueBytes), run.space.makesRoom());
+        new CommitPlan(
+            run.reads,
+            contended,
+            run.writes.messageWrites(context.maxValueBytes),
+            run.space.makesRoom());
     String excess = plan.excess();
     if (excess != null) {
       shrinkOrRefuse(excess);

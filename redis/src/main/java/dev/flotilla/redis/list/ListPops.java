@@ -1,8 +1,8 @@
 package dev.flotilla.redis.list;
 
-import static dev.flotilla.redis.command.CommandFlag.MAKES_ROOM;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.MAKES_ROOM;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
@@ -89,7 +89,8 @@ final class ListPops {
             "Moves an element from one list to another.",
             (context, arguments) -> move(context, arguments, Ends.parse(arguments)),
             WRITE,
-            DENYOOM, MAKES_ROOM)
+            DENYOOM,
+            MAKES_ROOM)
         .add(
             "BLMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT) timeout",
             6,
@@ -99,7 +100,8 @@ final class ListPops {
             WRITE,
             DENYOOM,
             NOSCRIPT,
-            new CommandTrait.WaitsFor(KeyType.LIST), MAKES_ROOM)
+            new CommandTrait.WaitsFor(KeyType.LIST),
+            MAKES_ROOM)
         .add(
             "RPOPLPUSH source destination",
             3,
@@ -107,7 +109,8 @@ final class ListPops {
             "Moves the last element to the start of another list.",
             (context, arguments) -> move(context, arguments, Ends.RIGHT_TO_LEFT),
             WRITE,
-            DENYOOM, MAKES_ROOM)
+            DENYOOM,
+            MAKES_ROOM)
         .add(
             "BRPOPLPUSH source destination timeout",
             4,
@@ -117,7 +120,8 @@ final class ListPops {
             WRITE,
             DENYOOM,
             NOSCRIPT,
-            new CommandTrait.WaitsFor(KeyType.LIST), MAKES_ROOM);
+            new CommandTrait.WaitsFor(KeyType.LIST),
+            MAKES_ROOM);
   }
 
   private record Ends(boolean fromEnd, boolean toEnd) {

@@ -1,16 +1,16 @@
 package dev.flotilla.redis.listing;
 
-import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.redis.listing.UserCursors.Cursor;
-import dev.flotilla.proto.kv.v1.Delete;
-import java.time.Duration;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.redis.listing.UserCursors.Cursor;
 import dev.flotilla.redis.runtime.Patience;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 package dev.flotilla.redis.lua;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Map;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The compiled scripts of one balancer. Those that were used longest ago make room. */

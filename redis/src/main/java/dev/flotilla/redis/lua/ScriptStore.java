@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * give it to one balancer and call it at another.
  *
  * <p>A record expires unless its script is used, because some programs generate a new script for
- * each call. It goes sooner if it falls off every {@link ScriptShelf}. A balancer that still has the script then stores it again. SCRIPT FLUSH starts a new
- * <i>generation</i>: a record begins with the name of its generation, and counts only in that one.
+ * each call. It goes sooner if it falls off every {@link ScriptShelf}. A balancer that still has
+ * the script then stores it again. SCRIPT FLUSH starts a new <i>generation</i>: a record begins
+ * with the name of its generation, and counts only in that one.
  */
 final class ScriptStore {
   /** How long a script is kept after EVAL. */

@@ -8,8 +8,8 @@ import dev.flotilla.redis.view.CommandError;
 import java.util.List;
 
 /**
- * A script's first line, if it is like {@code #!lua flags=no-writes,allow-oom}. The other flags concern
- * replicas and cluster mode, and change nothing here.
+ * A script's first line, if it is like {@code #!lua flags=no-writes,allow-oom}. The other flags
+ * concern replicas and cluster mode, and change nothing here.
  *
  * @param length without the line's end, so that the lines keep their numbers; 0 if there is none
  */

@@ -1,9 +1,9 @@
 package dev.flotilla.redis.string;
 
-import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 
 import com.google.protobuf.ByteString;
@@ -41,7 +41,8 @@ public final class BitCommands {
             "Returns one bit of a string.",
             BitCommands::getbit,
             READONLY,
-            FAST, READS_STRINGS)
+            FAST,
+            READS_STRINGS)
         .add(
             "SETBIT key offset value",
             4,
@@ -49,21 +50,24 @@ public final class BitCommands {
             "Sets or clears one bit, and returns the old one.",
             BitCommands::setbit,
             WRITE,
-            DENYOOM, READS_STRINGS)
+            DENYOOM,
+            READS_STRINGS)
         .add(
             "BITCOUNT key [start end [BYTE | BIT]]",
             -2,
             key,
             "Counts the bits that are set.",
             BitCommands::bitcount,
-            READONLY, READS_STRINGS)
+            READONLY,
+            READS_STRINGS)
         .add(
             "BITPOS key bit [start [end [BYTE | BIT]]]",
             -3,
             key,
             "Finds the first bit that is set, or the first that is clear.",
             BitCommands::bitpos,
-            READONLY, READS_STRINGS)
+            READONLY,
+            READS_STRINGS)
         .add(
             "BITFIELD key [(GET encoding offset | SET encoding offset value | INCRBY encoding offset increment | OVERFLOW (WRAP | SAT | FAIL)) ...]",
             -2,
@@ -71,7 +75,8 @@ public final class BitCommands {
             "Reads, writes and adds to integers of any width in a string.",
             (context, arguments) -> BitFields.run(context, arguments, false),
             WRITE,
-            DENYOOM, READS_STRINGS)
+            DENYOOM,
+            READS_STRINGS)
         .add(
             "BITFIELD_RO key [GET encoding offset ...]",
             -2,
@@ -79,7 +84,8 @@ public final class BitCommands {
             "Reads integers of any width in a string.",
             (context, arguments) -> BitFields.run(context, arguments, true),
             READONLY,
-            FAST, READS_STRINGS);
+            FAST,
+            READS_STRINGS);
   }
 
   /** The offset of a bit, which the argument gives in units of so many bits. */

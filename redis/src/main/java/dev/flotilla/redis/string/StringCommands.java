@@ -1,12 +1,11 @@
 package dev.flotilla.redis.string;
 
-import dev.flotilla.redis.view.ItemSummary;
-import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.BLIND_WRITE;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.PLAIN_GET;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 
 import com.google.protobuf.ByteString;
@@ -25,6 +24,7 @@ import dev.flotilla.redis.syntax.LongDouble;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ItemSummary;
 import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,16 @@ public final class StringCommands {
     KeyPositions key = KeyPositions.FIRST;
     table
         .group(CommandGroup.STRING)
-        .add("GET key", 2, key, "Returns a string.", StringCommands::get, READONLY, FAST, PLAIN_GET, READS_STRINGS)
+        .add(
+            "GET key",
+            2,
+            key,
+            "Returns a string.",
+            StringCommands::get,
+            READONLY,
+            FAST,
+            PLAIN_GET,
+            READS_STRINGS)
         .add(
             "SET key value [NX | XX] [GET] [" + TIMES + " | KEEPTTL]",
             -3,
@@ -86,7 +95,8 @@ public final class StringCommands {
             StringCommands::getset,
             WRITE,
             DENYOOM,
-            FAST, READS_STRINGS)
+            FAST,
+            READS_STRINGS)
         .add(
             "GETDEL key",
             2,
@@ -94,7 +104,8 @@ public final class StringCommands {
             "Returns a string and deletes its key.",
             StringCommands::getdel,
             WRITE,
-            FAST, READS_STRINGS)
+            FAST,
+            READS_STRINGS)
         .add(
             "GETEX key [" + TIMES + " | PERSIST]",
             -2,
@@ -102,7 +113,8 @@ public final class StringCommands {
             "Returns a string and changes its expiry.",
             StringCommands::getex,
             WRITE,
-            FAST, READS_STRINGS)
+            FAST,
+            READS_STRINGS)
         .add(
             "MGET key [key ...]",
             -2,
@@ -110,7 +122,8 @@ public final class StringCommands {
             "Returns several strings.",
             StringCommands::mget,
             READONLY,
-            FAST, READS_STRINGS)
+            FAST,
+            READS_STRINGS)
         .add(
             "MSET key value [key value ...]",
             -3,
@@ -181,7 +194,8 @@ public final class StringCommands {
             StringCommands::append,
             WRITE,
             DENYOOM,
-            FAST, READS_STRINGS)
+            FAST,
+            READS_STRINGS)
         .add(
             "STRLEN key",
             2,
@@ -196,14 +210,16 @@ public final class StringCommands {
             key,
             "Returns a part of a string.",
             StringCommands::getrange,
-            READONLY, READS_STRINGS)
+            READONLY,
+            READS_STRINGS)
         .add(
             "SUBSTR key start end",
             4,
             key,
             "Is the old name of GETRANGE.",
             StringCommands::getrange,
-            READONLY, READS_STRINGS)
+            READONLY,
+            READS_STRINGS)
         .add(
             "SETRANGE key offset value",
             4,
@@ -211,7 +227,8 @@ public final class StringCommands {
             "Overwrites a part of a string.",
             StringCommands::setrange,
             WRITE,
-            DENYOOM, READS_STRINGS);
+            DENYOOM,
+            READS_STRINGS);
   }
 
   private static Reply get(CommandContext context, List<ByteString> arguments) {

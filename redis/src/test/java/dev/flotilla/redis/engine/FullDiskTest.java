@@ -93,7 +93,8 @@ final class FullDiskTest {
       })
   void theseAreRefused(String lines) {
     assertThat(textOf(redis.pipeline(lines.split(";")).getLast())).startsWith("OOM");
-    assertThat(redis.run("LRANGE list 0 -1")).isEqualTo(Reply.array(bulk("a"), bulk("b"), bulk("c")));
+    assertThat(redis.run("LRANGE list 0 -1"))
+        .isEqualTo(Reply.array(bulk("a"), bulk("b"), bulk("c")));
   }
 
   @Test

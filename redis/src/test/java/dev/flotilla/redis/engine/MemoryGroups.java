@@ -1,6 +1,5 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.range.KeyInterval;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -32,6 +31,7 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;

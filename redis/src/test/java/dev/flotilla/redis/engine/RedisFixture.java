@@ -1,6 +1,5 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.history.DirectFeeds;
@@ -12,6 +11,7 @@ import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;

@@ -14,7 +14,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A user's scripts have a limit. The texts here all share one of its lists, which they soon fill. */
+/**
+ * A user's scripts have a limit. The texts here all share one of its lists, which they soon fill.
+ */
 final class ScriptFloodTest {
   private static final int KEPT = 32;
   private static final List<String> TEXTS = texts("").limit(100).toList();

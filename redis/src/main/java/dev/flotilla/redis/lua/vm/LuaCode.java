@@ -5,8 +5,8 @@ package dev.flotilla.redis.lua.vm;
  *
  * @param source the chunk's name, such as {@code @user_script}
  * @param lines the line of each instruction
- * @param fillsArg whether the local {@code arg} gets the further arguments, as it does in a variadic
- *     function that never uses {@code ...}. In any other it is nil
+ * @param fillsArg whether the local {@code arg} gets the further arguments, as it does in a
+ *     variadic function that never uses {@code ...}. In any other it is nil
  * @param bytes about how much memory it takes, with the functions inside it
  */
 @SuppressWarnings("ArrayRecordComponent")

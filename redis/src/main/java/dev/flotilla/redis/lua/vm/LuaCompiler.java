@@ -1,6 +1,5 @@
 package dev.flotilla.redis.lua.vm;
 
-import org.luaj.vm2.Lua;
 import dev.flotilla.redis.lua.vm.LuaLexer.Kind;
 import dev.flotilla.redis.lua.vm.LuaLexer.Token;
 import java.io.IOException;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.luaj.vm2.Lua;
 import org.luaj.vm2.LuaValue;
 import org.luaj.vm2.Prototype;
 import org.luaj.vm2.compiler.LuaC;
@@ -106,8 +106,7 @@ public final class LuaCompiler {
 
   /** Returns where each token starts in the copy, and then where the copy ends. */
   private int[] writeCopy(List<Token> tokens, int lines) {
-    namesArg =
-        tokens.stream().anyMatch(t -> t.kind() == Kind.NAME && t.value().equals("arg"));
+    namesArg = tokens.stream().anyMatch(t -> t.kind() == Kind.NAME && t.value().equals("arg"));
     int[] starts = new int[tokens.size() + 1];
     int line = 1;
     boolean inHeader = false;
