@@ -31,6 +31,8 @@ final class RedisLibraryFaultsIT {
   static final Duration OUTAGE = Duration.ofSeconds(20);
   private static final Duration LIMITED = Duration.ofSeconds(6);
   private static final int NO_LIMIT = 0;
+  private static final int LOW_RATE = 30;
+  private static final int TINY_RATE = 1;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private static Path temp;
@@ -102,10 +104,10 @@ final class RedisLibraryFaultsIT {
   @Test
   void aRateLimitRefusesPartsOfPipelinesAndThenNearlyEverything() throws Exception {
     try {
-      limitRate(30);
+      limitRate(LOW_RATE);
       awaitAnother("lettuce failed pipeline");
       Thread.sleep(LIMITED);
-      limitRate(1);
+      limitRate(TINY_RATE);
       Thread.sleep(LIMITED.dividedBy(2));
       disconnectSubscribers();
       Thread.sleep(LIMITED.dividedBy(2));
@@ -138,7 +140,9 @@ final class RedisLibraryFaultsIT {
         new StringBuilder(
             "roles: [{name: all, level: operate, read: [''], write: ['']}]\nusers:\n");
     for (String name : FaultedLibraries.CALLERS) {
-      file.append(user(name, rate));
+      // No reply saves a worker whose rate cannot pay for the MULTI with which it takes a task.
+      boolean isStarved = rate == TINY_RATE && name.equals("celery-worker");
+      file.append(user(name, isStarved ? LOW_RATE : rate));
     }
     for (String name : FaultedLibraries.UNLIMITED) {
       file.append(user(name, NO_LIMIT));
