@@ -74,7 +74,7 @@ final class TxnDeadline {
       return CompletableFuture.completedFuture(false);
     }
     if (inDoubt) {
-      var _ = renewForDoubt();
+      var unused = renewForDoubt();
     }
     long usual = Math.clamp(pausedNanos / 4, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
     long wanted = usual / 2 + coordinator.random.nextLong(usual);
