@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 /** The options with which XADD and XTRIM remove a stream's oldest entries. */
 final class Trimming {
   private static final long DEFAULT_LIMIT = 100L * TreeStream.BLOCK_ENTRIES;
+  private static final long LONG_STREAM = 100L * TreeStream.BLOCK_ENTRIES;
+  private static final long SMALL_ENTRY_BYTES = 256;
   private static final long NOT_GIVEN = -1;
 
   private long maxLength = NOT_GIVEN;
@@ -67,6 +69,9 @@ final class Trimming {
     }
     long count = minId == null ? stream.size() - maxLength : stream.countBelow(minId, false);
     if (approximate) {
+      if (mayWait(stream, count)) {
+        return 0;
+      }
       count = limit == 0 ? count : Math.min(count, limit == NOT_GIVEN ? DEFAULT_LIMIT : limit);
       // Only whole blocks go, so most XADDs to a full stream do not write its first pages.
       if (count > 0 && count < stream.size() && !stream.incomplete()) {
@@ -78,6 +83,16 @@ final class Trimming {
     }
     stream.removeRange(0, count);
     return count;
+  }
+
+  /**
+   * Looking for the end of a block of small entries doubles the cost of an XADD. So a long stream,
+   * such as BullMQ's events, may have one percent too many, and looks about once for each block.
+   */
+  private static boolean mayWait(TreeStream stream, long excess) {
+    return excess < TreeStream.BLOCK_ENTRIES
+        && stream.size() > LONG_STREAM
+        && stream.bytes() <= SMALL_ENTRY_BYTES * stream.size();
   }
 
   private boolean isGiven() {

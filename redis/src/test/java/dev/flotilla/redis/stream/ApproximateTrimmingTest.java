@@ -2,6 +2,7 @@ package dev.flotilla.redis.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
 import java.util.function.IntFunction;
@@ -62,6 +63,16 @@ class ApproximateTrimmingTest {
                     "MAXLEN ~ 0")
                 .map(options -> runCold("XTRIM s " + options)))
         .containsExactly(removed.split(" ", -1));
+  }
+
+  @Test
+  void aLongStreamOfSmallEntriesIsNotReadUntilAHundredAreTooMany() {
+    add(10_099, "", _ -> "x".repeat(100));
+    redis.groups.recording = true;
+
+    assertThat(runCold("XTRIM s MAXLEN ~ 10000")).isEqualTo(":0");
+    assertThat(redis.groups.queries).filteredOn(Query::hasSnapshot).hasSize(1);
+    assertThat(runCold("XTRIM s MAXLEN ~ 9999")).isEqualTo(":72");
   }
 
   @Test
