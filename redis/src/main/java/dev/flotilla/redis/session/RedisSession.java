@@ -59,20 +59,24 @@ public final class RedisSession {
   private final MultiState multi = new MultiState();
   private final PipelineState pipeline = new PipelineState();
   private final SessionSubscriptions subscriptions;
-  private State state = State.IDLE;
-  private @Nullable BlockingJob blocking;
+  private final Answers answers;
+private final CommandStarter starter;
+private State state = State.IDLE;
+  
 
   /** Whether the next command is beyond its rate, and will ask again. */
   private boolean paused;
 
   private long submitted;
-  private int database;
+  
 
   public RedisSession(SessionContext context, SessionPeer peer) {
     this.context = context;
     this.peer = peer;
     this.caller = new Caller(peer);
     this.subscriptions = new SessionSubscriptions(context, peer);
+this.answers = new Answers(started, pipeline, caller, peer, context.environment().loop(), this::unanswered, this::advance);
+this.starter = new CommandStarter(context, peer, caller, started, answers, multi, subscriptions);
   }
 
   /**
@@ -86,7 +90,7 @@ public final class RedisSession {
 
   /** Takes the place of a command that the connection has dropped. It also spoils a MULTI. */
   public void refuse(Reply error) {
-    add(new Dropped(() -> multi.reject(null, error), fateOf(error)));
+    add(new Dropped(() -> multi.reject(null, error), Answers.fateOf(error)));
   }
 
   /** Like {@link #refuse}, for a command that is too large. */
@@ -141,22 +145,17 @@ public final class RedisSession {
     state = State.CLOSED;
     waiting.clear();
     caller.endInput();
-    if (blocking != null) {
-      blocking.abandon();
-    }
-    reset();
+    starter.close();
   }
 
   /** Ends a MULTI, forgets the watched keys and the subscriptions, and selects database 0. */
   public void reset() {
-    multi.end();
-    database = 0;
-    subscriptions.close();
+    starter.reset();
   }
 
   /** Ends a blocked command as its timeout would, or with an error. False if none is blocked. */
   public boolean unblock(boolean asError) {
-    return blocking != null && blocking.unblock(asError);
+    return starter.unblock(asError);
   }
 
   /** The number of channels that it has subscribed to by name. */
@@ -170,7 +169,7 @@ public final class RedisSession {
 
   /** The database of the next command, which follows the SELECTs that a MULTI has queued. */
   public int database() {
-    return multi.database(database);
+    return starter.database();
   }
 
   /** The number of commands in the open MULTI, or -1 if there is none. */
@@ -223,7 +222,7 @@ public final class RedisSession {
       case Words words -> tryToStart(words.command);
       case Dropped dropped -> {
         waiting.remove();
-        answerNow(dropped.reply.get(), dropped.fate);
+        answers.answerNow(dropped.reply.get(), dropped.fate);
         yield true;
       }
     };
@@ -233,7 +232,7 @@ public final class RedisSession {
     CommandSpec spec = context.table().find(command);
     if (spec == null || !spec.accepts(command.size())) {
       waiting.remove();
-      answerNow(multi.reject(spec, context.table().refusal(command)), Fate.REJECTED);
+      answers.answerNow(multi.reject(spec, context.table().refusal(command)), Fate.REJECTED);
       return true;
     }
     boolean local = peer.isLocal(spec);
@@ -249,16 +248,15 @@ public final class RedisSession {
     Reply instead = refusal == null ? subscriptions.replacement(spec, command) : refusal;
     if (instead != null) {
       multi.noteFailureOf(spec);
-      answerNow(multi.reject(spec, instead), fateOf(instead));
+      answers.answerNow(multi.reject(spec, instead), Answers.fateOf(instead));
     } else if (queued) {
-      enqueue(spec, command, local);
+      starter.enqueue(spec, command, local);
     } else if (local) {
-      CompletableFuture<Reply> reply = peer.runLocal(spec, command);
-      answerLater(started.add(true), reply);
+      starter.startLocal(spec, command);
     } else {
-      start(spec, command);
-    }
-    return true;
+      starter.start(spec, command, submitted - waiting.size(), waiting.size());
+}
+return true;
   }
 
   /** Whether the next command is kept from this error, by a pause or by closing. */
@@ -296,248 +294,4 @@ public final class RedisSession {
         || !subscriptions.holdsBack(command.get(1), this::advance);
   }
 
-  private void start(CommandSpec spec, List<ByteString> command) {
-    try {
-      switch (spec.action()) {
-        case BEGIN_MULTI -> answerNow(multi.begin(database));
-        case EXEC -> exec(multi.exec());
-        case DISCARD -> answerNow(multi.discard());
-        case UNWATCH -> answerNow(multi.unwatch());
-        case WATCH -> {
-          Invocation watch = invocation(spec, command);
-          multi.check(watch);
-          startJob(watch);
-        }
-        case SELECT -> {
-          database = Arguments.database(command.get(1));
-          answerNow(Reply.OK);
-        }
-        case FLUSH_DATABASE -> empty(Arguments.flushedDatabases(false, command, database));
-        case FLUSH_ALL_DATABASES -> empty(Arguments.flushedDatabases(true, command, database));
-        case SUBSCRIBE, SUBSCRIBE_TO_PATTERNS, UNSUBSCRIBE, UNSUBSCRIBE_FROM_PATTERNS -> {
-          ReplyQueue.Slot slot = started.add(true);
-          subscriptions.change(
-              spec,
-              command,
-              submitted - waiting.size(),
-              waiting.size(),
-              reply -> answer(slot, reply, fateOf(reply)));
-        }
-        case NONE, PUBLISH, PING -> startJob(invocation(spec, command));
-      }
-    } catch (CommandError e) {
-      multi.noteFailureOf(spec);
-      answerNow(e.reply(), EngineErrors.isDenial(e.reply()) ? Fate.REJECTED : Fate.RAN);
-    }
-  }
-
-  private Invocation invocation(CommandSpec spec, List<ByteString> command) {
-    Invocation invocation =
-        Invocation.of(spec, command, database(), peer.rights(), context.maxValueBytes());
-    ByteString forbidden = invocation.forbiddenKey();
-    if (forbidden != null) {
-      peer.denied(forbidden, invocation.writes());
-      throw new CommandError(EngineErrors.NO_PERMISSION);
-    }
-    return invocation;
-  }
-
-  private void empty(int[] databases) {
-    List<KeyInterval> ranges = new ArrayList<>();
-    for (int number : databases) {
-      KeyInterval range = KeyInterval.ofPrefix(RedisKeys.prefix(number));
-      if (!peer.rights().mayWrite(range)) {
-        peer.denied(range.start(), true);
-        throw new CommandError(EngineErrors.NO_PERMISSION);
-      }
-      ranges.add(range);
-    }
-    pipeline.noteUseOfKeys();
-    answerLater(started.add(true), context.listing().delete(ranges));
-  }
-
-  private void startJob(Invocation command) {
-    CommandSpec spec = command.spec();
-    ReplyQueue.Slot slot = started.add(spec.has(CommandFlag.BARRIER));
-    if (spec.has(CommandFlag.BLOCKING)) {
-      blocking =
-          new BlockingJob(
-              context,
-              peer,
-              command,
-              (result, reply) -> {
-                blocking = null;
-                conclude(slot, result, reply, true);
-              });
-      blocking.start(newJob(List.of(command), null, blocking));
-    } else {
-      startJob(slot, command);
-    }
-  }
-
-  private void startJob(ReplyQueue.Slot slot, Invocation command) {
-    CommandSpec spec = command.spec();
-    startJob(
-        slot,
-        List.of(command),
-        null,
-        result -> {
-          if (!spec.needsCluster() && result.outcome().isRefusal()) {
-            startJob(slot, command); // it has only shared the fate of its batch
-            return;
-          }
-          if (spec.action() == SessionAction.WATCH && state != State.CLOSED) {
-            multi.watch(result.revisions());
-            if (result.reply() instanceof Reply.Failure) {
-              multi.noteFailureOf(spec);
-            }
-          }
-          conclude(slot, result, result.reply(), false);
-        });
-  }
-
-  private void startJob(
-      ReplyQueue.Slot slot,
-      List<Invocation> commands,
-      @Nullable Map<ByteString, Long> watched,
-      Consumer<JobResult> whenEnded) {
-    Job.Listener listener =
-        new Job.Listener() {
-          @Override
-          public void ended(JobResult result) {
-            whenEnded.accept(result);
-          }
-
-          @Override
-          public void inDoubt() {
-            started.holdBehind(slot);
-          }
-        };
-    context.lanes().add(slot.awaits(newJob(commands, watched, listener)));
-  }
-
-  private Job newJob(
-      List<Invocation> commands, @Nullable Map<ByteString, Long> watched, Job.Listener listener) {
-    return new Job(caller, commands, database, watched, context.random().nextLong(), listener);
-  }
-
-  // ---- MULTI ----
-
-  private void enqueue(CommandSpec spec, List<ByteString> command, boolean local) {
-    try {
-      if (spec.has(CommandFlag.NO_MULTI) || spec.action().changesSubscriptions()) {
-        throw new CommandError("ERR Command not allowed inside a transaction");
-      }
-      answerNow(multi.add(local ? Invocation.local(spec, command) : invocation(spec, command)));
-    } catch (CommandError e) {
-      answerNow(multi.reject(spec, e.reply()), Fate.REJECTED);
-    }
-  }
-
-  private void exec(MultiState.Exec exec) {
-    Reply abort = exec.abort();
-    if (abort != null) {
-      answerNow(abort);
-      return;
-    }
-    KeyRights rights = peer.rights();
-    List<Invocation> commands = exec.queue().commands();
-    commands.replaceAll(command -> command.withRights(rights));
-    boolean changesSession = exec.queue().changesSession();
-    ReplyQueue.Slot slot = started.add(changesSession);
-    startJob(
-        slot,
-        commands,
-        exec.watched(),
-        result -> {
-          if (changesSession && result.reply() instanceof Reply.Array replies) {
-            noteRun(result);
-            database = result.database();
-            answerLater(slot, LocalReplies.fill(commands, replies, this::runLocal));
-          } else {
-            conclude(slot, result, result.reply(), true);
-          }
-        });
-  }
-
-  private CompletableFuture<Reply> runLocal(Invocation command) {
-    return state == State.CLOSED
-        ? new CompletableFuture<>()
-        : Handover.toLoop(
-            peer.runLocal(command.spec(), command.arguments()), context.environment().loop());
-  }
-
-  // ---- answering ----
-
-  /**
-   * @param standsAlone see {@link PipelineState#shouldConnectAgain}
-   */
-  private void conclude(ReplyQueue.Slot slot, JobResult result, Reply reply, boolean standsAlone) {
-    // A blocking command may replace the reply of its last run.
-    boolean isOwn = reply.equals(result.reply());
-    if (isOwn && result.outcome().isRefusal()) {
-      boolean isDown = result.outcome() == JobResult.Outcome.GROUP_DOWN;
-      boolean loading = isDown && unanswered() == 1 && pipeline.shouldConnectAgain(standsAlone);
-      answer(slot, loading ? EngineErrors.LOADING : reply, Fate.REFUSED);
-      return;
-    }
-    noteRun(result);
-    if (result.outcome() == JobResult.Outcome.UNKNOWN && caller.hasEndedInput()) {
-      refuseBehind(slot); // its client has probably timed out, and sent them again
-    }
-    Fate own = result.outcome() == JobResult.Outcome.REJECTED ? Fate.REJECTED : Fate.RAN;
-    answer(slot, reply, isOwn ? own : unlessPassing(reply, Fate.RAN));
-  }
-
-  private void noteRun(JobResult result) {
-    pipeline.noteUseOfKeys();
-    JobResult.Denial denial = result.denial();
-    if (denial != null) {
-      peer.denied(denial.key(), denial.write());
-    }
-  }
-
-  /** For what a command gets in place of running. */
-  private static Fate fateOf(Reply reply) {
-    return unlessPassing(reply, reply instanceof Reply.Failure ? Fate.REJECTED : Fate.RAN);
-  }
-
-  private static Fate unlessPassing(Reply reply, Fate fate) {
-    return EngineErrors.isPassing(reply) ? Fate.REFUSED : fate;
-  }
-
-  private void answerNow(Reply reply) {
-    answerNow(reply, Fate.RAN);
-  }
-
-  private void answerNow(Reply reply, Fate fate) {
-    answer(started.add(false), reply, fate);
-  }
-
-  private void answer(ReplyQueue.Slot slot, Reply reply, Fate fate) {
-    started.fill(slot, reply, fate);
-    if (fate == Fate.REFUSED) {
-      refuseBehind(slot);
-    }
-    advance();
-  }
-
-  private void refuseBehind(ReplyQueue.Slot slot) {
-    pipeline.refuse();
-    started.withdrawBehind(slot);
-  }
-
-  private void answerLater(ReplyQueue.Slot slot, CompletableFuture<Reply> reply) {
-    if (reply.state() == Future.State.SUCCESS) {
-      answer(slot, reply.resultNow(), unlessPassing(reply.resultNow(), Fate.RAN));
-      return;
-    }
-    var unused =
-        Handover.toLoop(reply, context.environment().loop())
-            .whenComplete((result, bug) ->
-                answerLater(
-                    slot,
-                    CompletableFuture.completedFuture(
-                        bug == null ? result : EngineErrors.INTERNAL)));
-  }
 }
