@@ -19,13 +19,9 @@ record BatchPersistence(List<LaneBatch> batches) implements Persistence {
     int all = 0;
     int givenUp = 0;
     for (LaneBatch batch : batches) {
-      if (batch.hasEnded()) {
-        continue; // its group has answered
-      }
-      boolean forLong = batch.noteRefusal();
-      for (Job job : batch.jobs()) {
-        all++;
-        givenUp += job.isGivenUp(forLong) ? 1 : 0;
+      if (!batch.hasEnded()) { // otherwise its group has answered
+        all += batch.jobs().size();
+        givenUp += batch.noteRefusal();
       }
     }
     return inDoubt ? givenUp < all : givenUp == 0;

@@ -91,6 +91,9 @@ final class CommitPlan {
 
   /** The error for a limit that it passes, or null. */
   @Nullable String excess() {
+    if (ops.size() > TxnLimits.MAX_OPS) {
+      return EngineErrors.TOO_MANY_KEYS;
+    }
     if (edits > TxnLimits.MAX_PARTS) {
       return "ERR a command, MULTI or script may change at most " + TxnLimits.MAX_PARTS + " pages";
     }

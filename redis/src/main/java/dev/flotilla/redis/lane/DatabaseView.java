@@ -33,7 +33,7 @@ final class DatabaseView implements KeyView {
     if (caller != null) {
       caller.require(name, write);
     }
-    BatchKey opened = run.use(name);
+    BatchKey opened = caller == null ? run.useInternal(name) : run.use(name);
     if (caller == null && write) {
       // Two balancers may change the same list of scripts.
       opened.checked |= opened.isRead();

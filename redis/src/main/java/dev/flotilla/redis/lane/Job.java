@@ -50,8 +50,8 @@ public final class Job {
   /** Whether it has stood behind a batch that was refused for long. */
   volatile boolean delayed;
 
-  /** Whether a full disk has refused it once. It then runs without storing its scripts. */
-  boolean hasMetFullDisk;
+  /** Whether its commit had no room for its scripts: a disk is full, or it has too many keys. */
+  boolean storesNoScripts;
 
   /** Whether its command has blocked before. */
   boolean retry;
@@ -170,8 +170,9 @@ public final class Job {
   }
 
   /** Forgets its runs, and gives it this reply. */
-  void answer(Reply reply) {
+  void answer(Reply reply, JobResult.Outcome outcome) {
     result = new JobResult(database);
     result.reply = reply;
+    result.outcome = outcome;
   }
 }

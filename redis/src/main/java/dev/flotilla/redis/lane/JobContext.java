@@ -245,8 +245,8 @@ final class JobContext implements CommandContext {
   }
 
   @Override
-  public boolean hasMetFullDisk() {
-    return job.hasMetFullDisk;
+  public boolean storesNoScripts() {
+    return job.storesNoScripts;
   }
 
   @Override

@@ -10,17 +10,13 @@ import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.runtime.Patience;
 import dev.flotilla.redis.runtime.Workers;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -51,13 +47,12 @@ final class LaneBatch {
   }
 
   private final LaneContext context;
-  private final Lanes lanes;
-  private final Lane lane;
+  private final BatchJobs jobs;
   private final BatchDeadline deadline;
 
-  // The router reads these two on other threads.
-  private volatile List<Job> jobs;
+  /** The router reads it on other threads. */
   private volatile State state = State.PREPARING;
+
   private @Nullable BatchClaims claims;
 
   /** The key of the last conflict. */
@@ -72,22 +67,18 @@ final class LaneBatch {
   private int runs;
   private long heldBytes;
 
-  LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs) {
-    this(context, lanes, lane, jobs, new BatchDeadline(context.nanoTime()));
+  LaneBatch(LaneContext context, BatchJobs jobs) {
+    this(context, jobs, new BatchDeadline(context.nanoTime()));
   }
 
-  private LaneBatch(
-      LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
+  private LaneBatch(LaneContext context, BatchJobs jobs, BatchDeadline deadline) {
     this.context = context;
-    this.lanes = lanes;
-    this.lane = lane;
     this.jobs = jobs;
     this.deadline = deadline;
-    lane.current().batchBegun();
   }
 
   List<Job> jobs() {
-    return jobs;
+    return jobs.list();
   }
 
   void start() {
@@ -141,7 +132,7 @@ final class LaneBatch {
     }
     claims();
     long now = context.nanoTime();
-    if (runs == 0 && !lane.current().claims(now) && jobs.stream().allMatch(Job::onlyWrites)) {
+    if (runs == 0 && !jobs.lane().claims(now) && jobs.list().stream().allMatch(Job::onlyWrites)) {
       reader.reads.guess(context.recent, now);
     }
     read(reader);
@@ -174,7 +165,7 @@ final class LaneBatch {
 
   /** Claims the keys of these reads if the lane has had a conflict lately. */
   @Nullable Claim claim(List<Command> reads) {
-    return lane.current().claims(context.nanoTime()) ? claims().take(reads) : null;
+    return jobs.lane().claims(context.nanoTime()) ? claims().take(reads) : null;
   }
 
   private BatchClaims claims() {
@@ -197,7 +188,7 @@ final class LaneBatch {
 
   private void run(BatchReader reader) {
     runs++;
-    LaneRun run = new LaneRun(context, reader, jobs, context.random.nextLong());
+    LaneRun run = new LaneRun(context, reader, jobs.list(), context.random.nextLong());
     if (run.pace == Pace.LOOP) {
       run.run();
       afterRun(reader, run);
@@ -225,7 +216,7 @@ final class LaneBatch {
     } else if (run.stale) {
       onConflict();
     } else if (run.outgrown) {
-      raise(run.ran - 1, run.pace.next());
+      jobs.raise(run.ran - 1, run.pace.next());
       run(reader);
     } else if (run.isTooLarge() && run.reads.isGuessed()) {
       attempt();
@@ -236,25 +227,17 @@ final class LaneBatch {
     } else if (run.isTooLarge()) {
       finish(); // Its reply names the limit.
     } else {
-      keepOnly(run.ran);
+      jobs.keepOnly(run.ran);
       commitUnlessGivenUp(run);
-    }
-  }
-
-  /** The jobs before a lengthy one do not wait for it, and it leaves those behind it. */
-  private void raise(int index, Pace pace) {
-    jobs.get(index).pace = pace;
-    if (pace.isLengthy()) {
-      keepOnly(Math.max(1, index));
     }
   }
 
   private void nextRound(BatchReader reader, LaneRun run) {
     int rounds = reader.countRound();
-    if (rounds >= MAX_REPEATED_ROUNDS && jobs.size() == 1 && jobs.getFirst().isCompound()) {
-      raise(0, Pace.WAITING);
+    if (rounds >= MAX_REPEATED_ROUNDS && jobs.size() == 1 && jobs.first().isCompound()) {
+      jobs.raise(0, Pace.WAITING);
     } else if (rounds >= MAX_SHARED_ROUNDS && jobs.size() > 1) {
-      keepOnly(Math.max(1, run.complete));
+      jobs.keepOnly(Math.max(1, run.complete));
       if (run.complete > 0) {
         run(reader);
         return;
@@ -263,16 +246,8 @@ final class LaneBatch {
     read(reader);
   }
 
-  /** Leaves the other jobs to the next batch. */
-  private void keepOnly(int count) {
-    if (count < jobs.size()) {
-      lane.current().putBack(jobs.subList(count, jobs.size()));
-      jobs = List.copyOf(jobs.subList(0, count));
-    }
-  }
-
   private void attemptOnly(int count) {
-    keepOnly(count);
+    jobs.keepOnly(count);
     lastReads = null;
     attempt();
   }
@@ -290,15 +265,12 @@ final class LaneBatch {
   // ---- committing ----
 
   private void commitUnlessGivenUp(LaneRun run) {
-    boolean forLong = deadline.isRefusedForLong(context.nanoTime());
-    boolean anyGivenUp = false;
-    for (Job job : jobs) {
+    for (Job job : jobs.list()) {
       if (!UnnamedKeys.audit(job)) {
         job.withdraw();
       }
-      anyGivenUp |= job.isGivenUp(forLong);
     }
-    if (anyGivenUp) {
+    if (jobs.countGivenUp(isRefusedForLong()) > 0) {
       attempt();
     } else {
       commit(run);
@@ -312,6 +284,9 @@ final class LaneBatch {
             contended,
             run.writes.messageWrites(context.maxValueBytes),
             run.space.makesRoom());
+    if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
+      return;
+    }
     String excess = plan.excess();
     if (excess != null) {
       shrinkOrRefuse(excess);
@@ -328,6 +303,17 @@ final class LaneBatch {
     }
     state = plan.writes() ? State.COMMITTING : State.PREPARING;
     await(context.router.execute(request, callOptions()), answer -> onCommit(run, plan, answer));
+  }
+
+  /** False if there is no such attempt to make. */
+  private boolean attemptWithoutStoringScripts() {
+    Job job = jobs.first();
+    if (jobs.size() > 1 || !job.runsScript() || job.storesNoScripts) {
+      return false;
+    }
+    job.storesNoScripts = true;
+    attempt();
+    return true;
   }
 
   private void onCommit(LaneRun run, CommitPlan plan, KvAnswer answer) {
@@ -354,7 +340,7 @@ final class LaneBatch {
     state = answer.outcome().isUnknown() ? State.COMMITTING : State.PREPARING;
     if (answer instanceof KvAnswer.Claimed) {
       context.events.yielded();
-      lane.current().noteConflict(context.nanoTime());
+      jobs.lane().noteConflict(context.nanoTime());
       retry(Setback.CLAIMED, "older commands kept using its keys");
     } else if (answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof KvAnswer.ConditionFailed) {
@@ -376,7 +362,7 @@ final class LaneBatch {
 
   /** The commit is in doubt. Tells the router, on any thread, whether to keep asking. */
   boolean awaitsOutcome() {
-    if (jobs.stream().noneMatch(Job::awaitsOutcome)
+    if (jobs.list().stream().noneMatch(Job::awaitsOutcome)
         || !deadline.mayAwaitOutcome(context.nanoTime())) {
       return false;
     }
@@ -394,12 +380,7 @@ final class LaneBatch {
     }
     state = State.IN_DOUBT;
     leaveLane();
-    Set<Caller> told = new LinkedHashSet<>();
-    for (Job job : jobs.reversed()) {
-      if (told.add(job.caller)) {
-        job.listener.inDoubt();
-      }
-    }
+    jobs.tellInDoubt();
   }
 
   /** Any thread may ask. */
@@ -409,46 +390,27 @@ final class LaneBatch {
 
   // ---- setbacks ----
 
-  /** Returns whether it has been refused for long. Any thread may call it. */
-  boolean noteRefusal() {
+  /** Returns how many of its jobs are given up now. Any thread may call it. */
+  int noteRefusal() {
     deadline.noteRefusal();
+    return jobs.countGivenUp(isRefusedForLong());
+  }
+
+  private boolean isRefusedForLong() {
     return deadline.isRefusedForLong(context.nanoTime());
   }
 
-  /**
-   * Refuses the jobs that are given up, and those behind them on their connections.
-   *
-   * @return false if none is left, and the batch has ended
-   */
+  /** False if no job is left, and the batch has ended. */
   boolean dropGivenUp() {
-    boolean forLong = deadline.isRefusedForLong(context.nanoTime());
-    Set<Caller> callers = Set.of();
-    List<Job> dropped = List.of();
-    for (Job job : jobs) {
-      if (job.isGivenUp(forLong) || callers.contains(job.caller)) {
-        if (dropped.isEmpty()) {
-          callers = new LinkedHashSet<>();
-          dropped = new ArrayList<>();
-        }
-        callers.add(job.caller);
-        dropped.add(job);
-        job.answer(EngineErrors.WITHDRAWN);
-        job.result.outcome = JobResult.Outcome.REFUSED;
+    boolean forLong = isRefusedForLong();
+    if (jobs.countGivenUp(forLong) > 0) {
+      jobs.dropGivenUp(forLong);
+      lastReads = null;
+      if (jobs.size() == 0) {
+        finish();
       }
     }
-    if (dropped.size() == jobs.size()) {
-      finish();
-      return false;
-    }
-    if (!dropped.isEmpty()) {
-      List<Job> kept = new ArrayList<>(jobs);
-      kept.removeAll(dropped);
-      jobs = kept;
-      lastReads = null;
-      lanes.release(dropped);
-      dropped.forEach(job -> job.listener.ended(job.result));
-    }
-    return true;
+    return !hasEnded();
   }
 
   private void onConflict() {
@@ -457,7 +419,7 @@ final class LaneBatch {
       lastReads.keys().forEach(key -> context.recent.distrust(key.name, now));
     }
     context.events.conflict();
-    lane.current().noteConflict(now);
+    jobs.lane().noteConflict(now);
     retry(Setback.CONFLICT, "other commands kept changing its keys");
   }
 
@@ -465,11 +427,10 @@ final class LaneBatch {
   void onFailure(Failed failed) {
     Reply error = EngineErrors.of(failed);
     if (failed.outcome().isUnknown()) {
-      for (Job job : jobs) {
-        if (state == State.PREPARING || !job.result.independent) {
-          job.answer(error);
-          job.result.outcome = JobResult.Outcome.UNKNOWN;
-        }
+      if (state == State.PREPARING) {
+        jobs.answerAll(error, JobResult.Outcome.UNKNOWN);
+      } else {
+        jobs.answerUnknown(error);
       }
       finish();
     } else if (context.router.layout().level() < Levels.V0_4) {
@@ -483,16 +444,12 @@ final class LaneBatch {
           EngineErrors.isGroupDown(failed) ? Setback.GROUP_DOWN : Setback.OVERLOAD,
           failed.message());
     } else if (jobs.size() == 1) {
-      Job job = jobs.getFirst();
-      if (EngineErrors.isDiskFull(failed) && job.runsScript() && !job.hasMetFullDisk) {
-        job.hasMetFullDisk = true;
-        attempt();
-      } else {
+      if (!EngineErrors.isDiskFull(failed) || !attemptWithoutStoringScripts()) {
         endAll(error, JobResult.Outcome.REJECTED);
       }
     } else if (!splitByConnection()) {
       context.events.batchSplit();
-      jobs.forEach(job -> job.alone = true);
+      jobs.list().forEach(job -> job.alone = true);
       attemptOnly(1);
     }
   }
@@ -524,20 +481,15 @@ final class LaneBatch {
 
   /** Gives each connection a batch of its own, unless there is only one. */
   private boolean splitByConnection() {
-    Map<Caller, List<Job>> pieces = new LinkedHashMap<>();
-    jobs.forEach(job -> pieces.computeIfAbsent(job.caller, _ -> new ArrayList<>()).add(job));
-    if (pieces.size() == 1) {
+    List<BatchJobs> pieces = jobs.splitByConnection();
+    if (pieces.isEmpty()) {
       return false;
     }
     context.events.batchSplit();
-    List<LaneBatch> batches = new ArrayList<>();
-    for (List<Job> piece : pieces.values()) {
-      batches.add(
-          new LaneBatch(context, lanes, lane, piece, deadline.forPiece(context.nanoTime())));
-    }
-    jobs = List.of();
     finish();
-    batches.forEach(LaneBatch::start);
+    for (BatchJobs piece : pieces) {
+      new LaneBatch(context, piece, deadline.forPiece(context.nanoTime())).start();
+    }
     return true;
   }
 
@@ -554,10 +506,7 @@ final class LaneBatch {
   }
 
   private void endAll(Reply reply, JobResult.Outcome outcome) {
-    for (Job job : jobs) {
-      job.answer(reply);
-      job.result.outcome = outcome;
-    }
+    jobs.answerAll(reply, outcome);
     finish();
   }
 
@@ -567,9 +516,7 @@ final class LaneBatch {
     }
     state = State.ENDED;
     hold(0);
-    for (Job job : jobs) {
-      job.listener.ended(job.result);
-    }
+    jobs.tellEnded();
   }
 
   private void leaveLane() {
@@ -577,12 +524,9 @@ final class LaneBatch {
     if (claims != null) {
       claims.end();
     }
-    if (!jobs.isEmpty()) {
+    if (jobs.size() > 0) {
       context.events.batchEnded(jobs.size(), runs);
     }
-    if (deadline.isRefusedForLong(now)) {
-      lane.current().noteDelay();
-    }
-    lanes.ended(lane, jobs, deadline.ageNanos(now));
+    jobs.leaveLane(deadline.ageNanos(now), deadline.isRefusedForLong(now));
   }
 }

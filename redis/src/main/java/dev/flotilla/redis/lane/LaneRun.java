@@ -26,6 +26,9 @@ final class LaneRun {
   /** Jobs that have not begun by then are left to the next batch, so that all get their turn. */
   private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /** The records of a script, which do not count among its keys. */
+  private static final int FREE_INTERNAL_KEYS = 8;
+
   private static final Logger LOG = LoggerFactory.getLogger(LaneRun.class);
 
   final LaneContext context;
@@ -68,6 +71,7 @@ final class LaneRun {
   private boolean plain;
   private boolean sawWrite;
   private int usedKeys;
+  private int internalKeys;
 
   LaneRun(LaneContext context, BatchReader reader, List<Job> jobs, long seed) {
     this.context = context;
@@ -180,6 +184,15 @@ final class LaneRun {
       throw NotReadYet.INSTANCE;
     }
     complete = -1;
+  }
+
+  /** For one of the port's own keys. */
+  BatchKey useInternal(ByteString name) {
+    if (reads.key(name).uses == 0 && internalKeys < FREE_INTERNAL_KEYS) {
+      internalKeys++;
+      usedKeys--;
+    }
+    return use(name);
   }
 
   BatchKey use(ByteString name) {

@@ -128,7 +128,7 @@ public final class Lanes {
     for (int left = ready.size(); left > 0; left--) {
       Lane lane = ready.remove().current();
       if (lane.isReady()) {
-        LaneBatch batch = new LaneBatch(context, this, lane, lane.take());
+        LaneBatch batch = new LaneBatch(context, new BatchJobs(this, lane, lane.take()));
         if (batch.dropGivenUp() && !lone.start(batch)) {
           batch.start();
         }

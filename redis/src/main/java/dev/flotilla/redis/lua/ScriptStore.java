@@ -123,7 +123,7 @@ final class ScriptStore {
       return;
     }
     entry.generation = generation;
-    if (context.hasMetFullDisk()) {
+    if (context.storesNoScripts()) {
       trust(context, entry);
       return;
     }

@@ -1,15 +1,15 @@
 package dev.flotilla.redis.session;
 
 import dev.flotilla.redis.lane.Caller;
-import java.util.concurrent.CompletableFuture;
-import dev.flotilla.redis.runtime.EngineErrors;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
-import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.resp.Reply;
-import java.util.function.IntSupplier;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.session.SessionPeer.Fate;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.function.IntSupplier;
 
 /** Gives started commands their replies, and keeps the rest of a refused pipeline from running. */
 final class Answers {
@@ -24,7 +24,14 @@ final class Answers {
   /**
    * @param unanswered the number of the connection's commands without a reply
    */
-  Answers(ReplyQueue started, PipelineState pipeline, Caller caller, SessionPeer peer, Executor loop, IntSupplier unanswered, Runnable whenAnswered) {
+  Answers(
+      ReplyQueue started,
+      PipelineState pipeline,
+      Caller caller,
+      SessionPeer peer,
+      Executor loop,
+      IntSupplier unanswered,
+      Runnable whenAnswered) {
     this.started = started;
     this.pipeline = pipeline;
     this.caller = caller;
@@ -34,7 +41,6 @@ final class Answers {
     this.whenAnswered = whenAnswered;
   }
 
-
   /**
    * @param standsAlone see {@link PipelineState#shouldConnectAgain}
    */
@@ -43,7 +49,8 @@ final class Answers {
     boolean isOwn = reply.equals(result.reply());
     if (isOwn && result.outcome().isRefusal()) {
       boolean isDown = result.outcome() == JobResult.Outcome.GROUP_DOWN;
-      boolean loading = isDown && unanswered.getAsInt() == 1 && pipeline.shouldConnectAgain(standsAlone);
+      boolean loading =
+          isDown && unanswered.getAsInt() == 1 && pipeline.shouldConnectAgain(standsAlone);
       answer(slot, loading ? EngineErrors.LOADING : reply, Fate.REFUSED);
       return;
     }
@@ -56,10 +63,10 @@ final class Answers {
   }
 
   void noteUseOfKeys() {
-pipeline.noteUseOfKeys();
-}
+    pipeline.noteUseOfKeys();
+  }
 
-void noteRun(JobResult result) {
+  void noteRun(JobResult result) {
     pipeline.noteUseOfKeys();
     JobResult.Denial denial = result.denial();
     if (denial != null) {

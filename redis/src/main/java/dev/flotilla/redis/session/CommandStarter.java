@@ -1,28 +1,28 @@
 package dev.flotilla.redis.session;
 
-import dev.flotilla.redis.command.Arguments;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.lane.Caller;
-import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.lane.Caller;
 import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.lane.Job;
 import dev.flotilla.redis.lane.JobResult;
-import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.session.SessionPeer.Fate;
+import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.command.SessionAction;
-import dev.flotilla.redis.session.SessionPeer.Fate;
 
 /** Does for a command whose turn has come what its row says: most become jobs of a lane. */
 final class CommandStarter {
@@ -37,7 +37,14 @@ final class CommandStarter {
   private int database;
   private boolean closed;
 
-  CommandStarter(SessionContext context, SessionPeer peer, Caller caller, ReplyQueue started, Answers answers, MultiState multi, SessionSubscriptions subscriptions) {
+  CommandStarter(
+      SessionContext context,
+      SessionPeer peer,
+      Caller caller,
+      ReplyQueue started,
+      Answers answers,
+      MultiState multi,
+      SessionSubscriptions subscriptions) {
     this.context = context;
     this.peer = peer;
     this.caller = caller;
@@ -98,7 +105,12 @@ final class CommandStarter {
         case FLUSH_ALL_DATABASES -> empty(Arguments.flushedDatabases(true, command, database));
         case SUBSCRIBE, SUBSCRIBE_TO_PATTERNS, UNSUBSCRIBE, UNSUBSCRIBE_FROM_PATTERNS -> {
           ReplyQueue.Slot slot = started.add(true);
-          subscriptions.change(spec, command, number, behind, reply -> answers.answer(slot, reply, Answers.fateOf(reply)));
+          subscriptions.change(
+              spec,
+              command,
+              number,
+              behind,
+              reply -> answers.answer(slot, reply, Answers.fateOf(reply)));
         }
         case NONE, PUBLISH, PING -> startJob(invocation(spec, command));
       }
@@ -205,7 +217,8 @@ final class CommandStarter {
       if (spec.has(CommandFlag.NO_MULTI) || spec.action().changesSubscriptions()) {
         throw new CommandError("ERR Command not allowed inside a transaction");
       }
-      answers.answerNow(multi.add(local ? Invocation.local(spec, command) : invocation(spec, command)));
+      answers.answerNow(
+          multi.add(local ? Invocation.local(spec, command) : invocation(spec, command)));
     } catch (CommandError e) {
       answers.answerNow(multi.reject(spec, e.reply()), Fate.REJECTED);
     }
@@ -243,5 +256,4 @@ final class CommandStarter {
         : Handover.toLoop(
             peer.runLocal(command.spec(), command.arguments()), context.environment().loop());
   }
-
 }

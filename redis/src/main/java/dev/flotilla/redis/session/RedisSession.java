@@ -1,33 +1,18 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lane.Caller;
-import dev.flotilla.redis.lane.Invocation;
-import dev.flotilla.redis.lane.Job;
-import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.session.SessionPeer.Fate;
-import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.view.KeyRights;
-import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The commands of one connection. They take effect and are answered in their order.
@@ -60,23 +45,30 @@ public final class RedisSession {
   private final PipelineState pipeline = new PipelineState();
   private final SessionSubscriptions subscriptions;
   private final Answers answers;
-private final CommandStarter starter;
-private State state = State.IDLE;
-  
+  private final CommandStarter starter;
+  private State state = State.IDLE;
 
   /** Whether the next command is beyond its rate, and will ask again. */
   private boolean paused;
 
   private long submitted;
-  
 
   public RedisSession(SessionContext context, SessionPeer peer) {
     this.context = context;
     this.peer = peer;
     this.caller = new Caller(peer);
     this.subscriptions = new SessionSubscriptions(context, peer);
-this.answers = new Answers(started, pipeline, caller, peer, context.environment().loop(), this::unanswered, this::advance);
-this.starter = new CommandStarter(context, peer, caller, started, answers, multi, subscriptions);
+    this.answers =
+        new Answers(
+            started,
+            pipeline,
+            caller,
+            peer,
+            context.environment().loop(),
+            this::unanswered,
+            this::advance);
+    this.starter =
+        new CommandStarter(context, peer, caller, started, answers, multi, subscriptions);
   }
 
   /**
@@ -255,8 +247,8 @@ this.starter = new CommandStarter(context, peer, caller, started, answers, multi
       starter.startLocal(spec, command);
     } else {
       starter.start(spec, command, submitted - waiting.size(), waiting.size());
-}
-return true;
+    }
+    return true;
   }
 
   /** Whether the next command is kept from this error, by a pause or by closing. */
@@ -293,5 +285,4 @@ return true;
     return spec.action() != SessionAction.PUBLISH
         || !subscriptions.holdsBack(command.get(1), this::advance);
   }
-
 }

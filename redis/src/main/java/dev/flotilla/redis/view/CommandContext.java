@@ -71,8 +71,8 @@ public interface CommandContext extends KeyView {
   /** See {@link KeyRights#user}. */
   String user();
 
-  /** Whether a full disk has refused an earlier run, so that this one stores only what it must. */
-  boolean hasMetFullDisk();
+  /** Whether scripts must run without being stored, as on a full disk. */
+  boolean storesNoScripts();
 
   /** Lets the running script add data although a disk is nearly full. */
   void allowOnFullDisk();

@@ -7,6 +7,7 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
@@ -47,10 +48,12 @@ class LongJobsTest {
 
   @Test
   void aScriptReadsAsManyKeysAsItMayUseOneAfterAnother() {
-    store(16_000, "1");
-    String script = sum(16_000, "redis.call('GET', k)");
-    assertThat(redis.call("EVAL", script, "0")).isEqualTo(integer(16_000));
+    store(TxnLimits.MAX_OPS, "1");
+    String script = sum(TxnLimits.MAX_OPS, "redis.call('GET', k)");
+    assertThat(redis.call("EVAL", script, "0")).isEqualTo(integer(TxnLimits.MAX_OPS));
     assertThat(balancer.runs).isLessThan(100);
+    assertThat(textOf(redis.call("EVAL", "redis.call('GET', 'more') " + script, "0")))
+        .contains("at most 16384 keys");
   }
 
   @ParameterizedTest
