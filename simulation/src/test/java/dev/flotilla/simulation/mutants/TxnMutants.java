@@ -83,7 +83,7 @@ final class TxnMutants {
                 }
                 """),
         late("resolve-needs-room", "a full disk ends transactions", "a full disk refuses Resolve")
-            .edit("CommandExecutor", "|| command.hasResolve()", ""));
+            .edit("FullDisk", "|| command.hasResolve()", ""));
   }
 
   private static List<Mutant> ofCoordinator() {
