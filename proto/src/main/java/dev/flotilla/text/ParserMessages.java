@@ -13,7 +13,7 @@ public final class ParserMessages {
   /** Where a message goes on to name settings, classes and kinds of tokens. */
   private static final Pattern FOR_PROGRAMMERS =
       Pattern.compile(
-          " \\((start marker|for \\w+ starting|not recognized|bound as|[^()]*`)|: enable `|\\n"
+          " \\((start marker|for \\w+ starting|not recognized|bound as|(?!')[^()]*`)|: enable `|\\n"
               + "|(?<=end-of-input) in (null|[A-Z_]+)$");
 
   private ParserMessages() {}

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import org.jspecify.annotations.Nullable;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
@@ -54,6 +55,7 @@ record BatchLine(
 
   private static final Pattern TEXT =
       Pattern.compile("[ \t]*([^ \t]+)(?:[ \t]+([^ \t]+)(?:[ \t](.*))?)?[ \t]*", Pattern.DOTALL);
+  private static final String NO_BREAK_SPACE = "\u00a0";
   private static final List<String> VERBS = List.of("SET", "GET", "DELETE");
   private static final Map<String, String> OPERATIONS =
       Map.of("SET", "put", "GET", "get", "DELETE", "delete", "DEL", "delete", "UNLINK", "delete");
@@ -180,7 +182,7 @@ record BatchLine(
     ObjectNode operation = Json.MAPPER.createObjectNode().put("op", op).put("key", key);
     if (!op.equals("put")) {
       return value == null || value.isBlank()
-          ? ofOperation(number, operation, RedisLine.warning(line, verb, key, null))
+          ? ofOperation(number, operation, warning(line, verb, key, null))
           : refused(
               number,
               verb
@@ -192,12 +194,21 @@ record BatchLine(
       return refused(number, "SET needs a value; for an empty one put a blank after the key.");
     }
     return ofOperation(
-        number, operation.put("value", value), RedisLine.warning(line, verb, key, value));
+        number, operation.put("value", value), warning(line, verb, key, value));
+  }
+
+  private static String warning(String line, String verb, String key, @Nullable String value) {
+    return key.contains(NO_BREAK_SPACE)
+        ? "A no-break space is part of the key. To end the key there, use a plain one."
+        : RedisLine.warning(line, verb, key, value);
   }
 
   private static String unknownVerb(String line, String verb) {
     if (verb.startsWith("{") || verb.startsWith("[")) {
       return "It looks like JSON, which needs --json.";
+    }
+    if (verb.contains(NO_BREAK_SPACE)) {
+      return "It has a no-break space; use a plain one.";
     }
     String start = OneLine.shortened(verb);
     return RedisLine.advice(line, start)

@@ -79,9 +79,17 @@ final class BatchRun {
         send(lines.subList(half, lines.size()));
         return;
       }
-      refusal.ifPresent(results::next);
+      refusal.map(BatchRun::withoutIndex).ifPresent(results::next);
     }
     results.unsent();
+  }
+
+  /** The operation was sent alone, so its index says nothing about the input. */
+  private static ObjectNode withoutIndex(ObjectNode refusal) {
+    String detail = refusal.path("detail").asString("");
+    return detail.isEmpty()
+        ? refusal
+        : refusal.put("detail", detail.replaceFirst(", in operation 0$", ""));
   }
 
   private Optional<ObjectNode> exchange(List<BatchLine> batch, Results results) {

@@ -264,7 +264,9 @@ final class ShellSession {
     if (command.parent() == null && !surplus.isEmpty()) {
       return CommandFailure.usage(
           "There is no command " + surplus.getFirst() + ".",
-          RedisHints.forCommand(surplus.getFirst()).orElse("See: help"));
+          surplus.getFirst().contains("\u00a0")
+              ? "The line has a no-break space; use a plain one."
+              : RedisHints.forCommand(surplus.getFirst()).orElse("See: help"));
     }
     Optional<String> hint =
         command.name().equals("set") && !surplus.isEmpty()

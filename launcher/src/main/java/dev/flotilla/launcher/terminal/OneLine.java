@@ -57,7 +57,9 @@ public final class OneLine {
 
   /** What the JSON parser found wrong, without its remarks on its own options. */
   public static String jsonProblem(JacksonException failure) {
-    return printable(ParserMessages.plain(failure.getOriginalMessage()));
+    return printable(
+        ParserMessages.plain(failure.getOriginalMessage())
+            .replace("maybe a (non-standard) comment?", "a comment is a line that begins with #"));
   }
 
   /** Control characters, and Unicode's line and paragraph separators. */

@@ -270,4 +270,13 @@ class BatchCommandTest {
 
     assertThat(run.err()).contains("is a folder");
   }
+
+  @Test
+  void aRefusedLineIsNotCalledOperationZero() {
+    balancer.answerNext("POST", 400, "{\"code\":\"BAD_REQUEST\",\"detail\":\"op is missing, in operation 0\"}");
+
+    assertThat(batch("\n{\"key\":\"a\"}", "--json")).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run.out()).startsWith("2: failed: op is missing.");
+  }
 }

@@ -151,4 +151,12 @@ class BatchLineTest {
   void anotherCommandOfRedisIsRefusedWithWhatTakesItsPlace(String line, String way) {
     assertThat(parse(false, line).orElseThrow().problem()).contains(way).doesNotContain("you mean");
   }
+
+  @Test
+  void whatIsPastedFromAPageIsNamed() {
+    assertThat(text("SET\u00a0a\u00a01")).contains("no-break space");
+    assertThat(parse(false, "SET a\u00a0Ann Lee").orElseThrow().warning()).contains("no-break space");
+    assertThat(json("```json")).contains("'`'");
+    assertThat(json("// a note")).contains("begins with #");
+  }
 }

@@ -200,4 +200,11 @@ final class TxnCommandTest {
 
     assertThat(balancer.requests).isEmpty();
   }
+
+  @Test
+  void theShellNamesANoBreakSpace() {
+    assertThat(shell("get\u00a0a")).isEqualTo(ExitCode.USAGE);
+
+    assertThat(run.err()).contains("no-break space");
+  }
 }

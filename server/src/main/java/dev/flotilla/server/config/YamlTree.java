@@ -101,7 +101,12 @@ final class YamlTree {
             .flatMap(mark -> text.lines().skip(mark.getLine()).findFirst())
             .filter(line -> line.matches(" *\t.*"))
             .isPresent();
-    return hasTab ? "the line is indented with a tab; use spaces" : yaml.getProblem();
+    return hasTab ? "the line is indented with a tab; use spaces" : withoutGuess(yaml.getProblem());
+  }
+
+  /** The parser takes any stray character for an attempt to indent. */
+  private static String withoutGuess(String problem) {
+    return problem.replaceFirst("\\.? \\(Do not use .* for indentation\\)", "");
   }
 
   private ObjectNode parseYaml(String text) {

@@ -68,6 +68,13 @@ class SavedFilesTest {
   }
 
   @Test
+  void aStrayCharacterIsNotBlamedOnIndentation() {
+    assertThatThrownBy(() -> read("```yaml\n" + YAML, UTF_8))
+        .hasMessageContainingAll("flotilla.yaml:1", "'`'")
+        .hasMessageNotContaining("indent");
+  }
+
+  @Test
   void mistakesThatAreHardToSeeAreNamed() {
     assertThatThrownBy(() -> read("// saved\n" + JSON, UTF_8))
         .hasMessageContainingAll("flotilla.yaml:1", "must begin with #");
