@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
@@ -14,6 +13,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -193,8 +193,7 @@ record BatchLine(
     if (value == null) {
       return refused(number, "SET needs a value; for an empty one put a blank after the key.");
     }
-    return ofOperation(
-        number, operation.put("value", value), warning(line, verb, key, value));
+    return ofOperation(number, operation.put("value", value), warning(line, verb, key, value));
   }
 
   private static String warning(String line, String verb, String key, @Nullable String value) {

@@ -273,7 +273,8 @@ class BatchCommandTest {
 
   @Test
   void aRefusedLineIsNotCalledOperationZero() {
-    balancer.answerNext("POST", 400, "{\"code\":\"BAD_REQUEST\",\"detail\":\"op is missing, in operation 0\"}");
+    balancer.answerNext(
+        "POST", 400, "{\"code\":\"BAD_REQUEST\",\"detail\":\"op is missing, in operation 0\"}");
 
     assertThat(batch("\n{\"key\":\"a\"}", "--json")).isEqualTo(ExitCode.FAILED);
 

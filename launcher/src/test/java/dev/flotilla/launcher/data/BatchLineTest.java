@@ -155,7 +155,8 @@ class BatchLineTest {
   @Test
   void whatIsPastedFromAPageIsNamed() {
     assertThat(text("SET\u00a0a\u00a01")).contains("no-break space");
-    assertThat(parse(false, "SET a\u00a0Ann Lee").orElseThrow().warning()).contains("no-break space");
+    assertThat(parse(false, "SET a\u00a0Ann Lee").orElseThrow().warning())
+        .contains("no-break space");
     assertThat(json("```json")).contains("'`'");
     assertThat(json("// a note")).contains("begins with #");
   }
