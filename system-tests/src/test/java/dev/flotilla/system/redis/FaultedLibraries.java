@@ -50,11 +50,10 @@ final class FaultedLibraries implements AutoCloseable {
   private static final List<String> PYTHON = List.of("redis-py-4", "redis-py-7", "go-redis");
 
   /** The passwords of all programs that suffer a rate limit. */
-  static final List<String> CALLERS =
-      Stream.of(NODE, JAVA, PYTHON, List.of("celery-worker")).flatMap(List::stream).toList();
+  static final List<String> CALLERS = Stream.of(NODE, JAVA, PYTHON).flatMap(List::stream).toList();
 
-  /** The others. Celery's producer must keep the worker busy. */
-  static final List<String> UNLIMITED = List.of(OPERATOR, "celery-producer");
+  /** The others. Celery's worker exits when a plain command is refused, as the manual warns. */
+  static final List<String> UNLIMITED = List.of(OPERATOR, "celery-producer", "celery-worker");
 
   private static final int LISTS = 20;
   private static final Duration PATIENCE = Duration.ofSeconds(90);

@@ -140,9 +140,7 @@ final class RedisLibraryFaultsIT {
         new StringBuilder(
             "roles: [{name: all, level: operate, read: [''], write: ['']}]\nusers:\n");
     for (String name : FaultedLibraries.CALLERS) {
-      // No reply saves a worker whose rate cannot pay for the MULTI with which it takes a task.
-      boolean isStarved = rate == TINY_RATE && name.equals("celery-worker");
-      file.append(user(name, isStarved ? LOW_RATE : rate));
+      file.append(user(name, rate));
     }
     for (String name : FaultedLibraries.UNLIMITED) {
       file.append(user(name, NO_LIMIT));
