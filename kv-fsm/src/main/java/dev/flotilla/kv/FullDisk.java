@@ -36,8 +36,13 @@ final class FullDisk {
   static boolean leadsToSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null
-        && (command.hasTouch()
-            || isStepOf(command, op -> storesNothing(op) || op.hasTouch() || op.getMakesRoom()));
+        && (changesOnlyExpiry(command)
+            || isStepOf(
+                command, op -> storesNothing(op) || changesOnlyExpiry(op) || op.getMakesRoom()));
+  }
+
+  private static boolean changesOnlyExpiry(Command command) {
+    return CommandOperation.of(command).changesOnlyExpiry();
   }
 
   private static boolean isStepOf(Command step, Predicate<Command> allOperations) {

@@ -308,6 +308,10 @@ public enum CommandOperation implements Operation<Command> {
     return this == CHECK || this == READ;
   }
 
+  public final boolean changesOnlyExpiry() {
+    return this == TOUCH;
+  }
+
   /** The operations that a batch or a step of a transaction carries. */
   public List<Command> inner(Command command) {
     return List.of();

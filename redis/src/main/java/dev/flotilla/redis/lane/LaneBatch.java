@@ -283,7 +283,7 @@ final class LaneBatch {
             run.reads,
             contended,
             run.writes.messageWrites(context.maxValueBytes),
-            run.space.makesRoom());
+            run.space.makesRoom() && context.router.layout().level() >= Levels.V0_5);
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
       return;
     }

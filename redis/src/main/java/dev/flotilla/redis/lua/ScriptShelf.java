@@ -62,20 +62,24 @@ final class ScriptShelf {
 
   boolean has(String sha) {
     boolean isKnown = read(shelvesKey(sha), NAME_BYTES).contains(name);
-    List<ByteString> list = read(listKey(sha), ENTRY_BYTES);
-    return isKnown && list.stream().anyMatch(entry -> hashIn(entry).equals(sha));
+    return lists(name, sha) && isKnown;
+  }
+
+  private boolean lists(ByteString shelf, String sha) {
+    return read(listKey(shelf, sha), ENTRY_BYTES).stream()
+        .anyMatch(entry -> hashIn(entry).equals(sha));
   }
 
   /** Makes the script the newest of its list. */
   void add(String sha, int sourceBytes) {
-    List<ByteString> list = read(listKey(sha), ENTRY_BYTES);
+    List<ByteString> list = read(listKey(name, sha), ENTRY_BYTES);
     list.removeIf(entry -> hashIn(entry).equals(sha));
     ByteBuffer added = ByteBuffer.allocate(ENTRY_BYTES).put(HexFormat.of().parseHex(sha));
     list.add(ByteString.copyFrom(added.putInt(sourceBytes).array()));
     while (list.size() > 1 && isOverfull(list)) {
       release(hashIn(list.removeFirst()));
     }
-    write(listKey(sha), list);
+    write(listKey(name, sha), list);
 
     List<ByteString> shelves = read(shelvesKey(sha), NAME_BYTES);
     shelves.remove(name);
@@ -92,9 +96,17 @@ final class ScriptShelf {
   private void release(String sha) {
     List<ByteString> shelves = read(shelvesKey(sha), NAME_BYTES);
     shelves.remove(name);
+    // A list that expires tells nobody.
+    while (!shelves.isEmpty() && !lists(shelves.getLast(), sha)) {
+      shelves.removeLast();
+    }
     if (shelves.isEmpty()) {
       records.delete(shelvesKey(sha));
-      records.delete(scriptKey.apply(sha));
+      ItemSummary script = records.peek(scriptKey.apply(sha));
+      // One that lasts longer was loaded by release 0.4, which has no shelves.
+      if (script != null && script.expiresAtMillis() <= context.now() + millis) {
+        records.delete(scriptKey.apply(sha));
+      }
     } else {
       write(shelvesKey(sha), shelves);
     }
@@ -125,9 +137,9 @@ final class ScriptShelf {
     return ByteBuffer.wrap(entry.toByteArray()).getInt(HASH_BYTES);
   }
 
-  private ByteString listKey(String sha) {
+  private static ByteString listKey(ByteString shelf, String sha) {
     int list = HexFormat.fromHexDigits(sha, 0, 2) % LISTS;
-    return ByteString.copyFromUtf8("script-lists/" + name.toStringUtf8() + "/" + list);
+    return ByteString.copyFromUtf8("script-lists/" + shelf.toStringUtf8() + "/" + list);
   }
 
   private static ByteString shelvesKey(String sha) {

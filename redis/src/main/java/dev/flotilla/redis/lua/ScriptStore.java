@@ -141,6 +141,9 @@ final class ScriptStore {
         trust(context, entry);
       }
       return;
+    } else {
+      // The commit then checks that no other shelf has just released the record.
+      context.internal().expire(key, item.expiresAtMillis());
     }
     shelf.add(entry.sha, entry.source.size());
   }

@@ -185,6 +185,17 @@ class FailingGroupsTest {
   }
 
   @Test
+  void nothingNewReachesTheLogBeforeTheUpgradeIsFinalized() {
+    Client client = redis.addBalancerAtLevel(Levels.V0_4).connect();
+    client.run("RPUSH queue a b");
+    groups.recording = true;
+    client.run("LPOP queue");
+    assertThat(groups.commands)
+        .isNotEmpty()
+        .noneMatch(command -> command.toString().contains("makes_room"));
+  }
+
+  @Test
   void aScriptWithManyListsDoesNotHoldItsLaneForLong() {
     groups.set(2, Trouble.DOWN);
     StringBuilder script = new StringBuilder("CALLS");

@@ -22,6 +22,7 @@ import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Put;
@@ -126,6 +127,13 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
             .setKey(ByteString.copyFromUtf8("redis/0/" + key))
             .setValue(ByteString.copyFromUtf8(value));
     execute(group, Command.newBuilder().setPut(put).build().toByteArray());
+  }
+
+  /** Deletes a key with this stored name at once. */
+  public void delete(String name) {
+    ByteString key = ByteString.copyFromUtf8(name);
+    Command delete = Command.newBuilder().setDelete(Delete.newBuilder().setKey(key)).build();
+    execute(slots.groupOf(Slots.of(key)), delete.toByteArray());
   }
 
   /** Locks a key as a balancer would that then dies. Returns what drops the lock. */

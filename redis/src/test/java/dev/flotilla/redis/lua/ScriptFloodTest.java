@@ -86,6 +86,30 @@ final class ScriptFloodTest {
   }
 
   @Test
+  void norOneThatAnEarlierReleaseHasLoaded() {
+    Client ann = connect("ann");
+    ann.call("SCRIPT", "LOAD", TEXTS.getFirst());
+    redis.groups.delete(
+        "redis/script-shelves/" + sha(TEXTS.getFirst())); // release 0.4 has no shelves
+
+    evaluate(connect("ann"), TEXTS);
+
+    assertThat(isStored(TEXTS.getFirst())).isTrue();
+  }
+
+  @Test
+  void aShelfThatHasExpiredKeepsNoScript() {
+    Client ann = connect("ann");
+    evaluate(ann, TEXTS.subList(0, KEPT));
+    TEXTS.subList(0, KEPT).forEach(text -> ann.call("SCRIPT", "LOAD", text));
+    redis.advance(Duration.ofMinutes(61));
+
+    TEXTS.subList(KEPT, 100).forEach(text -> ann.call("SCRIPT", "LOAD", text));
+
+    assertThat(redis.groups.storedKeys("redis/scripts/")).isEqualTo(KEPT);
+  }
+
+  @Test
   void largeScriptsAreForgottenSooner() {
     List<String> large = texts("x".repeat(400_000)).limit(3).toList();
 

@@ -134,7 +134,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
       long leftNanos = deadlineNanos - now();
       boolean isKnown = knowsLevel();
       if (LevelCheck.allows(layout(), request)) {
-        return execute(request, new CallOptions(Math.max(1, leftNanos), call.identity()));
+        return execute(
+            request, new CallOptions(Math.max(1, leftNanos), call.identity(), call.persistence()));
       }
       if (!isKnown && leftNanos > 0) {
         return executeAtFreshLevel(request, call, deadlineNanos);
