@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.data;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.launcher.habits.RedisSetOptions;
 import dev.flotilla.launcher.habits.RedisWords;
-import dev.flotilla.launcher.habits.SetOptions;
 import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.server.json.Json;
@@ -129,7 +129,7 @@ final class RedisLine {
     String name = words.getFirst().toUpperCase(Locale.ROOT);
     String key = words.get(1);
     if (name.equals("SET") && words.size() > 2) {
-      return SetOptions.parse(words.subList(3, words.size()))
+      return RedisSetOptions.parse(words.subList(3, words.size()))
           .map(options -> put(key, words.get(2), options));
     }
     String third = words.size() > 2 ? words.get(2) : "";
@@ -141,9 +141,9 @@ final class RedisLine {
       case "GET/2" -> Optional.of(of("get", key));
       case "DELETE/2", "DEL/2", "UNLINK/2" -> Optional.of(of("delete", key));
       case "GETDEL/2" -> Optional.of(of("delete", key).put("return_value", true));
-      case "SETNX/3" -> Optional.of(put(key, third, new SetOptions("", true, false)));
+      case "SETNX/3" -> Optional.of(put(key, third, new RedisSetOptions("", true, false)));
       case "SETEX/4", "PSETEX/4" ->
-          ttl.map(time -> put(key, words.get(3), new SetOptions(time, false, false)));
+          ttl.map(time -> put(key, words.get(3), new RedisSetOptions(time, false, false)));
       case "EXPIRE/3", "PEXPIRE/3" -> ttl.map(time -> of("touch", key).put("ttl", time));
       case "INCR/2" -> Optional.of(of("add", key).put("delta", 1));
       case "DECR/2" -> Optional.of(of("add", key).put("delta", -1));
@@ -157,7 +157,7 @@ final class RedisLine {
     return Json.MAPPER.createObjectNode().put("op", op).put("key", key);
   }
 
-  private static ObjectNode put(String key, String value, SetOptions options) {
+  private static ObjectNode put(String key, String value, RedisSetOptions options) {
     ObjectNode put = of("put", key).put("value", value);
     if (!options.ttl().isEmpty()) {
       put.put("ttl", options.ttl());

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.shell;
 
+import dev.flotilla.launcher.habits.RedisSetOptions;
 import dev.flotilla.launcher.habits.RedisWords;
-import dev.flotilla.launcher.habits.SetOptions;
 import java.util.List;
 import java.util.Optional;
 
@@ -36,7 +36,7 @@ final class RedisHints {
    * @param surplus the words behind the value of a set
    */
   static Optional<String> forSet(List<String> surplus) {
-    return SetOptions.parse(surplus)
+    return RedisSetOptions.parse(surplus)
         .filter(options -> !options.ifPresent())
         .map(options ->
             "In their place, write:"

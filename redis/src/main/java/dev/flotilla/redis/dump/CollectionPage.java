@@ -42,7 +42,7 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
-    Transfer transfer = Transfer.of(item.type(), view, key);
+    ElementTransfer transfer = ElementTransfer.of(item.type(), view, key);
     return Optional.of(view.run(() -> transfer.page(from, from + count)));
   }
 

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.redis.dump.Transfer.Step;
+import dev.flotilla.redis.dump.ElementTransfer.Step;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
@@ -43,7 +43,7 @@ public final class CollectionReader {
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
-    Transfer transfer = Transfer.of(first.type(), view, key);
+    ElementTransfer transfer = ElementTransfer.of(first.type(), view, key);
     this.header = view.run(transfer::header);
     this.rest = view.run(transfer::begin);
   }

@@ -138,7 +138,7 @@ public final class CollectionWriter {
               } else if (elements.isEmpty() && !type.hasHeader()) {
                 throw new DumpException("it has no elements");
               }
-              Transfer.of(type, view, key).add(elements, header);
+              ElementTransfer.of(type, view, key).add(elements, header);
               return view.written();
             })
         .setExpiresAtMillis(expiresAtMillis)

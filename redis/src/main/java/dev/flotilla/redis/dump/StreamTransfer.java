@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A stream ends where it did at first, so that no writer can keep the reader busy. */
-record StreamTransfer(KeyView view, ByteString key) implements Transfer {
+record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
   @Override
   public Supplier<Step> begin() {
     Id end = header().lastId();

@@ -17,7 +17,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.view.Keyspace;
+import dev.flotilla.redis.view.DatabaseKeys;
 import java.util.List;
 
 /**
@@ -108,7 +108,8 @@ public final class ListingCommands {
 
     int least = context.inScript() ? MIN_SCANNED_IN_SCRIPT : MIN_SCANNED;
     int limit = Math.clamp(count, least, MAX_SCANNED);
-    Keyspace.Page page = context.keyspace(context.database()).scan(pattern, type, cursor, limit);
+    DatabaseKeys.Page page =
+        context.keyspace(context.database()).scan(pattern, type, cursor, limit);
     return Reply.array(Reply.bulk(Integers.format(page.cursor())), Reply.bulks(page.names()));
   }
 

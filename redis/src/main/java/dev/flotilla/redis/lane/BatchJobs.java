@@ -50,7 +50,7 @@ final class BatchJobs {
   }
 
   /** The jobs before a lengthy one do not wait for it, and it leaves those behind it. */
-  void raise(int index, Pace pace) {
+  void raise(int index, JobPace pace) {
     jobs.get(index).pace = pace;
     if (pace.isLengthy()) {
       keepOnly(Math.max(1, index));
@@ -59,7 +59,7 @@ final class BatchJobs {
 
   /** Hands the jobs of each connection to a batch of their own. Empty if there is only one. */
   List<BatchJobs> splitByConnection() {
-    Map<Caller, List<Job>> pieces = new LinkedHashMap<>();
+    Map<JobSource, List<Job>> pieces = new LinkedHashMap<>();
     jobs.forEach(job -> pieces.computeIfAbsent(job.caller, _ -> new ArrayList<>()).add(job));
     if (pieces.size() == 1) {
       return List.of();
@@ -79,7 +79,7 @@ final class BatchJobs {
 
   /** Refuses the jobs that are given up, and those behind them on their connections. */
   void dropGivenUp(boolean refusedForLong) {
-    Set<Caller> callers = new LinkedHashSet<>();
+    Set<JobSource> callers = new LinkedHashSet<>();
     List<Job> kept = new ArrayList<>();
     List<Job> dropped = new ArrayList<>();
     for (Job job : jobs) {
@@ -117,7 +117,7 @@ final class BatchJobs {
   }
 
   void tellInDoubt() {
-    Set<Caller> told = new LinkedHashSet<>();
+    Set<JobSource> told = new LinkedHashSet<>();
     for (Job job : jobs.reversed()) {
       if (told.add(job.caller)) {
         job.listener.inDoubt();

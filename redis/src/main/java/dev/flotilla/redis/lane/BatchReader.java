@@ -95,7 +95,7 @@ final class BatchReader {
   }
 
   private static boolean hasOrderedReads(List<Job> jobs) {
-    Map<Caller, ByteString> firstKeys = new LinkedHashMap<>();
+    Map<JobSource, ByteString> firstKeys = new LinkedHashMap<>();
     for (Job job : jobs) {
       if (job.isPlainRead()) {
         for (ByteString key : job.keys) {

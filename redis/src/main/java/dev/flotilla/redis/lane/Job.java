@@ -26,7 +26,7 @@ public final class Job {
   /** More arguments than these take too long for the loop. */
   private static final int MAX_WORDS_ON_LOOP = 4096;
 
-  final Caller caller;
+  final JobSource caller;
   final List<Invocation> commands;
   final int database;
 
@@ -42,7 +42,7 @@ public final class Job {
   /** Whether it shares no batch, because a group has refused one that it was in. */
   boolean alone;
 
-  Pace pace;
+  JobPace pace;
 
   /** The keys that the audit log has been told of, beyond those that its commands name. */
   Set<JobResult.Access> audited = Set.of();
@@ -66,7 +66,7 @@ public final class Job {
    * @param watched null for a single command
    */
   public Job(
-      Caller caller,
+      JobSource caller,
       List<Invocation> commands,
       int database,
       @Nullable Map<ByteString, Long> watched,
@@ -90,7 +90,7 @@ public final class Job {
     for (Invocation command : commands) {
       words += command.arguments().size();
     }
-    this.pace = runsScript() || words > MAX_WORDS_ON_LOOP ? Pace.BRIEF : Pace.LOOP;
+    this.pace = runsScript() || words > MAX_WORDS_ON_LOOP ? JobPace.BRIEF : JobPace.LOOP;
   }
 
   /**

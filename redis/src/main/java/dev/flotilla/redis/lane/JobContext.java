@@ -13,12 +13,12 @@ import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
+import dev.flotilla.redis.view.DatabaseKeys;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
-import dev.flotilla.redis.view.Keyspace;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
@@ -140,7 +140,7 @@ final class JobContext implements CommandContext {
     run.space.note(spec, inScript);
     WriteBuffer.Savepoint start = run.writes.savepoint();
     boolean waits =
-        run.pace == Pace.WAITING && !run.isDiscarded() && !spec.has(CommandFlag.RUNS_SCRIPT);
+        run.pace == JobPace.WAITING && !run.isDiscarded() && !spec.has(CommandFlag.RUNS_SCRIPT);
     Reply reply =
         waits
             ? handleWithWaits(handler, arguments, set, start)
@@ -342,8 +342,8 @@ final class JobContext implements CommandContext {
   }
 
   @Override
-  public Keyspace keyspace(int database) {
-    return new BatchKeyspace(this, run, database);
+  public DatabaseKeys keyspace(int database) {
+    return new ListedKeys(this, run, database);
   }
 
   @Override

@@ -189,7 +189,7 @@ final class LaneBatch {
   private void run(BatchReader reader) {
     runs++;
     LaneRun run = new LaneRun(context, reader, jobs.list(), context.random.nextLong());
-    if (run.pace == Pace.LOOP) {
+    if (run.pace == JobPace.LOOP) {
       run.run();
       afterRun(reader, run);
       return;
@@ -235,7 +235,7 @@ final class LaneBatch {
   private void nextRound(BatchReader reader, LaneRun run) {
     int rounds = reader.countRound();
     if (rounds >= MAX_REPEATED_ROUNDS && jobs.size() == 1 && jobs.first().isCompound()) {
-      jobs.raise(0, Pace.WAITING);
+      jobs.raise(0, JobPace.WAITING);
     } else if (rounds >= MAX_SHARED_ROUNDS && jobs.size() > 1) {
       jobs.keepOnly(Math.max(1, run.complete));
       if (run.complete > 0) {

@@ -36,7 +36,7 @@ final class LaneRun {
   final WriteBuffer writes = new WriteBuffer();
   final SpaceNeed space = new SpaceNeed();
   final RandomGenerator stamps;
-  final Pace pace;
+  final JobPace pace;
 
   /** The number of the job that is running, from 1. */
   int job;
@@ -66,7 +66,7 @@ final class LaneRun {
   private final List<BatchKey> plainKeys = new ArrayList<>();
 
   /** Connections that have read at the instant of the commit, and so must not go back in time. */
-  private final Set<Caller> atCommit = new LinkedHashSet<>();
+  private final Set<JobSource> atCommit = new LinkedHashSet<>();
 
   private boolean plain;
   private boolean sawWrite;
@@ -78,7 +78,7 @@ final class LaneRun {
     this.reader = reader;
     this.reads = reader.reads;
     this.jobs = jobs;
-    this.pace = Pace.of(jobs);
+    this.pace = JobPace.of(jobs);
     this.stamps = new SplittableRandom(seed);
   }
 
@@ -149,7 +149,7 @@ final class LaneRun {
    *
    * @return whether it is independent of the commit
    */
-  private boolean placePlainRead(Caller connection) {
+  private boolean placePlainRead(JobSource connection) {
     boolean needsCheck = sawWrite || (!atCommit.isEmpty() && atCommit.contains(connection));
     if (reader.orderedReads || plainKeys.size() > 1) {
       for (BatchKey key : plainKeys) {

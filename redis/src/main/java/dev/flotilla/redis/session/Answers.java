@@ -1,7 +1,7 @@
 package dev.flotilla.redis.session;
 
-import dev.flotilla.redis.lane.Caller;
 import dev.flotilla.redis.lane.JobResult;
+import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
@@ -15,7 +15,7 @@ import java.util.function.IntSupplier;
 final class Answers {
   private final ReplyQueue started;
   private final PipelineState pipeline;
-  private final Caller caller;
+  private final JobSource caller;
   private final SessionPeer peer;
   private final Executor loop;
   private final IntSupplier unanswered;
@@ -27,7 +27,7 @@ final class Answers {
   Answers(
       ReplyQueue started,
       PipelineState pipeline,
-      Caller caller,
+      JobSource caller,
       SessionPeer peer,
       Executor loop,
       IntSupplier unanswered,

@@ -6,10 +6,10 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
-import dev.flotilla.redis.lane.Caller;
 import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.lane.Job;
 import dev.flotilla.redis.lane.JobResult;
+import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class CommandStarter {
   private final SessionContext context;
   private final SessionPeer peer;
-  private final Caller caller;
+  private final JobSource caller;
   private final ReplyQueue started;
   private final Answers answers;
   private final MultiState multi;
@@ -40,7 +40,7 @@ final class CommandStarter {
   CommandStarter(
       SessionContext context,
       SessionPeer peer,
-      Caller caller,
+      JobSource caller,
       ReplyQueue started,
       Answers answers,
       MultiState multi,

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
-import dev.flotilla.redis.lane.Caller;
+import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -38,7 +38,7 @@ public final class RedisSession {
 
   private final SessionContext context;
   private final SessionPeer peer;
-  private final Caller caller;
+  private final JobSource caller;
   private final Deque<Submitted> waiting = new ArrayDeque<>(1);
   private final ReplyQueue started = new ReplyQueue();
   private final MultiState multi = new MultiState();
@@ -56,7 +56,7 @@ public final class RedisSession {
   public RedisSession(SessionContext context, SessionPeer peer) {
     this.context = context;
     this.peer = peer;
-    this.caller = new Caller(peer);
+    this.caller = new JobSource(peer);
     this.subscriptions = new SessionSubscriptions(context, peer);
     this.answers =
         new Answers(

@@ -3,7 +3,7 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
-import dev.flotilla.redis.lane.Caller;
+import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The connection behind a {@link RedisSession}. It is called only on the engine's loop. */
-public interface SessionPeer extends Subscriber.Connection, Caller.Auditor {
+public interface SessionPeer extends Subscriber.Connection, JobSource.Auditor {
   /** What has become of a command. */
   enum Fate {
     RAN,

@@ -21,7 +21,7 @@ public interface CommandContext extends KeyView {
   KeyView inDatabase(int number);
 
   /** The keys of a database as a whole. */
-  Keyspace keyspace(int database);
+  DatabaseKeys keyspace(int database);
 
   /** Selects a database for the rest of the MULTI or script. */
   void select(int database);

@@ -64,7 +64,9 @@ final class PeriodicTasksTest {
           Map.entry("LockQueues", "logs a key that it gives up, which ends with its lease"),
           Map.entry("LockWaiter", ONE_CALL),
           Map.entry("Poller", ONE_CALL),
+          Map.entry("RefusedPipeline", "ticks only until one pipeline has ended"),
           Map.entry("RouteCall", ONE_CALL),
+          Map.entry("Router", "waits for the level until the deadline of one call"),
           Map.entry("SpaceReclaim", ONE_CALL),
           Map.entry("WatchStream", ONE_CALL));
 

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Where a job runs. It begins as low as it can, and starts again higher when it outgrows that. */
-enum Pace {
+enum JobPace {
   /** On the loop, which all connections share. */
   LOOP(512 << 10, 5),
   BRIEF(16 << 20, 100),
@@ -19,7 +19,7 @@ enum Pace {
   /** After which a MULTI or script begins no further command. */
   final long maxNanos;
 
-  Pace(long maxBytes, long maxMillis) {
+  JobPace(long maxBytes, long maxMillis) {
     this.maxBytes = maxBytes;
     this.maxNanos = TimeUnit.MILLISECONDS.toNanos(maxMillis);
   }
@@ -28,13 +28,13 @@ enum Pace {
     return this == LENGTHY || this == WAITING;
   }
 
-  Pace next() {
+  JobPace next() {
     return this == LOOP ? BRIEF : LENGTHY;
   }
 
   /** The highest of these jobs. */
-  static Pace of(List<Job> jobs) {
-    Pace highest = LOOP;
+  static JobPace of(List<Job> jobs) {
+    JobPace highest = LOOP;
     for (Job job : jobs) {
       highest = job.pace.compareTo(highest) > 0 ? job.pace : highest;
     }

@@ -5,7 +5,7 @@ import dev.flotilla.redis.command.CommandSpec;
 import java.util.List;
 
 /** A connection as the lanes see it. */
-public final class Caller {
+public final class JobSource {
   /** Writes to the audit log. */
   @FunctionalInterface
   public interface Auditor {
@@ -22,7 +22,7 @@ public final class Caller {
   /** The router reads it on other threads. */
   private volatile boolean inputEnded;
 
-  public Caller(Auditor auditor) {
+  public JobSource(Auditor auditor) {
     this.auditor = auditor;
   }
 

@@ -5,8 +5,8 @@ import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.listing.DatabaseListing.Question;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.view.DatabaseKeys;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.Keyspace;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
@@ -16,14 +16,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The listed keys of one database, corrected by the writes of the current run. */
-final class BatchKeyspace implements Keyspace {
+final class ListedKeys implements DatabaseKeys {
   private static final ByteString ANY = ByteString.copyFromUtf8("*");
 
   private final JobContext job;
   private final LaneRun run;
   private final int database;
 
-  BatchKeyspace(JobContext job, LaneRun run, int database) {
+  ListedKeys(JobContext job, LaneRun run, int database) {
     this.job = job;
     this.run = run;
     this.database = database;

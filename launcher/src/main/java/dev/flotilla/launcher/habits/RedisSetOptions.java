@@ -9,9 +9,9 @@ import java.util.Optional;
  *
  * @param ttl with its unit; empty = none
  */
-public record SetOptions(String ttl, boolean ifAbsent, boolean ifPresent) {
+public record RedisSetOptions(String ttl, boolean ifAbsent, boolean ifPresent) {
   /** Empty if one of the words is no such option. */
-  public static Optional<SetOptions> parse(List<String> words) {
+  public static Optional<RedisSetOptions> parse(List<String> words) {
     String ttl = "";
     boolean ifAbsent = false;
     boolean ifPresent = false;
@@ -28,6 +28,6 @@ public record SetOptions(String ttl, boolean ifAbsent, boolean ifPresent) {
         return Optional.empty();
       }
     }
-    return Optional.of(new SetOptions(ttl, ifAbsent, ifPresent));
+    return Optional.of(new RedisSetOptions(ttl, ifAbsent, ifPresent));
   }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * All keys of one database. A list shows the writes of its batch, but no commit checks it. Like a
  * key, a list that is not read yet seems empty, and the run is then discarded.
  */
-public interface Keyspace {
+public interface DatabaseKeys {
   /**
    * @param cursor 0 = there are no further keys
    */

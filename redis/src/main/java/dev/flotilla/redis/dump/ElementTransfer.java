@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Turns what one key stores into {@link Element}s, and back. Every method and every step runs in
  * {@link RemoteKey#run}, and so may be repeated.
  */
-interface Transfer {
+interface ElementTransfer {
   /**
    * @param rest reads the elements after these; null if there are none
    */
@@ -45,7 +45,7 @@ interface Transfer {
   /**
    * @throws DumpException if the type is a later release's
    */
-  static Transfer of(KeyType type, KeyView view, ByteString key) {
+  static ElementTransfer of(KeyType type, KeyView view, ByteString key) {
     return switch (type) {
       case STRING -> new OfString(view, key);
       case LIST -> new OfList(view, key);
@@ -78,7 +78,7 @@ interface Transfer {
   }
 
   /** A string is one element. */
-  record OfString(KeyView view, ByteString key) implements Transfer {
+  record OfString(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
       return () -> new Step(page(0, 1).elements(), null);
@@ -97,7 +97,7 @@ interface Transfer {
   }
 
   /** A list ends where it did at first, so that no writer can keep the reader busy. */
-  record OfList(KeyView view, ByteString key) implements Transfer {
+  record OfList(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
       long size = TreeList.open(view, key).size();
@@ -118,12 +118,12 @@ interface Transfer {
 
     @Override
     public void add(List<Element> elements, @Nullable CollectionHeader header) {
-      addAll(TreeList.open(view, key), elements, Transfer::value);
+      addAll(TreeList.open(view, key), elements, ElementTransfer::value);
     }
   }
 
   /** A set. */
-  record OfSet(KeyView view, ByteString key) implements Transfer {
+  record OfSet(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
       return scan(
@@ -137,12 +137,12 @@ interface Transfer {
 
     @Override
     public void add(List<Element> elements, @Nullable CollectionHeader header) {
-      addAll(TreeMembers.open(view, key), elements, Transfer::value);
+      addAll(TreeMembers.open(view, key), elements, ElementTransfer::value);
     }
   }
 
   /** A hash. */
-  record OfHash(KeyView view, ByteString key) implements Transfer {
+  record OfHash(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
       return scan(at -> TreeHash.open(view, key).scan(at, Element.MAX_IN_PIECE), 0, OfHash::field);
@@ -168,7 +168,7 @@ interface Transfer {
   }
 
   /** A sorted set. */
-  record OfZSet(KeyView view, ByteString key) implements Transfer {
+  record OfZSet(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
       return scan(at -> TreeZSet.open(view, key).scan(at, Element.MAX_IN_PIECE), 0, OfZSet::scored);
