@@ -41,6 +41,9 @@ public final class RedisPort implements AutoCloseable {
   /** A connection that has stopped reading keeps one such buffer. */
   private static final int MAX_READ_BYTES = 16 << 10;
 
+  /** Then other connections get a turn. One read may hold a thousand commands. */
+  private static final int READS_PER_TURN = 1;
+
   /** With the system's default, finding a dead peer takes two hours. */
   private static final int KEEP_ALIVE_SECONDS = 60;
 
@@ -105,7 +108,8 @@ public final class RedisPort implements AutoCloseable {
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,
-                new AdaptiveRecvByteBufAllocator(64, 1_024, MAX_READ_BYTES))
+                new AdaptiveRecvByteBufAllocator(64, 1_024, MAX_READ_BYTES)
+                    .maxMessagesPerRead(READS_PER_TURN))
             .childHandler(
                 new ChannelInitializer<>() {
                   @Override
