@@ -42,6 +42,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private static final long STRANGER_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** How much more a client may send before it reads why its connection is closed. */
+  private static final long MAX_DISCARDED_BYTES = 128 << 20;
+
   private static final String NO_MEMORY_FOR_REPLY = "the balancer has no memory for the reply";
 
   private enum State {
@@ -83,6 +86,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private final ConnectionMemory memory;
   private final CommandIntake intake;
   private final RefusedPipeline refused;
+  private final @Nullable CloseNotifyDelay closeNotify;
   private State state = State.OPEN;
   private Input input = Input.SILENT;
   private Wait wait = Wait.NONE;
@@ -91,6 +95,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private @Nullable CloseReason closedFor;
 
   private boolean workIsDue;
+  private long discardedBytes;
 
   /** Whether more had arrived when the latest reply became known. */
   private boolean wasAheadOfReply;
@@ -105,6 +110,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     this.share = new GateShare(gate, RedisClients.hostOf(channel));
     this.writer = new ReplyWriter(channel, clients, this::workSoon);
     this.refused = new RefusedPipeline(channel.eventLoop(), reader, this::workSoon);
+    this.closeNotify = tls ? new CloseNotifyDelay(this::owesReplies) : null;
+    if (closeNotify != null) {
+      channel.pipeline().addFirst(closeNotify);
+    }
     this.graceSinceNanos = now();
     this.client =
         new RedisClient(
@@ -140,6 +149,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     return unanswered.isEmpty() && writer.isEmpty();
   }
 
+  /** Whether it has more to send without any further input. */
+  private boolean owesReplies() {
+    return !isBlocked() && (!reader.isEmpty() || (!isQuiet() && reader.isBetweenCommands()));
+  }
+
   private long now() {
     return clients.host().nanoTime();
   }
@@ -152,7 +166,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     clients.metrics().receivedBytes += bytes.readableBytes();
     if (state != State.OPEN) {
       cutOff();
+      discardedBytes += bytes.readableBytes();
       bytes.release();
+      if (closedFor != null && discardedBytes > MAX_DISCARDED_BYTES) {
+        close();
+      }
       return;
     }
     reader.add(bytes);
@@ -382,6 +400,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
       advance(false);
     } else if (state == State.FINISHING && isQuiet()) {
       end();
+    }
+    if (closeNotify != null && input != Input.ENDED) {
+      closeNotify.lookAgain();
     }
   }
 
