@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps a client's close_notify from the TLS engine while replies are owed. TLS 1.3 lets a client
  * close only its side, but BoringSSL's engine in Netty then closes both.
  *
- * <p>The alert is encrypted, so only its size gives it away. Two bytes of data look the same, and
+ * <p>The alert is encrypted, so only its size gives it away. A few bytes of data look the same, and
  * are passed on as soon as more follows, or a command needs them.
  */
 final class CloseNotifyDelay extends ByteToMessageDecoder {
@@ -22,6 +22,9 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
 
   /** The header, the alert, its true type, and the tag. */
   private static final int ALERT_RECORD_BYTES = HEADER_BYTES + 2 + 1 + 16;
+
+  /** Java pads its records. */
+  private static final int PADDED_RECORD_BYTES = ALERT_RECORD_BYTES + 16;
 
   private final BooleanSupplier owesReplies;
 
@@ -40,7 +43,8 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
       context.pipeline().remove(this); // the next handlers refuse it
     } else if (bytes.readableBytes() >= HEADER_BYTES) {
       int size = HEADER_BYTES + bytes.getUnsignedShort(bytes.readerIndex() + 3);
-      boolean mayBeAlert = type == ENCRYPTED && size == ALERT_RECORD_BYTES;
+      boolean mayBeAlert =
+          type == ENCRYPTED && (size == ALERT_RECORD_BYTES || size == PADDED_RECORD_BYTES);
       if (mayBeAlert && size == bytes.readableBytes() && owesReplies.getAsBoolean()) {
         holding = context;
       } else if (size <= bytes.readableBytes()) {

@@ -75,6 +75,11 @@ final class SecureRedisPortTest {
       assertThat(shop.call("SET a " + large)).isEqualTo("+OK");
       assertThat(shop.call("TIME")).matches("\\*2 \\$10 \\d+ \\$\\d \\d+");
       assertThat(shop.call("ACL WHOAMI")).isEqualTo("$4 shop");
+      try (RespSocket leaving = withCertificate("client-shop")) {
+        leaving.write(RespSocket.command("RPUSH", "list", "x").repeat(1_000));
+        leaving.socket().shutdownOutput();
+        assertThat(leaving.readAll()).as("after close_notify").hasSize(1_000);
+      }
 
       assertThat(RootToken.createMissing(config)).isEmpty();
       String token = Files.readString(folder.resolve("tls").resolve("root.token")).strip();
