@@ -31,7 +31,7 @@ final class RedisMutants {
         of("redis-stale-page", Focus.BUSY_REDIS, "the cache ignores the stamp of a page")
             .edit("PageCache", "part != null && hasStamp(part, stamp) ? part : null", "part"),
         of("redis-unknown-repeated", Focus.LATE_REDIS, "a batch in doubt runs again")
-            .edit("LaneBatch", "if (failed.outcome().isUnknown()) {", "if (jobs.isEmpty()) {"),
+            .edit("LaneBatch", "if (failed.outcome().isUnknown()) {", "if (jobs.size() == 0) {"),
         of("redis-empty-page-kept", Focus.BUSY_REDIS, "a page that has left its tree stays stored")
             .edit(
                 "CommitPlan",
