@@ -26,7 +26,11 @@ class DemoIT {
     assertThat(ran.exitCode()).as(ran.output()).isEqualTo(ExitCode.DONE);
     // The output includes standard error, where a slow move shows its progress.
     List<String> lines =
-        ran.output().lines().filter(line -> !line.contains(" slots moved")).toList();
+        ran.output()
+            .lines()
+            .filter(line -> !line.contains(" slots moved"))
+            .filter(line -> !line.startsWith("deleting the moved keys"))
+            .toList();
     assertThat(lines).hasSize(1);
     JsonNode found = JsonMapper.builder().build().readTree(lines.getFirst());
     assertThat(found.path("found").asInt()).isEqualTo(300).isEqualTo(found.path("keys").asInt());
