@@ -69,7 +69,7 @@ final class CommandIntake {
     setWaiting(false, 0);
   }
 
-  /** The limits of a stranger's next command depend on the outcome of its AUTH. */
+  /** Before a login, the limits of the next command depend on the outcome of AUTH. */
   private boolean mayTakeMore() {
     return unanswered.isEmpty() || (!unanswered.isFull() && client.identity().isAuthenticated());
   }
