@@ -1,0 +1,109 @@
+package dev.flotilla.redis.rdb;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.redis.syntax.Integers;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+
+/** Writes the numbers and strings of Redis's format. It compresses nothing. */
+public final class RdbOutput {
+  private final OutputStream sink;
+  private final int heldBytes;
+  private byte[] buffer = new byte[64];
+  private int used;
+
+  /** Holds all its bytes. */
+  RdbOutput() {
+    this(OutputStream.nullOutputStream(), Integer.MAX_VALUE);
+  }
+
+  /**
+   * @param sink gets the bytes whenever there are too many to hold. If it fails, the method that
+   *     writes throws {@link UncheckedIOException}.
+   */
+  RdbOutput(OutputStream sink, int heldBytes) {
+    this.sink = sink;
+    this.heldBytes = heldBytes;
+  }
+
+  public RdbOutput u8(int value) {
+    makeRoom(1);
+    buffer[used++] = (byte) value;
+    return this;
+  }
+
+  RdbOutput littleEndian(long value, int bytes) {
+    for (int i = 0; i < bytes; i++) {
+      u8((int) (value >>> (Byte.SIZE * i)));
+    }
+    return this;
+  }
+
+  RdbOutput bigEndian(long value, int bytes) {
+    for (int i = bytes - 1; i >= 0; i--) {
+      u8((int) (value >>> (Byte.SIZE * i)));
+    }
+    return this;
+  }
+
+  /** A length, or another unsigned number. */
+  RdbOutput number(long value) {
+    if (value >>> 6 == 0) {
+      return u8((int) value);
+    }
+    if (value >>> 14 == 0) {
+      return bigEndian(0x4000 | value, 2);
+    }
+    return value >>> Integer.SIZE == 0
+        ? u8(0x80).bigEndian(value, Integer.BYTES)
+        : u8(0x81).bigEndian(value, Long.BYTES);
+  }
+
+  public RdbOutput string(ByteString text) {
+    long number = Integers.parse(text).orElse(Long.MAX_VALUE);
+    if (number != (int) number) {
+      return number(text.size()).bytes(text);
+    }
+    int form = number == (byte) number ? 0 : number == (short) number ? 1 : 2;
+    return u8(0xC0 | form).littleEndian(number, 1 << form);
+  }
+
+  RdbOutput bytes(ByteString bytes) {
+    makeRoom(bytes.size());
+    bytes.copyTo(buffer, used);
+    used += bytes.size();
+    return this;
+  }
+
+  /** What the sink has not got. It is valid until the next write. */
+  ByteString held() {
+    return UnsafeByteOperations.unsafeWrap(buffer, 0, used);
+  }
+
+  /** Of the bytes that are held. */
+  long checksum() {
+    return Crc64.update(0, buffer, 0, used);
+  }
+
+  /** Gives the sink all that is held. */
+  void drain() {
+    try {
+      sink.write(buffer, 0, used);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    used = 0;
+  }
+
+  private void makeRoom(int bytes) {
+    if (bytes > buffer.length - used && used >= heldBytes / 2) {
+      drain();
+    }
+    if (bytes > buffer.length - used) {
+      buffer = Arrays.copyOf(buffer, Math.max(used + bytes, 2 * buffer.length));
+    }
+  }
+}
