@@ -81,6 +81,18 @@ public final class StoredKey {
   }
 
   /**
+   * The bytes of the name, the value and a collection's parts, as {@code flotilla du} counts them.
+   * It is 0 for a collection while a node or balancer of release 0.4 answers.
+   *
+   * {@snippet :
+   * long total = client.scan("redis/0/").mapToLong(StoredKey::storedBytes).sum();
+   * }
+   */
+  public long storedBytes() {
+    return key.isTyped() ? key.collectionBytes() : key.name().size() + key.sizeBytes();
+  }
+
+  /**
    * The value; empty unless the scan used {@link Request.Scan#withValues}, or above 64 KiB: read it
    * with {@link FlotillaClient#get}. It is always empty for a {@linkplain #type collection}.
    *

@@ -216,6 +216,10 @@ final class KeyListing {
             .setType(record.type())
             .setSizeBytes(record.isTyped() ? 0 : record.valueBytes())
             .setExpiresAtMillis(record.expiresAtMillis());
+    if (record.isTyped()) {
+      key.setCollectionBytes(name.size() + record.contentBytes());
+      readBytes += record.unread() == null ? 0 : record.valueBytes();
+    }
     if (withValue) {
       key.setValue(record.value());
     }

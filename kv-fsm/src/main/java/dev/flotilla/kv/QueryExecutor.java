@@ -71,6 +71,7 @@ final class QueryExecutor {
       case UNFINISHED ->
           transactions.unfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
       case OP_NOT_SET -> invalid(nowMillis, "no query this version knows");
     };
   }

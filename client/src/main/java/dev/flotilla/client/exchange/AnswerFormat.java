@@ -94,6 +94,7 @@ public final class AnswerFormat {
           case KvAnswer.Committed done ->
               out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
           case KvAnswer.OpFailed failed -> ofKeys(failed.cause()).setFailedOp(failed.op());
+          case KvAnswer.Sums unused -> throw new IllegalArgumentException("no call asks for sums");
           case KvAnswer.Claimed unused ->
               throw new IllegalArgumentException("no call carries a claim");
           case KvAnswer.Failed failed ->
@@ -119,6 +120,7 @@ public final class AnswerFormat {
               .setKey(key.name())
               .setRevision(key.revision())
               .setSizeBytes(key.sizeBytes())
+              .setCollectionBytes(key.collectionBytes())
               .setExpiresAtMillis(key.expiresAtMillis())
               .setTypeValue(ValueTypes.number(key.type()));
       ByteString value = key.value();
@@ -185,7 +187,8 @@ public final class AnswerFormat {
         key.getSizeBytes(),
         key.getExpiresAtMillis(),
         key.hasValue() ? key.getValue() : null,
-        key.getType());
+        key.getType(),
+        key.getCollectionBytes());
   }
 
   static MvccAnswer toKeyspace(Answer answer, boolean command) {

@@ -164,7 +164,7 @@ final class CallFormatTest {
 
   @Test
   void aKeyOfALaterReleasesTypeIsListedAsUnknown() {
-    KvAnswer.Key key = new KvAnswer.Key(ByteString.EMPTY, 1, 0, 0, null, ValueType.UNRECOGNIZED);
+    KvAnswer.Key key = new KvAnswer.Key(ByteString.EMPTY, 1, 0, 0, null, ValueType.UNRECOGNIZED, 0);
     KvAnswer page = new KvAnswer.Keys(1, 1, List.of(key), null);
 
     assertThat(AnswerFormat.ofKeys(page).getKeys().getKeys(0).getType())

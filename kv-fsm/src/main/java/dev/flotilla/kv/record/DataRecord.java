@@ -6,6 +6,7 @@ import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.size.KeyBytes;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -155,6 +156,11 @@ public record DataRecord(
   @Override
   public int valueBytes() {
     return (unread == null ? start.length : unread.hash().bytes()) - valueOffset;
+  }
+
+  /** The bytes of the value and its parts, by {@link KeyBytes}. Reads only a collection's value. */
+  public long contentBytes() {
+    return isTyped() ? KeyBytes.ofCollection(value()) : valueBytes();
   }
 
   /** Call it only before the record is replaced, because it may read it. */

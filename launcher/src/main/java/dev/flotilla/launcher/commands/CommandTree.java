@@ -12,6 +12,7 @@ import dev.flotilla.launcher.admin.StepDownCommand;
 import dev.flotilla.launcher.admin.UpgradeCommand;
 import dev.flotilla.launcher.backup.BackupCommand;
 import dev.flotilla.launcher.data.BatchCommand;
+import dev.flotilla.launcher.data.DuCommand;
 import dev.flotilla.launcher.data.ElectCommand;
 import dev.flotilla.launcher.data.ExpiryCommands;
 import dev.flotilla.launcher.data.ExportCommand;
@@ -69,7 +70,7 @@ public final class CommandTree {
       List.of(
           """
           up start stop restart logs node init balancer
-          get set delete scan cas incr ttl expire batch txn shell lock elect watch export import backup restore recover
+          get set delete scan du cas incr ttl expire batch txn shell lock elect watch export import backup restore recover
           status watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
           chaos bench simulate\
           """
@@ -132,6 +133,7 @@ public final class CommandTree {
       case "init" -> withHelp(annotated(new InitCommand(terminal)));
       case "balancer" -> withHelp(annotated(new BalancerCommand(terminal)));
       case "scan" -> withHelp(annotated(new ScanCommand(terminal)));
+      case "du" -> withHelp(annotated(new DuCommand(terminal)));
       case "batch" -> withHelp(annotated(new BatchCommand(terminal)));
       case "txn" -> withHelp(annotated(new TxnCommand(terminal)));
       case "shell" -> withHelp(annotated(new ShellCommand(terminal, CommandTree::only)));

@@ -183,6 +183,41 @@ public final class HttpApi {
                 server + " sent an unexpected response.", "Is it a balancer? See --cluster."));
   }
 
+  /**
+   * Reads a response of one document a line.
+   *
+   * @param progress gets each line that has the field {@code progress}
+   * @return the first other line
+   */
+  public JsonNode getWithProgress(String path, Consumer<JsonNode> progress) {
+    try {
+      HttpURLConnection connection = request("GET", path, Map.of(), EMPTY_BODY);
+      int status = connection.getResponseCode();
+      if (status != 200 || connection.getHeaderField(GROUP) == null) {
+        throw status < 400 ? notABalancer(status) : failure("", response(connection));
+      }
+      try (JsonParser lines = Json.MAPPER.createParser(connection.getInputStream())) {
+        while (lines.nextToken() == JsonToken.START_OBJECT) {
+          ObjectNode line = lines.readValueAsTree();
+          if (line.get("error") instanceof ObjectNode error) {
+            byte[] problem = utf8(error.toString());
+            throw failure(
+                "", new Response(error.path("status").asInt(500), problem, "", "", "", ""));
+          }
+          if (!line.has("progress")) {
+            return line;
+          }
+          progress.accept(line);
+        }
+      } catch (JacksonException e) {
+        throw e.getCause() instanceof IOException io ? io : new IOException("it is not JSON", e);
+      }
+      throw new IOException("the answer was cut off");
+    } catch (IOException e) {
+      throw ioFailure(true, e);
+    }
+  }
+
   public Response post(String path, Map<String, ? extends @Nullable Object> body) {
     return send("POST", path, JSON, utf8(Json.text(body)));
   }

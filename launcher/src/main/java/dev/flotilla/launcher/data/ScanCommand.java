@@ -27,7 +27,7 @@ import tools.jackson.databind.JsonNode;
       "A key that exists throughout is listed once. The list is not a point-in-time snapshot.",
       "",
       "Binary keys and keys with control characters are shown in Base64, after base64:.",
-      "A Redis collection shows its type in place of a size, and has no value.",
+      "A Redis collection shows its type and its bytes as flotilla du counts them, and has no value.",
       "With -o json, each key is printed unmodified, one document per line."
     },
     footer = {
@@ -160,6 +160,9 @@ public final class ScanCommand implements Callable<Integer> {
       if (key.has("type")) {
         document.put("type", key.path("type").asString(""));
       }
+      if (key.has("bytes")) {
+        document.put("bytes", key.path("bytes").asLong(0));
+      }
       if (key.path("expires_at_millis").asLong(0) > 0) {
         document.put("expiresAtMillis", key.path("expires_at_millis").asLong(0));
       }
@@ -183,7 +186,9 @@ public final class ScanCommand implements Callable<Integer> {
       table.row(
           shown(key),
           key.path("revision").asLong(0),
-          key.path("type").asString(key.path("size").asString("0")),
+          key.has("type")
+              ? (key.path("type").asString("") + " " + key.path("bytes").asString("")).strip()
+              : key.path("size").asString("0"),
           expires == 0 ? "" : Instant.ofEpochMilli(expires).toString());
     }
     table.lines(terminal::dim).stream().skip(headerPrinted ? 1 : 0).forEach(terminal::line);

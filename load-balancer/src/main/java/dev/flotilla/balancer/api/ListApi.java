@@ -114,6 +114,9 @@ final class ListApi {
       if (key.isTyped()) {
         json.raw(",\"type\":").string(ValueTypes.name(key.type()));
       }
+      if (key.collectionBytes() > 0) {
+        json.raw(",\"bytes\":").number(key.collectionBytes());
+      }
       if (key.expiresAtMillis() > 0) {
         json.raw(",\"expires_at_millis\":").number(key.expiresAtMillis());
       }

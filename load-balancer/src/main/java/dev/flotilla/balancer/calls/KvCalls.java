@@ -52,7 +52,8 @@ public final class KvCalls {
     return new MergingScan(service, System::nanoTime, KvCalls::after);
   }
 
-  private static RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
+  /** A {@link RouterEnvironment.Timer} whose tasks run apart from the event loops. */
+  public static RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
     Executor later = CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS);
     CompletableFuture<Void> scheduled = CompletableFuture.runAsync(task, later);
     return () -> scheduled.cancel(false);
@@ -172,7 +173,7 @@ public final class KvCalls {
       case KvAnswer.OutOfBounds refused -> refused.revision();
       case KvAnswer.ConditionFailed failed -> failed.revision();
       case KvAnswer.Found found -> found.revision();
-      case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Failed _ -> 0;
+      case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.Failed _ -> 0;
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
     };
   }
@@ -224,7 +225,8 @@ public final class KvCalls {
           notApplied(412, "OUT_OF_BOUNDS", answer, Refusals.reason(answer));
       case KvAnswer.Absent _, KvAnswer.Written _ ->
           notApplied(404, "NOT_FOUND", answer, "the key is absent");
-      case KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _ -> unexpected(answer);
+      case KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _, KvAnswer.Sums _ ->
+          unexpected(answer);
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> unexpected(answer);
     };
   }

@@ -113,7 +113,8 @@ record ExchangeCalls(
       case KvRequest.Write write ->
           permit.execute(write, options).thenApply(answer -> AnswerFormat.ofWrite(write, answer));
       case KvRequest.Txn txn -> answer(permit.execute(txn, options));
-      case KvRequest.Probe _ -> throw new IllegalArgumentException("an exchange has no probe");
+      case KvRequest.Probe _, KvRequest.Sizes _ ->
+          throw new IllegalArgumentException("an exchange has no " + request.op());
     };
   }
 

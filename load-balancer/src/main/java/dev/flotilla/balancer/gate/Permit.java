@@ -300,6 +300,11 @@ public final class Permit implements AutoCloseable {
     return authorise(RequiredAccess.delete(keys, revealsKeys), audit().wants(true), true);
   }
 
+  /** Authorises adding up the keys of these ranges. Returns the refusal, or null if allowed. */
+  public KvAnswer.@Nullable Failed decideSizes(List<KeyInterval> ranges) {
+    return authorise(RequiredAccess.sizes(ranges), audit().wants(false), true);
+  }
+
   /**
    * Authorises a copy of a whole keyspace, which is always audited. Returns the refusal, or null if
    * allowed.

@@ -71,6 +71,11 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
     return new RequiredAccess("watch", Level.USER, read(keys));
   }
 
+  static RequiredAccess sizes(List<KeyInterval> ranges) {
+    List<KeyUse> uses = ranges.stream().map(keys -> new KeyUse(keys, true, false)).toList();
+    return new RequiredAccess("sizes", Level.USER, uses);
+  }
+
   static RequiredAccess snapshot() {
     return new RequiredAccess("snapshot", Level.OPERATE, read(KeyInterval.ALL));
   }

@@ -12,10 +12,12 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.BackgroundBudget;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -109,6 +111,14 @@ public final class ClusterWatch implements AutoCloseable {
   /** Starts polling. */
   public void start() {
     poll();
+  }
+
+  /** The share of the time that background work gets while clients keep the cluster busy. */
+  public int backgroundPercent() {
+    ClusterState known = state;
+    return known == null
+        ? BackgroundBudget.DEFAULT_PERCENT
+        : PlacementSettings.of(known.placement()).backgroundPercent();
   }
 
   /** Takes the newest copy of the layout's keys in {@code meta}. */

@@ -13,6 +13,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.balancer.operator.NodeReach;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.operator.Probes;
+import dev.flotilla.balancer.sizes.SizesApi;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,6 +55,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     KeyFeeds feeds = services.feeds();
     List<Route> all = new ArrayList<>(BalancerApi.routes(calls, feeds));
     all.add(new ExchangeApi(services.service(), feeds.service(), calls.lists(), feeds).route());
+    all.add(new SizesApi(calls, operator.watch()::backgroundPercent).route());
     all.add(new RecordApi(calls).route());
     NodeReach nodes = new NodeReach(operator.admin(), services.service()::layout);
     all.addAll(

@@ -281,6 +281,7 @@ paths:
                         key_base64: {type: string, description: Otherwise.}
                         revision: {type: integer, format: int64}
                         size: {type: integer, description: Bytes of the value; 0 for a collection.}
+                        bytes: {type: integer, format: int64, description: "Only for a Redis collection: the bytes of its name and its parts, as `/api/sizes` counts them."}
                         type: {type: string, description: "Only for a Redis collection, which has no value here: `hash`, `list`, `set`, `zset` or `stream`."}
                         expires_at_millis: {type: integer, format: int64, description: "On the group's clock; only for a key with a TTL."}
                         value: {type: string, description: If it is UTF-8 text.}
@@ -1143,6 +1144,67 @@ paths:
       operationId: logOut
       responses:
         "204": {description: Logged out.}
+  /api/sizes:
+    get:
+      summary: Counts keys and bytes by folder
+      operationId: countSizes
+      tags: [Keys]
+      description: |
+        It reads every key with the prefix that the caller may read, as background work, until it is done or the caller
+        disconnects. A key that exists throughout is counted once, but the sums are not a snapshot. Bytes are those of names,
+        values and a collection's parts, in one replica and before compression. The timeout applies to each step.
+      parameters:
+        - {name: prefix, in: query, schema: {type: string}}
+        - {name: start, in: query, description: The first key., schema: {type: string}}
+        - {name: end, in: query, description: The first key that is not counted any more., schema: {type: string}}
+        - {name: depth, in: query, description: "A folder ends at this `/` or `:` after the prefix, or at a key's last one if it has fewer.", schema: {type: integer, minimum: 1, maximum: 16, default: 1}}
+        - {name: limit, in: query, description: How many of the largest folders to name., schema: {type: integer, minimum: 1, maximum: 1000, default: 20}}
+        - {name: largest, in: query, description: How many of the largest keys to name., schema: {type: integer, minimum: 0, maximum: 100, default: 10}}
+        - {name: progress, in: query, description: "Answers with one document a line. Lines with `progress`, from 0 to 1, and the sums so far come while it counts. The last line is the result, or has an `error` with `status`, `code` and `detail`.", schema: {type: boolean, default: false}}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The sums.
+          content:
+            application/json:
+              schema:
+                title: Sizes
+                type: object
+                properties:
+                  prefix: {type: string, description: "A name that is not UTF-8 text comes as `prefixBase64` or `keyBase64` instead, here and below."}
+                  keys: {type: integer, format: int64}
+                  bytes: {type: integer, format: int64}
+                  keysWithTtl: {type: integer, format: int64}
+                  restricted: {type: boolean, description: "Whether the caller may read only a part of the prefix, which is all that was counted."}
+                  folders:
+                    type: array
+                    description: The largest first.
+                    items:
+                      title: FolderSize
+                      type: object
+                      properties:
+                        prefix: {type: string}
+                        keys: {type: integer, format: int64}
+                        bytes: {type: integer, format: int64}
+                        keysWithTtl: {type: integer, format: int64}
+                        exact: {type: boolean, description: "False if there were too many folders to count each, so that these sums are lower bounds."}
+                  otherFolders: {$ref: "#/components/schemas/KeySum"}
+                  direct: {$ref: "#/components/schemas/KeySum"}
+                  largest:
+                    type: array
+                    items:
+                      title: KeySize
+                      type: object
+                      properties:
+                        key: {type: string}
+                        type: {type: string, description: As Redis's TYPE answers it.}
+                        bytes: {type: integer, format: int64}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/Overloaded"}
+        "503": {$ref: "#/components/responses/NoLeader"}
+        "504": {$ref: "#/components/responses/Timeout"}
+        default: {$ref: "#/components/responses/Internal"}
   /api/elements:
     get:
       summary: Elements of a Redis collection
@@ -1428,6 +1490,13 @@ components:
       properties:
         startBase64: {type: string, description: The first key.}
         endBase64: {type: string, nullable: true, description: The first key beyond the range. Null if it has no end.}
+    KeySum:
+      type: object
+      description: "`direct` has the keys that lie in no folder, and `otherFolders` all that no named folder counts."
+      properties:
+        keys: {type: integer, format: int64}
+        bytes: {type: integer, format: int64}
+        keysWithTtl: {type: integer, format: int64}
     Element:
       type: object
       properties:

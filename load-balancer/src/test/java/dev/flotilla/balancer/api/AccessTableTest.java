@@ -53,6 +53,7 @@ final class AccessTableTest {
       GET /api/keyspace/locks log-in yes   no     yes    no       no       yes
       GET /api/keyspace/leases log-in yes  yes    yes    yes      yes      yes
       GET /api/elements      log-in yes    no     yes    no       no       yes
+      GET /api/sizes         log-in yes    no     yes    no       no       yes
       GET /metrics           log-in no     no     no     yes      yes      yes
       GET /api/status        log-in no     no     no     yes      yes      yes
       GET /api/events        log-in no     no     no     yes      yes      yes

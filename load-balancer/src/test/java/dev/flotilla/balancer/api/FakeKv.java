@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
@@ -15,16 +16,25 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.kv.KvOptions;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.kv.v1.Add;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -167,8 +177,32 @@ final class FakeKv implements KvService {
                 1_000);
       }
       case KvRequest.Scan scan -> scan(scan);
+      case KvRequest.Sizes sizes -> sums(sizes.step());
       case KvRequest.Probe probe -> new KvAnswer.Written(probe.group(), TERM, 0, false);
     };
+  }
+
+  /** Gives each step's keys to a real state machine, which owns every slot. */
+  private KvAnswer sums(SizeStep step) {
+    KvOptions all = new KvOptions(1, List.of(new SlotRange(0, Slots.COUNT)));
+    try (KvStateMachine machine =
+        new KvStateMachine(new InMemoryEngine(new SimulatedDisk(), "state"), all)) {
+      List<byte[]> puts = new ArrayList<>();
+      entries.forEach((key, entry) -> {
+        Put.Builder put =
+            Put.newBuilder().setKey(key).setValue(entry.value()).setTtlMillis(entry.ttlMillis());
+        puts.add(Command.newBuilder().setPut(put).build().toByteArray());
+      });
+      byte[] genesis = machine.wake().orElseThrow().command();
+      machine.apply(
+          List.of(
+              new CommittedEntry(1, 1, 1, false, List.of(genesis)),
+              new CommittedEntry(2, 1, 1, true, puts)));
+      byte[] result = machine.query(Query.newBuilder().setSizes(step).build().toByteArray(), 1);
+      return new KvAnswer.Sums(1, TERM, QueryResult.parseFrom(result).getSizes());
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private KvAnswer transact(KvRequest.Txn txn) {

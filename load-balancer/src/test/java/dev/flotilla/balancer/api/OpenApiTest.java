@@ -134,6 +134,10 @@ final class OpenApiTest {
     deleteMany("");
     deleteMany("?prefix=" + "k".repeat(5_000));
     failing(() -> deleteMany("?prefix=k"));
+    for (String query : List.of("", "?depth=0", "?prefix=" + "k".repeat(5_000))) {
+      note("get /api/sizes", API.call("GET", "/api/sizes" + query, ""));
+    }
+    failing(() -> note("get /api/sizes", API.call("GET", "/api/sizes", "")));
     // Its stream has no end of its own; FlotillaClientTest reads one.
     happened.add("get /v1/kv:watch 200");
     note("get /v1/kv:watch", API.call("GET", "/v1/kv:watch?key=a&prefix=b", ""));

@@ -56,25 +56,25 @@ import java.util.function.Consumer;
  * Real state machines without Raft, each on the node of its own number, and a router in front of
  * them. A test moves slots step by step. Group 1 begins with all slots.
  */
-final class MovingCluster implements NodeConnections {
-  static final long MILLI = 1_000_000L;
+public final class MovingCluster implements NodeConnections {
+  public static final long MILLI = 1_000_000L;
   private static final long CLOCK_MILLIS = 1_000_000;
 
-  final ManualEnvironment world = new ManualEnvironment();
-  final RouterEnvironment environment;
-  final Router router;
+  public final ManualEnvironment world = new ManualEnvironment();
+  public final RouterEnvironment environment;
+  public final Router router;
 
   /** How long each group's requests and answers travel. */
   final Map<Integer, Long> delaysNanos = new HashMap<>();
 
   /** Groups that refuse connections. */
-  final Set<Integer> down = new HashSet<>();
+  public final Set<Integer> down = new HashSet<>();
 
   /** The share of commands whose answer is lost. */
   double lossRate;
 
   /** How long the router takes to learn of a new layout. */
-  long layoutLagNanos;
+  public long layoutLagNanos;
 
   private final SplittableRandom random;
   private final Map<Integer, KvStateMachine> machines = new TreeMap<>();
@@ -83,7 +83,7 @@ final class MovingCluster implements NodeConnections {
   private long epoch = 1;
   private long moves;
 
-  MovingCluster(long seed) {
+  public MovingCluster(long seed) {
     random = new SplittableRandom(seed);
     environment = world.environment(seed);
     found(1, new KvOptions(1, List.of(new SlotRange(0, Slots.COUNT))));
@@ -97,7 +97,7 @@ final class MovingCluster implements NodeConnections {
     apply(group, false, machine.wake().orElseThrow().command());
   }
 
-  void addGroup(int group) {
+  public void addGroup(int group) {
     found(group, KvOptions.withoutSlots(KvSettings.DEFAULT));
     publish();
   }
@@ -111,7 +111,7 @@ final class MovingCluster implements NodeConnections {
     return Slots.of(ByteString.copyFromUtf8(key).toByteArray());
   }
 
-  int ownerOf(String key) {
+  public int ownerOf(String key) {
     return owners.get(slotOf(key));
   }
 
@@ -138,12 +138,12 @@ final class MovingCluster implements NodeConnections {
   }
 
   /** Moves the key's slot at once. */
-  void move(String key, int target) {
+  public void move(String key, int target) {
     steps(key, target).forEach(Runnable::run);
   }
 
   /** Freeze and copy, decide, activate, release, trim. The third and fourth may change places. */
-  List<Runnable> steps(String key, int target) {
+  public List<Runnable> steps(String key, int target) {
     int slot = slotOf(key);
     int source = ownerOf(key);
     long id = ++moves;

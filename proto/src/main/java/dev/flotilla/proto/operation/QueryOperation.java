@@ -51,6 +51,14 @@ public enum QueryOperation implements Operation<Query> {
 
   UNFINISHED("unfinished", Levels.V0_4, false),
 
+  SIZES("sizes", Levels.V0_5, false) {
+    @Override
+    KeyInterval keys(Query query) {
+      ByteString to = query.getSizes().getTo();
+      return new KeyInterval(query.getSizes().getFrom(), to.isEmpty() ? null : to);
+    }
+  },
+
   /** None, or one of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
 
@@ -72,6 +80,7 @@ public enum QueryOperation implements Operation<Query> {
       case STATE -> STATE;
       case SNAPSHOT -> SNAPSHOT;
       case UNFINISHED -> UNFINISHED;
+      case SIZES -> SIZES;
       case OP_NOT_SET -> UNKNOWN;
     };
   }

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
@@ -66,11 +67,8 @@ public abstract sealed class StoredCollection<T>
 
   /** The bytes of a collection's root and of its leaves. The pages between them add little. */
   public static long storedBytes(Item item) {
-    long bytes = item.value().size();
-    for (Page top : RootRecord.decode(item.knownType(), item.value()).tops) {
-      bytes += top.isLeaf() ? 0 : top.leafBytes();
-    }
-    return bytes;
+    var unused = RootRecord.decode(item.knownType(), item.value()); // refuses an unknown form
+    return KeyBytes.ofCollection(item.value());
   }
 
   public final KeyType type() {

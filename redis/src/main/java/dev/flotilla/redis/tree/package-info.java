@@ -53,7 +53,9 @@
  *
  * <h2>Later forms</h2>
  *
- * Whatever the format above does not describe is refused with an error, and the command changes
+ * {@link dev.flotilla.proto.size.KeyBytes} reads roots too, for the nodes' counts of bytes.
+ *
+ * <p>Whatever the format above does not describe is refused with an error, and the command changes
  * nothing: another first byte, further bytes anywhere, and a type that is not known. The root is
  * checked by every command that opens the collection, a page when it is read, and an element's
  * content when it is returned. Such a key can still be listed, given an expiry, deleted and

@@ -161,6 +161,7 @@ final class SimulatedClient extends SequentialClient {
       case KvAnswer.OutOfBounds refused -> marks.hit(Mark.COUNTER_OUT_OF_BOUNDS);
       case KvAnswer.Returned returned -> marks.hit(Mark.VALUE_TAKEN);
       case KvAnswer.Keys _,
+          KvAnswer.Sums _,
           KvAnswer.Failed _,
           KvAnswer.Committed _,
           KvAnswer.OpFailed _,

@@ -153,6 +153,36 @@ final class TypedKeysTest {
   }
 
   @Test
+  void duAndListsCountACollectionWithItsParts() throws IOException {
+    create("shop/du/jobs:open", "'type':'list'," + numbers(20_000));
+    ann.put("shop/du/\u001b[31m:x", "red");
+    cluster.direct.put("hidden/secret", "x");
+    long bytes = ann.scan("shop/du/jobs:").findFirst().orElseThrow().storedBytes();
+
+    // Each element has its digits and two lengths.
+    assertThat(bytes).isBetween(128_890L, 132_000L);
+    assertThat(text(http.send("GET", "/v1/kv?prefix=shop/du/jobs")))
+        .contains("'type':'list','bytes':" + bytes);
+    assertThat(run(ExitCode.DONE, "scan", "shop/du/jobs").out()).contains("list " + bytes);
+    assertThat(run(ExitCode.DONE, "du", "shop/du/", "-o", "json").out().replace('"', '\''))
+        .contains("{'key':'shop/du/jobs:open','type':'list','bytes':" + bytes + "}");
+    assertThat(run(ExitCode.DONE, "du", "shop/du/").outLines())
+        .containsExactly(
+            "  BYTES  SHARE                        KEYS  WITH TTL  FOLDER",
+            "128 KiB  100 %  ####################     1         0  shop/du/jobs:",
+            "   18 B    0 %                           1         0  base64:c2hvcC9kdS8bWzMxbTo=",
+            "128 KiB                                  2         0  (total)",
+            "",
+            "  BYTES  TYPE    LARGEST KEYS",
+            "128 KiB  list    shop/du/jobs:open",
+            "   18 B  string  base64:c2hvcC9kdS8bWzMxbTp4");
+    CommandRun all = run(ExitCode.DONE, "du");
+    assertThat(all.out()).contains("shop/").doesNotContain("hidden", "ready");
+    assertThat(all.err()).contains("only the keys that you may read");
+    assertThat(run(ExitCode.FAILED, "du", "hidden/").err()).contains("permission denied");
+  }
+
+  @Test
   void anHttpWatchShowsTheTypeAndNoValue() throws Exception {
     HttpRequest watch =
         HttpRequest.newBuilder(URI.create(cluster.url() + "/v1/kv:watch?key=shop/events"))

@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.request;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.SizeSums;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.ValueTypes;
@@ -196,10 +197,14 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
   }
 
+  /** What a {@link KvRequest.Sizes} has counted. */
+  record Sums(int group, long term, SizeSums sums) implements KvAnswer {}
+
   /**
    * @param sizeBytes of the value
    * @param expiresAtMillis on the group's clock, 0 = never
    * @param value null when it was not asked for, is too large for a list, or is no string
+   * @param collectionBytes with the name and the parts; 0 for a string, and from release 0.4
    */
   record Key(
       ByteString name,
@@ -207,7 +212,8 @@ public sealed interface KvAnswer extends GroupAnswer {
       long sizeBytes,
       long expiresAtMillis,
       @Nullable ByteString value,
-      ValueType type) {
+      ValueType type,
+      long collectionBytes) {
     /** A string. */
     public Key(
         ByteString name,
@@ -215,7 +221,7 @@ public sealed interface KvAnswer extends GroupAnswer {
         long sizeBytes,
         long expiresAtMillis,
         @Nullable ByteString value) {
-      this(name, revision, sizeBytes, expiresAtMillis, value, ValueType.VALUE_TYPE_STRING);
+      this(name, revision, sizeBytes, expiresAtMillis, value, ValueType.VALUE_TYPE_STRING, 0);
     }
 
     public boolean isTyped() {

@@ -6,6 +6,7 @@ import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.KeyUse;
 import dev.flotilla.proto.operation.Operation;
@@ -336,6 +337,30 @@ public sealed interface KvRequest {
     @Override
     public List<KeyUse> uses() {
       return List.of(new KeyUse(range, true, false));
+    }
+
+    @Override
+    public boolean largeAnswer() {
+      return true;
+    }
+  }
+
+  /**
+   * One step of adding up keys. It follows its first slot, and its answer is {@link KvAnswer.Sums}.
+   */
+  record Sizes(SizeStep step) implements KvRequest {
+    Query message() {
+      return Query.newBuilder().setSizes(step).build();
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(QueryOperation.SIZES);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return QueryOperation.SIZES.uses(message());
     }
 
     @Override

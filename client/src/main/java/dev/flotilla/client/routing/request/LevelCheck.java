@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.request;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.QueryOperation;
 
 /**
  * Keeps a request from a cluster that has not reached its level. An older replica would skip the
@@ -29,6 +30,7 @@ public final class LevelCheck {
               .reduce(CommandOperation.COMMIT.level(), Math::max);
       case KvRequest.Scan unused -> Levels.V0_1;
       case KvRequest.Probe unused -> Levels.V0_1;
+      case KvRequest.Sizes unused -> QueryOperation.SIZES.level();
     };
   }
 
@@ -40,7 +42,9 @@ public final class LevelCheck {
         .formatted(
             request instanceof KvRequest.Txn
                 ? "a transaction"
-                : "an option of this " + request.op().text(),
+                : request instanceof KvRequest.Sizes
+                    ? "counting sizes"
+                    : "an option of this " + request.op().text(),
             needed,
             layout.level(),
             Levels.release(needed));

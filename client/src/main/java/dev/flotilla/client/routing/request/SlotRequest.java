@@ -34,6 +34,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.OnKey one -> slots.groupOf(Slots.of(one.key()));
       case KvRequest.Scan scan -> scan.group();
       case KvRequest.Probe probe -> probe.group();
+      case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
       case KvRequest.Txn unused -> throw notOneRequest();
     };
   }
@@ -81,6 +82,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               .setKnowsTypes(true)
               .build()
               .toByteString();
+      case KvRequest.Sizes sizes -> sizes.message().toByteString();
       case KvRequest.Probe unused ->
           numbered(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
       case KvRequest.Txn unused -> throw notOneRequest();
@@ -210,8 +212,10 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
     return switch (result.getStatus()) {
       case STATUS_OK ->
-          // A scan: found() has already read the answer to a successful read of a key.
-          keys(group, term, result);
+          // found() has already read the answer to a successful read of a key.
+          result.hasSizes()
+              ? new KvAnswer.Sums(group, term, result.getSizes())
+              : keys(group, term, result);
       case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
       case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
@@ -230,7 +234,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               key.getSizeBytes(),
               key.getExpiresAtMillis(),
               key.hasValue() ? key.getValue() : null,
-              key.getType()));
+              key.getType(),
+              key.getCollectionBytes()));
     }
     return new KvAnswer.Keys(
         group,

@@ -1,0 +1,156 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.proto.kv.v1.FolderSum;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.SizeStep;
+import dev.flotilla.proto.kv.v1.SizeSums;
+import dev.flotilla.proto.kv.v1.SizedKey;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.range.RangeOrder;
+import dev.flotilla.slot.Slots;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+
+/**
+ * Answers one {@link SizeStep}. It reads slot by slot, as the records lie, which costs far less
+ * than a read for each name of the ordered index. A step is short, because the group applies
+ * nothing meanwhile.
+ */
+final class KeySizes {
+  private static final int MAX_RECORDS = 4_096;
+
+  /** Starting to read a slot costs about as much as reading this many records. */
+  private static final int RECORDS_PER_SEEK = 8;
+
+  private static final int MAX_READ_BYTES = 4 << 20;
+  private static final int MAX_FOLDERS_BYTES = 64 << 10;
+
+  /** About what a folder takes in the answer beside its name. */
+  private static final int FOLDER_BYTES = 16;
+
+  private static final int MAX_LARGEST = 100;
+
+  private final KvEngine engine;
+  private final KvState state;
+  private final SizeStep step;
+  private final long nowMillis;
+  private final SizeSums.Builder sums = SizeSums.newBuilder();
+  private final Map<ByteString, FolderSum.Builder> folders = new LinkedHashMap<>();
+  private final Queue<SizedKey> largest =
+      new PriorityQueue<>(Comparator.comparingLong(SizedKey::getBytes));
+  private long largerThan;
+  private int records;
+  private long readBytes;
+  private int foldersBytes;
+
+  KeySizes(KvEngine engine, KvState state, SizeStep step, long nowMillis) {
+    this.engine = engine;
+    this.state = state;
+    this.step = step;
+    this.nowMillis = nowMillis;
+    this.largerThan = step.getLargerThan();
+  }
+
+  QueryResult run() {
+    QueryResult.Builder result = QueryExecutor.result(state, Status.STATUS_OK, nowMillis);
+    if (!isValid()) {
+      return result.setStatus(Status.STATUS_INVALID).setMessage("not a step of sizes").build();
+    }
+    if (!state.serves(step.getSlots(0))) {
+      return result.setStatus(state.refusal(step.getSlots(0))).build();
+    }
+    engine.scanSeries(this::readSlots);
+    folders.forEach((name, sum) -> sums.addFolders(sum.setName(name)));
+    return result.setSizes(sums.addAllLargest(largest).setRequests(state.requests())).build();
+  }
+
+  private boolean isValid() {
+    return step.getSlotsCount() > 0
+        && step.getSlotsList().stream().allMatch(slot -> slot >= 0 && slot < Slots.COUNT)
+        && step.getPrefixBytes() >= 0
+        && Integer.compareUnsigned(step.getLargest(), MAX_LARGEST) <= 0;
+  }
+
+  private void readSlots() {
+    ByteString from = step.getResumeKey().isEmpty() ? step.getFrom() : step.getResumeKey();
+    for (int slot : step.getSlotsList()) {
+      if (isFull() || !state.serves(slot)) {
+        return;
+      }
+      byte[] end = KeyCodec.data(slot, step.getTo());
+      if (step.getTo().isEmpty()) {
+        end[end.length - 1]++; // the next kind of record
+      }
+      if (step.getTo().isEmpty() || RangeOrder.BYTES.compare(from, step.getTo()) < 0) {
+        engine.scan(KeyCodec.data(slot, from), end, this::visit);
+      }
+      if (!sums.getResumeKey().isEmpty()) {
+        return;
+      }
+      sums.setSlotsDone(sums.getSlotsDone() + 1);
+      records += RECORDS_PER_SEEK;
+      from = step.getFrom();
+    }
+  }
+
+  private boolean isFull() {
+    return records >= MAX_RECORDS
+        || readBytes >= MAX_READ_BYTES
+        || foldersBytes >= MAX_FOLDERS_BYTES;
+  }
+
+  private boolean visit(byte[] recordKey, byte[] value) {
+    ByteString key = KeyCodec.userKey(recordKey);
+    if (isFull()) {
+      sums.setResumeKey(key);
+      return false;
+    }
+    records++;
+    readBytes += recordKey.length + value.length;
+    DataRecord record = DataRecord.parse(value);
+    if (record.isLive(nowMillis)) {
+      count(key, record);
+    }
+    return true;
+  }
+
+  private void count(ByteString key, DataRecord record) {
+    long bytes = key.size() + record.contentBytes();
+    FolderSum.Builder folder = folders.computeIfAbsent(folderOf(key), this::newFolder);
+    folder.setKeys(folder.getKeys() + 1).setBytes(folder.getBytes() + bytes);
+    if (record.expiresAtMillis() != 0) {
+      folder.setKeysWithTtl(folder.getKeysWithTtl() + 1);
+    }
+    if (bytes > largerThan && step.getLargest() > 0) {
+      largest.add(SizedKey.newBuilder().setKey(key).setType(record.type()).setBytes(bytes).build());
+      if (largest.size() > step.getLargest()) {
+        largest.remove();
+      }
+      largerThan = largest.size() < step.getLargest() ? largerThan : largest.element().getBytes();
+    }
+  }
+
+  private FolderSum.Builder newFolder(ByteString name) {
+    foldersBytes += FOLDER_BYTES + name.size();
+    return FolderSum.newBuilder();
+  }
+
+  private ByteString folderOf(ByteString key) {
+    int start = Math.min(step.getPrefixBytes(), key.size());
+    int end = start;
+    for (int at = start, found = 0; at < key.size() && found < step.getDepth(); at++) {
+      if (key.byteAt(at) == '/' || key.byteAt(at) == ':') {
+        found++;
+        end = at + 1;
+      }
+    }
+    return key.substring(start, end);
+  }
+}

@@ -1,0 +1,187 @@
+package dev.flotilla.launcher.data;
+
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Amounts;
+import dev.flotilla.launcher.terminal.OneLine;
+import dev.flotilla.launcher.terminal.Table;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+@Command(
+    name = "du",
+    description = {
+      "Counts the keys and bytes under a prefix by folder, and names the largest keys.",
+      "A folder ends at the next / or : of a key. Bytes are those of names, values and a collection's parts, in one replica and before compression.",
+      "",
+      "It reads every key under the prefix that you may read, and gives way to clients.",
+      "The keys of etcd's API are not counted."
+    },
+    footer = {
+      "  flotilla du                         all keys",
+      "  flotilla du redis/0/                Redis's database 0",
+      "  flotilla du redis/0/ --depth 2      folders such as cache:page:",
+      "  flotilla du user/ --largest 50 -o json"
+    })
+public final class DuCommand implements Callable<Integer> {
+  private static final int BAR_WIDTH = 20;
+
+  @Mixin private ClientOptions options = new ClientOptions();
+
+  @Option(
+      names = "--depth",
+      paramLabel = "N",
+      description = "How many segments a folder has beyond the prefix, up to 16. Default: 1.")
+  private int depth = 1;
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "How many of the largest folders to name, up to 1000. Default: 20.")
+  private int limit = 20;
+
+  @Option(
+      names = "--largest",
+      paramLabel = "N",
+      description = "How many of the largest keys to name, up to 100. Default: 10.")
+  private int largest = 10;
+
+  @Parameters(
+      paramLabel = "PREFIX",
+      arity = "0..1",
+      description = "The key prefix. Default: all keys.")
+  private String prefix = "";
+
+  private final Terminal terminal;
+
+  public DuCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    require("--depth", depth, 1, 16);
+    require("--limit", limit, 1, 1_000);
+    require("--largest", largest, 0, 100);
+    String query =
+        HttpApi.query(
+            "prefix", prefix, "depth", depth, "limit", limit, "largest", largest, "progress", true);
+    JsonNode sizes = options.client().getWithProgress("/api/sizes" + query, this::showProgress);
+    if (options.json()) {
+      terminal.line(Json.text(sizes));
+      return ExitCode.DONE;
+    }
+    lines(sizes, terminal).forEach(terminal::line);
+    if (sizes.path("restricted").asBoolean(false)) {
+      terminal.problem("note: only the keys that you may read are counted.");
+    } else if (keys(sizes) == 0 && !prefix.isEmpty()) {
+      terminal.problem(
+          "note: "
+              + PatternHint.of(prefix)
+                  .orElse(
+                      "no key has this prefix. The keys of Redis's database 0 begin with redis/0/."));
+    }
+    return ExitCode.DONE;
+  }
+
+  private static void require(String option, int value, int min, int max) {
+    if (value < min || value > max) {
+      throw CommandFailure.usage(
+          "%s must be %d to %d, found %d".formatted(option, min, max, value), "");
+    }
+  }
+
+  private void showProgress(JsonNode soFar) {
+    if (!options.json()) {
+      int percent = (int) (100 * soFar.path("progress").asDouble(0));
+      terminal.progress(
+          "Counting: %d %%, %s in %s keys so far"
+              .formatted(percent, Amounts.bytes(bytes(soFar)), grouped(keys(soFar))));
+    }
+  }
+
+  /** The text for a document of {@code /api/sizes}. */
+  static List<String> lines(JsonNode sizes, Terminal terminal) {
+    Table folders = new Table(">BYTES", ">SHARE", "", ">KEYS", ">WITH TTL", "FOLDER");
+    boolean exact = true;
+    for (JsonNode folder : sizes.path("folders")) {
+      exact &= folder.path("exact").asBoolean(true);
+      row(folders, folder, bytes(sizes), name(folder, "prefix"));
+    }
+    if (keys(sizes.path("otherFolders")) > 0) {
+      row(
+          folders,
+          sizes.path("otherFolders"),
+          bytes(sizes),
+          new Table.Cell("(other folders)", terminal::dim));
+    }
+    if (keys(sizes.path("direct")) > 0) {
+      row(
+          folders,
+          sizes.path("direct"),
+          bytes(sizes),
+          new Table.Cell("(keys in no folder)", terminal::dim));
+    }
+    row(folders, sizes, 0, new Table.Cell("(total)", terminal::bold));
+    List<String> lines = new ArrayList<>(folders.lines(terminal::dim));
+    if (!exact) {
+      lines.add("");
+      lines.add(
+          "There are too many folders to count each. A + means at least; for an exact sum, name that folder.");
+    }
+    if (!sizes.path("largest").isEmpty()) {
+      Table keys = new Table(">BYTES", "TYPE", "LARGEST KEYS");
+      for (JsonNode key : sizes.path("largest")) {
+        keys.row(
+            Amounts.bytes(bytes(key)),
+            OneLine.printable(key.path("type").asString("")),
+            name(key, "key"));
+      }
+      lines.add("");
+      lines.addAll(keys.lines(terminal::dim));
+    }
+    return lines;
+  }
+
+  /**
+   * @param allBytes 0 = it shows no share
+   */
+  private static void row(Table table, JsonNode sum, long allBytes, Object name) {
+    String more = sum.path("exact").asBoolean(true) ? "" : "+";
+    double share = allBytes == 0 ? 0 : (double) bytes(sum) / allBytes;
+    table.row(
+        Amounts.bytes(bytes(sum)) + more,
+        allBytes == 0 ? "" : Math.round(100 * share) + " %",
+        "#".repeat(Math.clamp(Math.round(BAR_WIDTH * share), 0, BAR_WIDTH)),
+        grouped(keys(sum)) + more,
+        grouped(sum.path("keysWithTtl").asLong(0)) + more,
+        name);
+  }
+
+  private static String name(JsonNode json, String field) {
+    return OneLine.of(json.path(field).asString(null), json.path(field + "Base64").asString(null));
+  }
+
+  private static long keys(JsonNode sum) {
+    return sum.path("keys").asLong(0);
+  }
+
+  private static long bytes(JsonNode sum) {
+    return sum.path("bytes").asLong(0);
+  }
+
+  private static String grouped(long number) {
+    return String.format(Locale.ROOT, "%,d", number);
+  }
+}

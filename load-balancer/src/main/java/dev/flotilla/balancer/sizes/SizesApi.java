@@ -1,0 +1,194 @@
+package dev.flotilla.balancer.sizes;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.calls.CallHeaders;
+import dev.flotilla.balancer.calls.KvCalls;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.http.ChunkedBody;
+import dev.flotilla.balancer.http.HttpProblem;
+import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.http.QueryString;
+import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.range.KeyInterval;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Answers how many keys and bytes a prefix has, by folder. It counts only the keys that the caller
+ * may read, and stops when the caller leaves.
+ */
+public final class SizesApi {
+  private static final Logger log = LoggerFactory.getLogger(SizesApi.class);
+  private static final int DEFAULT_LIMIT = 20;
+  private static final int MAX_LIMIT = 1_000;
+  private static final int DEFAULT_LARGEST = 10;
+  private static final int MAX_LARGEST = 100;
+  private static final int MAX_DEPTH = 16;
+  private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final Set<String> PARAMETERS =
+      Set.of("prefix", "start", "end", "depth", "limit", "largest", "progress");
+
+  private final KvCalls calls;
+  private final WalkTurns turns;
+
+  /**
+   * @param floorPercent the share of the time that background work gets under load
+   */
+  public SizesApi(KvCalls calls, IntSupplier floorPercent) {
+    this.calls = calls;
+    this.turns = new WalkTurns(calls.service(), System::nanoTime, KvCalls::after, floorPercent);
+  }
+
+  public Route route() {
+    return Route.data("GET", "/api/sizes", 0, this::sizes);
+  }
+
+  private CompletableFuture<WebResponse> sizes(WebRequest request) {
+    QueryString query = QueryString.parse(request.query(), PARAMETERS);
+    ByteString prefix = key(query, "prefix");
+    ByteString end = key(query, "end");
+    KeyInterval asked =
+        KeyInterval.ofPrefix(prefix)
+            .intersect(new KeyInterval(key(query, "start"), end.isEmpty() ? null : end));
+    Permit permit = request.permit();
+    List<KeyInterval> ranges =
+        permit.permissions().readable().stream()
+            .map(asked::intersect)
+            .filter(keys -> !keys.isEmpty())
+            .toList();
+    SizeWalk.Scope scope =
+        new SizeWalk.Scope(
+            prefix,
+            ranges,
+            number(query, "depth", 1, MAX_DEPTH, 1),
+            number(query, "largest", 0, MAX_LARGEST, DEFAULT_LARGEST));
+    boolean restricted = !asked.isEmpty() && !ranges.equals(List.of(asked));
+    SizesDocument document =
+        new SizesDocument(prefix, number(query, "limit", 1, MAX_LIMIT, DEFAULT_LIMIT), restricted);
+    Call call = new Call(permit, scope, document, query.flag("progress"));
+    CallOptions options = new CallOptions(CallHeaders.parse(request).timeoutNanos(), null);
+
+    KvAnswer.Failed refused =
+        permit.decideSizes(restricted && ranges.isEmpty() ? List.of(asked) : ranges);
+    if (refused != null) {
+      throw calls.problem(refused);
+    }
+    if (!permit.tryReserve(SizeTally.MAX_BYTES)) {
+      throw HttpProblem.overloaded("there is no memory for one more count of sizes");
+    }
+    CompletableFuture<Optional<KvAnswer.Failed>> walked = turns.run(call.walk, options, call);
+    request.onHangUp(() -> walked.complete(Optional.of(ended("the connection was closed"))));
+    var _ = walked.whenComplete(call::finish);
+    return call.response;
+  }
+
+  private ByteString key(QueryString query, String name) {
+    ByteString key = ByteString.copyFrom(query.bytes(name));
+    if (key.size() > calls.gate().limits().maxKeyBytes()) {
+      throw HttpProblem.tooLarge(name + " is longer than any key");
+    }
+    return key;
+  }
+
+  private static int number(QueryString query, String name, int min, int max, int absent) {
+    String text = query.text(name).orElse(Integer.toString(absent));
+    int number = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : -1;
+    if (number < min || number > max) {
+      throw HttpProblem.badRequest(name + " must be " + min + " to " + max);
+    }
+    return number;
+  }
+
+  private static KvAnswer.Failed ended(String reason) {
+    return KvAnswer.Failed.notApplied(0, 0, FailureCode.FORBIDDEN, reason);
+  }
+
+  /** The response begins with the first line, so that an early failure has its HTTP status. */
+  private final class Call implements WalkTurns.Observer {
+    final SizeWalk walk;
+    final CompletableFuture<WebResponse> response = new CompletableFuture<>();
+    private final Permit permit;
+    private final List<KeyInterval> ranges;
+    private final SizesDocument document;
+    private final boolean withProgress;
+    private final ChunkedBody lines = new ChunkedBody();
+
+    // Guarded by this.
+    private long reportedNanos = System.nanoTime();
+    private boolean finished;
+
+    Call(Permit permit, SizeWalk.Scope scope, SizesDocument document, boolean withProgress) {
+      this.walk = new SizeWalk(scope);
+      this.permit = permit;
+      this.ranges = scope.ranges();
+      this.document = document;
+      this.withProgress = withProgress;
+    }
+
+    @Override
+    public synchronized KvAnswer.@Nullable Failed beforeRound() {
+      if (!ranges.stream().allMatch(permit.permissions()::mayRead)) {
+        return ended("the permission was revoked");
+      }
+      long now = System.nanoTime();
+      if (withProgress && !finished && now - reportedNanos >= PROGRESS_NANOS && lines.isReady()) {
+        reportedNanos = now;
+        writeLine(SizesDocument.progress(walk.progress(), walk.tally().total()));
+      }
+      return null;
+    }
+
+    synchronized void finish(Optional<KvAnswer.Failed> failure, @Nullable Throwable bug) {
+      finished = true;
+      if (bug == null && failure.isEmpty()) {
+        ObjectNode sums = document.of(walk.tally());
+        if (withProgress) {
+          writeLastLine(sums);
+        } else {
+          response.complete(WebResponse.json(200, sums));
+        }
+        return;
+      }
+      HttpProblem problem =
+          bug == null
+              ? calls.problem(failure.orElseThrow())
+              : HttpProblem.internal(WebResponse.ResponseMeta.NONE, "an unexpected error happened");
+      if (bug != null) {
+        log.error("counting sizes failed unexpectedly", bug);
+      }
+      if (!response.completeExceptionally(problem)) {
+        writeLastLine(SizesDocument.error(problem));
+      }
+    }
+
+    private void writeLastLine(ObjectNode line) {
+      writeLine(line);
+      lines.end();
+    }
+
+    private void writeLine(ObjectNode line) {
+      byte[] json = JsonBody.bytes(line);
+      byte[] bytes = Arrays.copyOf(json, json.length + 1);
+      bytes[json.length] = '\n';
+      lines.write(bytes);
+      response.complete(
+          new WebResponse(200)
+              .header("X-Accel-Buffering", "no") // disables buffering in proxies
+              .chunks("application/x-ndjson", lines));
+    }
+  }
+}
