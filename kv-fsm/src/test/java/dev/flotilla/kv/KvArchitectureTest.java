@@ -43,6 +43,7 @@ class KvArchitectureTest {
     "dev.flotilla.proto.kv.v1..",
     "dev.flotilla.proto.mvcc.v1..",
     "dev.flotilla.proto.operation..",
+    "dev.flotilla.proto.size..",
     "dev.flotilla.range..",
     "dev.flotilla.slot..",
     "dev.flotilla.raft.fsm..",

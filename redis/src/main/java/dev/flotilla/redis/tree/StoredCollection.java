@@ -67,7 +67,7 @@ public abstract sealed class StoredCollection<T>
 
   /** The bytes of a collection's root and of its leaves. The pages between them add little. */
   public static long storedBytes(Item item) {
-    var unused = RootRecord.decode(item.knownType(), item.value()); // refuses an unknown form
+    var _ = RootRecord.decode(item.knownType(), item.value()); // refuses an unknown form
     return KeyBytes.ofCollection(item.value());
   }
 
