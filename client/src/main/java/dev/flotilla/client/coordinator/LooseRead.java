@@ -85,7 +85,7 @@ final class LooseRead {
       }
       RetryReason obstacle = answer.obstacle();
       if (obstacle != null) {
-        router.events().retried(answer.group(), obstacle);
+        deadline.meet(answer.group(), obstacle);
         if (obstacle == RetryReason.KEY_LOCKED && hasWaitedEnough()) {
           return CompletableFuture.completedFuture(Optional.empty());
         }

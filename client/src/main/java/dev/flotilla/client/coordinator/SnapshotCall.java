@@ -117,7 +117,7 @@ final class SnapshotCall {
   private CompletableFuture<Optional<KvAnswer>> onUnread(StepAnswer answer) {
     RetryReason obstacle = answer.obstacle();
     if (obstacle != null) {
-      router.events().retried(answer.group(), obstacle);
+      deadline.meet(answer.group(), obstacle);
       if (obstacle == RetryReason.KEY_LOCKED && router.now() - startNanos >= MAX_LOCK_WAIT_NANOS) {
         return needsLocks();
       }

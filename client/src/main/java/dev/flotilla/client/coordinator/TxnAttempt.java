@@ -262,7 +262,7 @@ final class TxnAttempt {
 
   private Failed meet(StepAnswer refused, RetryReason obstacle) {
     coordinator.ballots.follow(refused.result().getLocked().getAttempt().getBallot());
-    router.events().retried(refused.group(), obstacle);
+    deadline.meet(refused.group(), obstacle);
     return plan.blocked(refused, obstacle);
   }
 

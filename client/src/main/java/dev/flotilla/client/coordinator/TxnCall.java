@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.TxnAttempt.Ending;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.call.TxnPath;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -106,6 +107,9 @@ final class TxnCall {
     var unused =
         turn.begun()
             .thenAccept(inTime -> {
+              if (waits) {
+                deadline.noteWait(TimePart.QUEUED);
+              }
               if (inTime && (!waits || deadline.mayRepeat())) {
                 attempt(parts, turn);
               } else {

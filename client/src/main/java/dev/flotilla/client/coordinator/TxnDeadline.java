@@ -1,12 +1,15 @@
 package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.client.routing.request.StepRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The time that a transaction has, and its pauses. One thread at a time may use it. */
 final class TxnDeadline {
@@ -21,6 +24,13 @@ final class TxnDeadline {
   private long deadlineNanos;
   private long pausedNanos;
 
+  private final long startNanos;
+
+  /** What the last step has met, and where; null = nothing was in its way. */
+  private @Nullable RetryReason obstacle;
+
+  private int obstacleGroup;
+
   /** Whether a Commit has been left without an answer. */
   private volatile boolean inDoubt;
 
@@ -29,7 +39,29 @@ final class TxnDeadline {
     this.router = coordinator.router;
     this.timeoutNanos = timeoutNanos;
     this.persistence = persistence;
-    this.deadlineNanos = router.now() + timeoutNanos;
+    this.startNanos = router.now();
+    this.deadlineNanos = startNanos + timeoutNanos;
+  }
+
+  /** A group has refused a step for now. */
+  void meet(int group, RetryReason reason) {
+    router.events().retried(group, reason);
+    obstacle = reason;
+    obstacleGroup = group;
+    noteWait(reason.awaited());
+  }
+
+  /** Tells the caller that the time until now was spent on this. */
+  void noteWait(TimePart part) {
+    persistence.waited(part, obstacleGroup, startNanos, router.now());
+  }
+
+  private boolean resume(boolean hasTime) {
+    if (obstacle != null) {
+      noteWait(obstacle.awaited());
+    }
+    persistence.beganAgain();
+    return hasTime && mayRepeat();
   }
 
   /** A Commit is in doubt. Begins the time anew, and returns true, if the caller waits to know. */
@@ -83,7 +115,7 @@ final class TxnDeadline {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     router
         .timer()
-        .after(Math.min(wanted, patience), () -> over.complete(wanted < patience && mayRepeat()));
+        .after(Math.min(wanted, patience), () -> over.complete(resume(wanted < patience)));
     return over;
   }
 }

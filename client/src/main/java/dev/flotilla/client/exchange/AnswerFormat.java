@@ -213,7 +213,7 @@ public final class AnswerFormat {
         answer.hasFailure() ? failure.getMessage() : "the balancer's answer could not be read");
   }
 
-  static FailureCode code(Failure failure) {
+  public static FailureCode code(Failure failure) {
     return Stream.of(FailureCode.values())
         .filter(code -> code.name().equals(failure.getCode()))
         .findAny()

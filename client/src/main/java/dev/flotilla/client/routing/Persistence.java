@@ -21,4 +21,14 @@ public interface Persistence {
   default boolean awaitsOutcome() {
     return false;
   }
+
+  /**
+   * Told what the call has waited for. It may be told of the same time again, as the wait goes on.
+   *
+   * @param group 0 = none in particular
+   */
+  default void waited(TimePart part, int group, long fromNanos, long toNanos) {}
+
+  /** Told of each attempt after the first. */
+  default void beganAgain() {}
 }

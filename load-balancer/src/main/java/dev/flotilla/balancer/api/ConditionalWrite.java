@@ -61,9 +61,11 @@ final class ConditionalWrite {
 
   private CompletableFuture<KvAnswer> attempt(int number, Condition precondition) {
     long leftNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
-    return request
-        .permit()
-        .execute(command.apply(precondition), options(number, leftNanos))
+    KvRequest.Write write = command.apply(precondition);
+    CallOptions next = options(number, leftNanos);
+    return (number == 0
+            ? request.permit().execute(write, next)
+            : request.permit().executeAgain(write, next))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Failed) {
             throw calls.problem(answer);

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.api;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
+import dev.flotilla.balancer.gate.OpenOperation;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
@@ -10,6 +11,9 @@ import dev.flotilla.balancer.http.QueryString;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.balancer.load.OperationOutcome;
+import dev.flotilla.balancer.load.OperationRecord;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -18,6 +22,7 @@ import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.client.routing.scan.RangeDelete.Progress;
 import dev.flotilla.client.routing.scan.ScanCursor;
 import dev.flotilla.range.KeyInterval;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -57,10 +62,24 @@ final class PrefixDeleteApi {
     calls.check(new KvRequest.Scan(range, 1, false));
     // A cursor is the beginning of a key, which only a reader may learn.
     KvAnswer.Failed refused = request.permit().decideDelete(prefix, limit.isPresent());
+    OpenOperation open =
+        request
+            .permit()
+            .begin(CallerProtocol.HTTP, "delete_prefix", true)
+            .using(OperationRecord.SHARDED_RANGE, List.of(prefix.start()), prefix.start().size());
     if (refused != null) {
+      var _ = open.refuse(refused);
       throw calls.problem(refused);
     }
     Run run = new Run(request.permit(), prefix, limit, options.timeoutNanos());
+    var _ =
+        run.end.thenAccept(progress -> {
+          if (progress.failure() == null) {
+            open.end(OperationOutcome.OK, "", 0);
+          } else {
+            open.end(progress.failure());
+          }
+        });
     request.onHangUp(() -> run.abandoned = true);
     return request
         .permit()

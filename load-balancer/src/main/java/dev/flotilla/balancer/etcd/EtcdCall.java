@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.gate.OpenOperation;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.CallOptions;
 import io.grpc.Context;
@@ -15,11 +16,24 @@ import org.jspecify.annotations.Nullable;
  * @param permit the client's permissions and memory quota
  * @param deadline null = the router's default
  * @param needsLeader whether the call fails instead of waiting while there is no leader
+ * @param operation hears what its requests wait for; null = nobody does
  */
-record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader) {
+record EtcdCall(
+    Permit permit,
+    @Nullable Deadline deadline,
+    boolean needsLeader,
+    @Nullable OpenOperation operation) {
 
   /** How long an answer waits for memory. */
   private static final long MEMORY_WAIT_NANOS = 5_000_000_000L;
+
+  EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader) {
+    this(permit, deadline, needsLeader, null);
+  }
+
+  EtcdCall of(OpenOperation open) {
+    return new EtcdCall(permit, deadline, needsLeader, open);
+  }
 
   /** The call that the current thread has just received. */
   static EtcdCall current() {
@@ -32,7 +46,8 @@ record EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader)
 
   /** Options for the next request of this call. */
   CallOptions options() {
-    return deadline == null ? CallOptions.DEFAULT : new CallOptions(leftNanos(), null);
+    CallOptions left = deadline == null ? CallOptions.DEFAULT : new CallOptions(leftNanos(), null);
+    return operation == null ? left : operation.timed(left);
   }
 
   /** The user who calls; empty without one. */

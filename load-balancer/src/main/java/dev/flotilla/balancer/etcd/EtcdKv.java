@@ -50,19 +50,23 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
   }
 
   /** The frequent methods. The answer for a range of several keys has no limit of its own. */
-  List<SmallCall.Method<?>> smallMethods() {
+  List<SmallCall.Method<?>> smallMethods(RecordedCalls records) {
     return List.of(
         new SmallCall.Method<>(
             KVGrpc.getRangeMethod(),
             RangeRequest.parser(),
             range -> range.getRangeEnd().isEmpty(),
-            this::range),
-        new SmallCall.Method<>(KVGrpc.getPutMethod(), PutRequest.parser(), _ -> true, this::put),
+            records.recorded(KVGrpc.getRangeMethod(), this::range)),
+        new SmallCall.Method<>(
+            KVGrpc.getPutMethod(),
+            PutRequest.parser(),
+            _ -> true,
+            records.recorded(KVGrpc.getPutMethod(), this::put)),
         new SmallCall.Method<>(
             KVGrpc.getTxnMethod(),
             TxnRequest.parser(),
             txn -> !anyOperation(txn, EtcdKv::hasRangeEnd),
-            this::txn));
+            records.recorded(KVGrpc.getTxnMethod(), this::txn)));
   }
 
   private static boolean hasRangeEnd(RequestOp operation) {

@@ -37,9 +37,9 @@ final class EtcdLocks {
   }
 
   void addTo(MethodTable methods) {
-    methods.open(LockGrpc.getLockMethod(), this::lock);
+    methods.waiting(LockGrpc.getLockMethod(), this::lock);
     methods.unary(LockGrpc.getUnlockMethod(), withLockErrors(this::unlock));
-    methods.open(ElectionGrpc.getCampaignMethod(), this::campaign);
+    methods.waiting(ElectionGrpc.getCampaignMethod(), this::campaign);
     methods.unary(ElectionGrpc.getProclaimMethod(), withLockErrors(this::proclaim));
     methods.unary(ElectionGrpc.getResignMethod(), withLockErrors(this::resign));
     methods.unary(ElectionGrpc.getLeaderMethod(), withLockErrors(this::leader));

@@ -68,10 +68,11 @@ public final class EtcdServices implements AutoCloseable {
     SpaceReclaim space = new SpaceReclaim(store, host, environment.timer());
     this.maintenance = new EtcdMaintenance(store, cluster, space);
     this.snapshots = new SnapshotCalls(store, host, clusterId);
-    MethodTable methods = new MethodTable();
+    RecordedCalls records = new RecordedCalls(group);
+    MethodTable methods = new MethodTable(records);
     EtcdKv kv = new EtcdKv(store, calls.feed, host, space);
     kv.addTo(methods);
-    this.smallMethods = kv.smallMethods();
+    this.smallMethods = kv.smallMethods(records);
     methods.stream(WatchGrpc.getWatchMethod(), client -> watch(client, network));
     new EtcdLease(calls).addTo(methods);
     new EtcdLocks(queues).addTo(methods);

@@ -29,7 +29,14 @@ final class MethodTable {
   /** By service name. */
   private final Map<String, ServerServiceDefinition.Builder> services = new LinkedHashMap<>();
 
-  <Q, A> void unary(MethodDescriptor<Q, A> method, UnaryHandler<Q, A> handler) {
+  private final RecordedCalls records;
+
+  MethodTable(RecordedCalls records) {
+    this.records = records;
+  }
+
+  <Q, A> void unary(MethodDescriptor<Q, A> method, UnaryHandler<Q, A> plain) {
+    UnaryHandler<Q, A> handler = records.recorded(method, plain);
     ServerCalls.UnaryMethod<Q, A> send =
         (request, client) ->
             handler
@@ -62,6 +69,16 @@ final class MethodTable {
         method.getType().serverSendsOneMessage()
             ? ServerCalls.<Q, A>asyncUnaryCall(handler::accept)
             : ServerCalls.<Q, A>asyncServerStreamingCall(handler::accept));
+  }
+
+  /** The same for a method that waits until its caller has a lock. */
+  <Q, A> void waiting(MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
+    open(
+        method,
+        (request, client) -> {
+          records.count(method, request, EtcdCall.current().permit());
+          handler.accept(request, client);
+        });
   }
 
   /** A method with a stream in both directions. */

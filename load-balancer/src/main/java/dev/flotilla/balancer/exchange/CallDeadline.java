@@ -11,6 +11,6 @@ record CallDeadline(CallOptions options, long startNanos) {
   /** The options of the next step. */
   CallOptions left() {
     long leftNanos = options.timeoutNanos() - (System.nanoTime() - startNanos);
-    return new CallOptions(Math.max(1, leftNanos), options.identity());
+    return new CallOptions(Math.max(1, leftNanos), options.identity(), options.persistence());
   }
 }

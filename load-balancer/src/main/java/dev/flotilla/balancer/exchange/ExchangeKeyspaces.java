@@ -1,8 +1,10 @@
 package dev.flotilla.balancer.exchange;
 
 import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.OpenOperation;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.lease.OwnLeases;
+import dev.flotilla.balancer.load.OperationOutcome;
 import dev.flotilla.client.exchange.AnswerFormat;
 import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.routing.CallOptions;
@@ -47,11 +49,14 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
                 .execute(command, permit)
                 .thenApply(AnswerFormat::ofKeyspace);
     // As at etcd's port, renewals are not rate-limited: a busy user would lose their locks.
-    return unless(
-        command.hasRenewLeases() ? null : permit.decide(new MvccRequest.Execute(group, command)),
+    MvccRequest request = new MvccRequest.Execute(group, command);
+    return recorded(
+        command.hasRenewLeases() ? null : permit.decide(request),
+        permit.begin(request),
+        options,
         mayReturnValue(command.getTxn())
-            ? () -> ExchangeCalls.withPage(permit, CallDeadline.startNow(options), execute)
-            : () -> execute.apply(options));
+            ? timed -> ExchangeCalls.withPage(permit, CallDeadline.startNow(timed), execute)
+            : execute);
   }
 
   private static Command allowed(Command sent, String user) {
@@ -129,11 +134,14 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     MvccRequest request = new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, large);
     Function<CallOptions, CompletableFuture<Answer.Builder>> read =
         left -> answer(service.execute(request, left));
-    CallDeadline deadline = CallDeadline.startNow(options);
-    return unless(
+    return recorded(
         permit.decide(request),
-        () ->
-            large ? ExchangeCalls.withPage(permit, deadline, read) : small(permit, deadline, read));
+        permit.begin(request),
+        options,
+        timed ->
+            large
+                ? ExchangeCalls.withPage(permit, CallDeadline.startNow(timed), read)
+                : small(permit, CallDeadline.startNow(timed), read));
   }
 
   /**
@@ -195,6 +203,26 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
       }
       return answer;
     });
+  }
+
+  private static CompletableFuture<Answer.Builder> recorded(
+      KvAnswer.@Nullable Failed refused,
+      OpenOperation open,
+      CallOptions options,
+      Function<CallOptions, CompletableFuture<Answer.Builder>> action) {
+    if (refused != null) {
+      return open.refuse(refused).thenApply(AnswerFormat::ofKeys);
+    }
+    return action
+        .apply(open.timed(options))
+        .thenApply(answer -> {
+          if (answer.hasFailure()) {
+            open.fail(AnswerFormat.code(answer.getFailure()));
+          } else {
+            open.end(OperationOutcome.OK, "", answer.build().getSerializedSize());
+          }
+          return answer;
+        });
   }
 
   private static CompletableFuture<Answer.Builder> unless(

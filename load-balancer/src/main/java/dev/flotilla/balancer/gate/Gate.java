@@ -3,6 +3,7 @@ package dev.flotilla.balancer.gate;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.load.OperationRecorder;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -45,6 +46,7 @@ public final class Gate {
   final MemoryBudget largeTurn = new MemoryBudget(1, 1);
 
   final BulkPacer pacer = new BulkPacer(System::nanoTime);
+  private final OperationRecorder recorder = new OperationRecorder();
   private final GateLimits limits;
   private final AccessControl access;
   private final AuditTrail audit;
@@ -93,6 +95,11 @@ public final class Gate {
 
   public AccessControl access() {
     return access;
+  }
+
+  /** Gets the record of each operation. */
+  public OperationRecorder recorder() {
+    return recorder;
   }
 
   public AuditTrail audit() {

@@ -2,7 +2,11 @@ package dev.flotilla.balancer.gate;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.balancer.load.OperationRecorder;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -15,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +45,8 @@ public final class Permit implements AutoCloseable {
 
   private long receivedBytes;
   private long bulkBytes;
+  private volatile @Nullable Object context;
+  private volatile boolean hasRefused;
 
   Permit(Gate gate, Caller caller) {
     this.gate = gate;
@@ -79,12 +86,15 @@ public final class Permit implements AutoCloseable {
 
   /** A child permit that is counted as part of this batch, for one operation at a time. */
   public Permit sequentialChild() {
-    return gate.uncounted(caller);
+    Permit child = gate.uncounted(caller);
+    child.context = context;
+    return child;
   }
 
   /** A permit for another concurrent operation of this batch; null when too many are in flight. */
   public @Nullable Permit tryConcurrentChild() {
-    return gate.enter(caller, RequestKind.BATCHED);
+    Permit child = sequentialChild();
+    return child.countAs(RequestKind.BATCHED) ? child : null;
   }
 
   // ---- memory ----
@@ -142,6 +152,41 @@ public final class Permit implements AutoCloseable {
     return new AnswerMemory(bodies, largeAnswers, largeTurn, gate.largeMemory.maxCallerBytes());
   }
 
+  // ---- records ----
+
+  /** For an operation that this permit does not execute itself. The caller must end it. */
+  public OpenOperation begin(CallerProtocol protocol, String command, boolean writes) {
+    return new OpenOperation(this, protocol, command, writes, null);
+  }
+
+  /** The same for a request to a keyspace over HTTP. */
+  public OpenOperation begin(MvccRequest request) {
+    return OpenOperation.of(this, request);
+  }
+
+  /** Sets the {@link OperationRecord#context} of its operations, and of its later children's. */
+  public void attach(Object value) {
+    context = value;
+  }
+
+  @Nullable Object context() {
+    return context;
+  }
+
+  OperationRecorder recorder() {
+    return gate.recorder();
+  }
+
+  /** Runs and records an operation, unless it is refused. */
+  private CompletableFuture<KvAnswer> unless(
+      @Nullable KvAnswer refused,
+      KvRequest request,
+      CallOptions options,
+      Function<CallOptions, CompletableFuture<KvAnswer>> run) {
+    OpenOperation open = OpenOperation.of(this, request, null);
+    return refused == null ? open.endWith(run.apply(open.timed(options))) : open.refuse(refused);
+  }
+
   // ---- operations ----
 
   /**
@@ -150,8 +195,14 @@ public final class Permit implements AutoCloseable {
    */
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
     if (request instanceof KvRequest.Txn txn) {
-      return transact(txn, options);
+      KvAnswer refused = new TxnAdmission(gate, caller, txn).decide();
+      return unless(refused, txn, options, timed -> transact(txn, timed));
     }
+    return unless(decide(request), request, options, timed -> gate.service.execute(request, timed));
+  }
+
+  /** Another try of a write that {@link #execute} has recorded. */
+  public CompletableFuture<KvAnswer> executeAgain(KvRequest.Write request, CallOptions options) {
     KvAnswer.Failed refused = decide(request);
     return refused == null
         ? gate.service.execute(request, options)
@@ -159,10 +210,6 @@ public final class Permit implements AutoCloseable {
   }
 
   private CompletableFuture<KvAnswer> transact(KvRequest.Txn txn, CallOptions options) {
-    KvAnswer refused = new TxnAdmission(gate, caller, txn).decide();
-    if (refused != null) {
-      return CompletableFuture.completedFuture(refused);
-    }
     AtomicInteger reservedBytes = new AtomicInteger();
     ValueReader.MemoryQuota quota =
         (bytes, timeoutNanos) ->
@@ -189,14 +236,22 @@ public final class Permit implements AutoCloseable {
   public List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions options) {
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
+    boolean writes = requests.stream().anyMatch(KvRequest::command);
+    PartTimer shared =
+        new PartTimer(writes ? TimePart.COMMITTING : TimePart.READING, System.nanoTime());
+    CallOptions timed = new CallOptions(options.timeoutNanos(), options.identity(), shared);
+    List<OpenOperation> open =
+        requests.stream().map(request -> OpenOperation.of(this, request, shared)).toList();
     for (int i = 0; i <= requests.size(); i++) {
       KvAnswer.Failed refused = i < requests.size() ? decide(requests.get(i)) : null;
       int from = answers.size();
       if (from < i && (refused != null || i == requests.size())) {
-        answers.addAll(gate.service.executeAll(requests.subList(from, i), options.numbered(from)));
+        gate.service
+            .executeAll(requests.subList(from, i), timed.numbered(from))
+            .forEach(answer -> answers.add(open.get(answers.size()).endWith(answer)));
       }
       if (refused != null) {
-        answers.add(CompletableFuture.completedFuture(refused));
+        answers.add(open.get(i).refuse(refused));
       }
     }
     return answers;
@@ -205,8 +260,7 @@ public final class Permit implements AutoCloseable {
   /** Lists keys. The answer is {@link KvAnswer.Keys}, or a failure. */
   public CompletableFuture<KvAnswer> list(
       MergingScan walk, KvRequest.Scan scan, CallOptions options) {
-    KvAnswer.Failed refused = decide(scan);
-    return refused == null ? walk.page(scan, options) : CompletableFuture.completedFuture(refused);
+    return unless(decide(scan), scan, options, timed -> walk.page(scan, timed));
   }
 
   /** Reads a value of any size. Waits for memory if the value is large. */
@@ -221,9 +275,7 @@ public final class Permit implements AutoCloseable {
 
   private CompletableFuture<KvAnswer> readUnless(
       KvAnswer.@Nullable Failed refused, KvRequest.Read get, CallOptions options) {
-    return refused == null
-        ? gate.values.read(get, options, this::reserve)
-        : CompletableFuture.completedFuture(refused);
+    return unless(refused, get, options, timed -> gate.values.read(get, timed, this::reserve));
   }
 
   /**
@@ -280,7 +332,15 @@ public final class Permit implements AutoCloseable {
                 || write.command().hasRaiseRevision()
                 || audit().wants(true)
             : audit().wants(false);
-    return needsNoCheck(audited) ? null : authorise(RequiredAccess.of(request), audited, true);
+    KvAnswer.Failed refused =
+        needsNoCheck(audited) ? null : authorise(RequiredAccess.of(request), audited, true);
+    hasRefused = refused != null;
+    return refused;
+  }
+
+  /** Whether it has refused the last keyspace request. */
+  public boolean hasRefused() {
+    return hasRefused;
   }
 
   /**

@@ -143,7 +143,7 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
   }
 
   /** Adds both branches, so that a refusal does not reveal the result of the comparison. */
-  private static void add(TxnRequest txn, List<KeyUse> uses) {
+  static void add(TxnRequest txn, List<KeyUse> uses) {
     for (Compare compare : txn.getCompareList()) {
       uses.add(new KeyUse(KeyInterval.of(compare.getKey(), compare.getRangeEnd()), true, false));
     }

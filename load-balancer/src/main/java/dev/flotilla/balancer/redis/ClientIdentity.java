@@ -6,6 +6,7 @@ import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.CertificateCheck;
@@ -90,6 +91,11 @@ final class ClientIdentity {
       share.handTo(current);
     }
     return share.permit();
+  }
+
+  /** Who it was when its rights were last looked up. */
+  Caller caller() {
+    return share.permit().caller();
   }
 
   private AccessRules rules() {

@@ -125,7 +125,11 @@ final class CommandIntake {
     connection.noteProgress(now);
     // EXEC takes over what the session has kept.
     boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
-    unanswered.add(command, words.heapBytes() + (isExec ? client.session().keptBytes() : 0), now);
+    unanswered.add(
+        command,
+        words.words(),
+        words.heapBytes() + (isExec ? client.session().keptBytes() : 0),
+        now);
     client.used(command, now);
     client.session().submit(words.words());
     return true;

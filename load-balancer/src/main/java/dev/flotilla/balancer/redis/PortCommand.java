@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,11 @@ final class PortCommand {
    */
   final boolean isOperation;
 
+  /** Whether the load counts it as a write. Of a MULTI, it counts the commands. */
+  final boolean writes;
+
+  final boolean runsScript;
+
   /** Its name in the audit log. */
   final String auditName;
 
@@ -29,6 +35,8 @@ final class PortCommand {
     this.spec = spec;
     this.local = local;
     this.isOperation = spec.needsCluster() && spec.action() != SessionAction.EXEC;
+    this.writes = isOperation && spec.mayWrite();
+    this.runsScript = spec.has(CommandFlag.RUNS_SCRIPT);
     this.auditName = "redis " + spec.name().replace('|', ' ');
   }
 }

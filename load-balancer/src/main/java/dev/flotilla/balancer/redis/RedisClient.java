@@ -2,6 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.load.OperationRecorder;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
@@ -43,6 +44,7 @@ final class RedisClient implements SessionPeer {
   private final CommandService service;
   private final ClientIdentity identity;
   private final RedisSession session;
+  private final CommandRecords records;
   private RespVersion version = RespVersion.RESP2;
   private boolean repliesOff;
   private int repliesToSkip;
@@ -61,7 +63,12 @@ final class RedisClient implements SessionPeer {
     this.identity = identity;
     this.connectedNanos = nowNanos;
     this.usedNanos = nowNanos;
+    this.records = new CommandRecords(service.host().gate().recorder(), this, nowNanos);
     this.session = service.open(this);
+  }
+
+  CommandRecords records() {
+    return records;
   }
 
   RedisConnection connection() {
@@ -144,6 +151,15 @@ final class RedisClient implements SessionPeer {
 
   @Override
   public @Nullable Reply admit(CommandSpec spec, List<ByteString> words) {
+    Reply refusal = refusalOf(spec, words);
+    TakenCommand taken = OperationRecorder.ON ? connection.unanswered().starting(words) : null;
+    if (taken != null) {
+      taken.admitted(spec, identity.caller(), session.database(), refusal != null);
+    }
+    return refusal;
+  }
+
+  private @Nullable Reply refusalOf(CommandSpec spec, List<ByteString> words) {
     PortCommand command = service.get(spec);
     if (!identity.isAuthenticated()) {
       return spec.has(CommandFlag.NO_AUTH) ? null : identity.refusal();
@@ -218,6 +234,7 @@ final class RedisClient implements SessionPeer {
 
   @Override
   public void endWaiting() {
+    records.resumed(service.host().nanoTime());
     connection.endWaiting();
   }
 

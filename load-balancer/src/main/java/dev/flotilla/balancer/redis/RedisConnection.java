@@ -132,6 +132,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     return client;
   }
 
+  UnansweredCommands unanswered() {
+    return unanswered;
+  }
+
   Channel channel() {
     return channel;
   }
@@ -290,7 +294,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
    * @param wanted false if the client has asked not to get it
    */
   void answer(Reply reply, Fate fate, boolean wanted) {
-    UnansweredCommands.Entry oldest = unanswered.poll();
+    TakenCommand oldest = unanswered.poll();
     if (oldest == null) {
       return; // it is closed, or has quit
     }
@@ -312,7 +316,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     if (fate == Fate.REFUSED) {
       refused.begin();
     }
-    clients.metrics().answered(oldest.command(), sent, fate != Fate.RAN, now - oldest.sinceNanos());
+    clients.metrics().answered(oldest.command, sent, fate != Fate.RAN, now - oldest.sinceNanos);
+    client.records().answered(oldest, sent, fate, bytes, now);
     if (large && !refused.holdsReplies()) {
       writer.write(); // what the socket takes needs no memory
     }

@@ -1,7 +1,8 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.redis.command.CommandFlag;
+import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
@@ -12,26 +13,47 @@ final class UnansweredCommands {
   private static final int MAX_WINDOW = 512;
   static final int WINDOW_BYTES = 4 << 20;
 
-  /**
-   * @param command null if it is unknown, or was dropped unread
-   */
-  record Entry(@Nullable PortCommand command, long heapBytes, long sinceNanos) {
-    boolean onlyReads() {
-      return command != null && command.spec.has(CommandFlag.READONLY);
-    }
-  }
+  private final Queue<TakenCommand> entries = new ArrayDeque<>(1);
 
-  private final Queue<Entry> entries = new ArrayDeque<>(1);
+  /** The last of them, for which the gate has not been asked. */
+  private final Queue<TakenCommand> unstarted = new ArrayDeque<>(1);
+
+  private @Nullable TakenCommand latestStarted;
   private int window = FIRST_WINDOW;
   private long heapBytes;
 
+  /** Adds one that was dropped unread. */
   void add(@Nullable PortCommand command, long bytes, long nowNanos) {
-    entries.add(new Entry(command, bytes, nowNanos));
+    add(command, List.of(), bytes, nowNanos);
+  }
+
+  void add(@Nullable PortCommand command, List<ByteString> words, long bytes, long nowNanos) {
+    TakenCommand taken = new TakenCommand(command, words, bytes, nowNanos);
+    entries.add(taken);
+    unstarted.add(taken);
     heapBytes += bytes;
   }
 
-  @Nullable Entry poll() {
-    Entry oldest = entries.poll();
+  /** The command with these very words. They start in their order, and one may be asked twice. */
+  @SuppressWarnings("ReferenceEquality")
+  @Nullable TakenCommand starting(List<ByteString> words) {
+    while (latestStarted == null || latestStarted.words != words) {
+      latestStarted = unstarted.poll();
+      if (latestStarted == null) {
+        break;
+      }
+    }
+    return latestStarted;
+  }
+
+  @SuppressWarnings("ReferenceEquality")
+  @Nullable TakenCommand poll() {
+    TakenCommand oldest = entries.poll();
+    if (oldest == null || oldest == latestStarted) {
+      latestStarted = null;
+    } else if (oldest == unstarted.peek()) {
+      unstarted.remove();
+    }
     heapBytes -= oldest == null ? 0 : oldest.heapBytes;
     return oldest;
   }
@@ -53,7 +75,7 @@ final class UnansweredCommands {
   }
 
   boolean allOnlyRead() {
-    return entries.stream().allMatch(Entry::onlyReads);
+    return entries.stream().allMatch(TakenCommand::onlyReads);
   }
 
   boolean oldestChangesSubscriptions() {
@@ -63,6 +85,8 @@ final class UnansweredCommands {
 
   void clear() {
     entries.clear();
+    unstarted.clear();
+    latestStarted = null;
     heapBytes = 0;
   }
 }

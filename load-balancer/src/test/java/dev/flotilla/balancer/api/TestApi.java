@@ -45,6 +45,7 @@ final class TestApi implements AutoCloseable {
   private static final Network NETWORK = new Network(1);
 
   final FakeKv kv;
+  final Gate gate;
   final BalancerWeb web;
   final WebServer server;
   final FakeOperator operator;
@@ -84,7 +85,7 @@ final class TestApi implements AutoCloseable {
     this.operator = new FakeOperator(kv);
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new RequestMetrics(registry, Map.of(1, "g1", 2, "g2", 3, "g3"));
-    Gate gate =
+    gate =
         new Gate(
             kv,
             limits,

@@ -38,6 +38,7 @@ final class TestEtcd implements AutoCloseable {
       });
   final LocalKeyspace keyspace = new LocalKeyspace();
   final FakeHostCluster host = new FakeHostCluster();
+  final Gate gate;
   final EtcdServices services;
   final ManagedChannel channel;
   final KVGrpc.KVBlockingStub kv;
@@ -54,7 +55,7 @@ final class TestEtcd implements AutoCloseable {
   TestEtcd(
       AccessSource access, GateLimits limits, AuditTrail.Options audit, AuditTrail.Sink lines) {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    Gate gate =
+    gate =
         new Gate(
             new NoGroups(),
             limits,

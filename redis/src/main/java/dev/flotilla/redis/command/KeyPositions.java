@@ -39,6 +39,12 @@ public sealed interface KeyPositions {
 
   /** Keys at fixed places. A negative {@code last} counts from the end. */
   record Range(int first, int last, int step) implements KeyPositions {
+    /** The number of keys among so many arguments. */
+    public int count(int arguments) {
+      int end = Math.min(last < 0 ? arguments + last + 1 : last + 1, arguments);
+      return step == 0 || end <= first ? 0 : Math.ceilDiv(end - first, step);
+    }
+
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       int end = Math.min(last < 0 ? arguments.size() + last + 1 : last + 1, arguments.size());

@@ -77,7 +77,7 @@ final class RouteCall<A extends GroupAnswer> {
   private boolean maybeApplied;
   private @Nullable Leader target;
   private long lastTerm = -1;
-  private Waiting waiting = Waiting.NOT_YET;
+  private volatile Waiting waiting = Waiting.NOT_YET;
   private RouterEnvironment.@Nullable Cancellable timer;
 
   /**
@@ -161,6 +161,9 @@ final class RouteCall<A extends GroupAnswer> {
   // ---- choosing a node ----
 
   private void proceed(int atStep, boolean first) {
+    if (!first) {
+      persistence.waited(waiting.reasonAtDeadline().awaited(), group.id, startNanos, router.now());
+    }
     if (!first && !persistence.mayRepeat(isInDoubt())) {
       fail(atStep, FailureCode.OVERLOADED, "its caller has stopped waiting");
       return;
@@ -228,6 +231,9 @@ final class RouteCall<A extends GroupAnswer> {
       inFlight = true;
       target = leader;
       lastTerm = leader.term();
+    }
+    if (sent > 1) {
+      persistence.beganAgain();
     }
     int timeoutMillis = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(leftNanos));
     NodeChannel channel =
@@ -521,6 +527,7 @@ final class RouteCall<A extends GroupAnswer> {
     if (unanswered) {
       finish(FailureCode.TIMEOUT, "the group gave no answer in time");
     } else {
+      persistence.waited(last.awaited(), group.id, startNanos, router.now());
       finish(last.code(), last.message());
     }
   }

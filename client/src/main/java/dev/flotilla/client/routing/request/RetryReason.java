@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing.request;
 
+import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 
 public enum RetryReason {
@@ -29,6 +30,16 @@ public enum RetryReason {
 
   public String message() {
     return message;
+  }
+
+  /** What a request waits for until its next attempt. */
+  public TimePart awaited() {
+    return switch (this) {
+      case REDIRECTED, NODE_LOST, REPLICA_UNFIT -> TimePart.LEADER;
+      case OVERLOADED -> TimePart.QUEUED;
+      case WRONG_SHARD, SLOT_MOVING -> TimePart.MOVE;
+      case KEY_LOCKED -> TimePart.LOCK;
+    };
   }
 
   public String text() {

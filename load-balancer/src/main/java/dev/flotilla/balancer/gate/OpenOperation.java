@@ -1,0 +1,266 @@
+package dev.flotilla.balancer.gate;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.balancer.load.OperationOutcome;
+import dev.flotilla.balancer.load.OperationRecord;
+import dev.flotilla.balancer.load.TimeSpent;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.KeyUse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An operation of HTTP or of etcd's protocol, from its beginning to its record. One thread at a
+ * time uses it.
+ */
+public final class OpenOperation implements OperationRecord {
+  private final Permit permit;
+  private final CallerProtocol protocol;
+  private final String command;
+  private final boolean writes;
+  private final long startNanos = System.nanoTime();
+  private final PartTimer timer;
+
+  private int keyspace = SHARDED;
+  private List<ByteString> keys = List.of();
+  private long receivedBytes;
+  private boolean wantsValue;
+  private long sentBytes;
+  private OperationOutcome outcome = OperationOutcome.OK;
+  private String error = "";
+  private long endNanos;
+
+  /**
+   * @param shared the timer of the operations that are sent with it; null = it is alone
+   */
+  OpenOperation(
+      Permit permit,
+      CallerProtocol protocol,
+      String command,
+      boolean writes,
+      @Nullable PartTimer shared) {
+    this.permit = permit;
+    this.protocol = protocol;
+    this.command = command;
+    this.writes = writes;
+    this.timer =
+        shared != null
+            ? shared
+            : new PartTimer(writes ? TimePart.COMMITTING : TimePart.READING, startNanos);
+  }
+
+  static OpenOperation of(Permit permit, KvRequest request, @Nullable PartTimer shared) {
+    Op op = request.op();
+    OpenOperation open =
+        new OpenOperation(permit, CallerProtocol.HTTP, op.text(), request.command(), shared);
+    open.wantsValue = request instanceof KvRequest.Read read && read.maxValueBytes() > 0;
+    return switch (request) {
+      case KvRequest.OnKey one ->
+          open.using(SHARDED, List.of(one.key()), one.key().size() + (long) one.valueBytes());
+      case KvRequest.Txn txn ->
+          open.using(SHARDED, txn.ops().stream().map(OpenOperation::keyOf).toList(), txn.bytes());
+      case KvRequest.Scan scan ->
+          open.using(SHARDED_RANGE, List.of(scan.range().start()), scan.range().start().size());
+      case KvRequest.Probe _, KvRequest.Sizes _ -> open;
+    };
+  }
+
+  static OpenOperation of(Permit permit, MvccRequest request) {
+    RequiredAccess access = RequiredAccess.of(request);
+    boolean writes = request instanceof MvccRequest.Execute;
+    long bytes =
+        switch (request) {
+          case MvccRequest.Execute execute -> execute.command().getSerializedSize();
+          case MvccRequest.Read read -> read.query().getSerializedSize();
+        };
+    return new OpenOperation(permit, CallerProtocol.HTTP, "keyspace_" + access.name(), writes, null)
+        .using(request.group(), namesOf(access.uses()), bytes);
+  }
+
+  /** The keys of both branches, and those that it compares. */
+  public static List<KeyUse> usesOf(TxnRequest txn) {
+    List<KeyUse> uses = new ArrayList<>();
+    RequiredAccess.add(txn, uses);
+    return uses;
+  }
+
+  /** Each key, or beginning of a range, once. */
+  public static List<ByteString> namesOf(List<KeyUse> uses) {
+    return uses.stream().map(use -> use.keys().start()).distinct().toList();
+  }
+
+  private static ByteString keyOf(Command op) {
+    return CommandOperation.of(op).key(op);
+  }
+
+  /** Notes its keys, and the size of its request. */
+  public OpenOperation using(int inKeyspace, List<ByteString> names, long bytes) {
+    keyspace = inKeyspace;
+    keys = names;
+    receivedBytes = bytes;
+    return this;
+  }
+
+  /** Options with which the router says what the operation waits for. */
+  public CallOptions timed(CallOptions options) {
+    return new CallOptions(options.timeoutNanos(), options.identity(), timer);
+  }
+
+  /** Records it before the caller gets the answer. */
+  CompletableFuture<KvAnswer> endWith(CompletableFuture<KvAnswer> answer) {
+    return answer.thenApply(known -> {
+      end(known);
+      return known;
+    });
+  }
+
+  /** Records it with the cluster's answer. */
+  public void end(KvAnswer answer) {
+    KvAnswer cause = answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
+    if (cause instanceof KvAnswer.Failed failed) {
+      fail(failed.code());
+    } else {
+      end(OperationOutcome.OK, "", bytesOf(answer));
+    }
+  }
+
+  /** Records that it has passed the gate, and failed. */
+  public void fail(FailureCode code) {
+    boolean ofCluster = code.retryable() || code == FailureCode.INTERNAL;
+    end(ofCluster ? OperationOutcome.FAILED : OperationOutcome.REJECTED, code.name(), 0);
+  }
+
+  /**
+   * Records it.
+   *
+   * @param code of its error; empty = none
+   */
+  public void end(OperationOutcome how, String code, long answerBytes) {
+    outcome = how;
+    error = code;
+    sentBytes = answerBytes;
+    endNanos = System.nanoTime();
+    permit.recorder().record(this);
+  }
+
+  /** Records that the gate has refused it, and returns the refusal. */
+  public CompletableFuture<KvAnswer> refuse(KvAnswer refusal) {
+    KvAnswer cause = refusal instanceof KvAnswer.OpFailed failed ? failed.cause() : refusal;
+    end(
+        OperationOutcome.REJECTED,
+        cause instanceof KvAnswer.Failed failed ? failed.code().name() : "",
+        0);
+    return CompletableFuture.completedFuture(refusal);
+  }
+
+  /** A large value that a batch fetches afterwards counts here already. */
+  private long bytesOf(KvAnswer answer) {
+    return switch (answer) {
+      case KvAnswer.Found found -> wantsValue ? found.valueBytes() : 0;
+      case KvAnswer.Returned returned -> returned.value().size();
+      case KvAnswer.Committed committed -> committed.valueBytes();
+      case KvAnswer.Keys page -> page.keys().stream().mapToLong(OpenOperation::listedBytes).sum();
+      default -> 0;
+    };
+  }
+
+  private static long listedBytes(KvAnswer.Key key) {
+    ByteString value = key.value();
+    return key.name().size() + (value == null ? 0L : value.size());
+  }
+
+  @Override
+  public CallerProtocol protocol() {
+    return protocol;
+  }
+
+  @Override
+  public String command() {
+    return command;
+  }
+
+  @Override
+  public boolean writes() {
+    return writes;
+  }
+
+  @Override
+  public @Nullable String user() {
+    Principal principal = permit.caller().principal();
+    return principal == null ? null : principal.user();
+  }
+
+  @Override
+  public String address() {
+    return permit.caller().address();
+  }
+
+  @Override
+  public int keyspace() {
+    return keyspace;
+  }
+
+  @Override
+  public int keyCount() {
+    return keys.size();
+  }
+
+  @Override
+  public ByteString key(int index) {
+    return keys.get(index);
+  }
+
+  @Override
+  public long receivedBytes() {
+    return receivedBytes;
+  }
+
+  @Override
+  public long sentBytes() {
+    return sentBytes;
+  }
+
+  @Override
+  public OperationOutcome outcome() {
+    return outcome;
+  }
+
+  @Override
+  public String error() {
+    return error;
+  }
+
+  @Override
+  public long endNanos() {
+    return endNanos;
+  }
+
+  @Override
+  public long nanos() {
+    return endNanos - startNanos;
+  }
+
+  @Override
+  public TimeSpent timeSpent() {
+    return TimeSpent.of(timer, nanos(), endNanos);
+  }
+
+  @Override
+  public @Nullable Object context() {
+    return permit.context();
+  }
+}

@@ -1,0 +1,266 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.gate.Caller;
+import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.balancer.load.OperationOutcome;
+import dev.flotilla.balancer.load.OperationRecord;
+import dev.flotilla.balancer.load.TimeSpent;
+import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.session.SessionPeer.Fate;
+import dev.flotilla.redis.view.RedisKeys;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** A command from its arrival to its reply, and then its record. Confined to its loop. */
+final class TakenCommand implements OperationRecord {
+  /** What Redis's errors begin with when the cluster could not serve a command. */
+  private static final ByteString TIMEOUT = ByteString.copyFromUtf8("TIMEOUT ");
+
+  private static final int MAX_CODE_LENGTH = 32;
+  private static final Pattern SCRIPT_NAME = Pattern.compile("\\w{1,64}");
+
+  /** Null if it is unknown, or was dropped unread. */
+  final @Nullable PortCommand command;
+
+  final long heapBytes;
+  final long sinceNanos;
+
+  /** Empty if it was dropped unread. */
+  final List<ByteString> words;
+
+  /** Null until the gate is asked. Only then is it known whose it is, and in which database. */
+  private @Nullable Caller caller;
+
+  private ByteString keyPrefix = ByteString.EMPTY;
+  private boolean refusedByGate;
+
+  /** Null if its keys are a range of its words, which needs no list. */
+  private @Nullable List<ByteString> keys = List.of();
+
+  private boolean repeatsKeys;
+  private int keyCount;
+
+  private @Nullable RedisClient client;
+  private Reply reply = Reply.OK;
+  private Fate fate = Fate.RAN;
+  private long sentBytes;
+  private long endNanos;
+  private long nanos;
+  private @Nullable PartTimer timer;
+  private boolean wasBehind;
+
+  TakenCommand(
+      @Nullable PortCommand command, List<ByteString> words, long heapBytes, long sinceNanos) {
+    this.command = command;
+    this.words = words;
+    this.heapBytes = heapBytes;
+    this.sinceNanos = sinceNanos;
+  }
+
+  boolean onlyReads() {
+    return command != null && command.spec.has(CommandFlag.READONLY);
+  }
+
+  /** The gate has been asked for it. */
+  void admitted(CommandSpec spec, Caller by, int database, boolean refused) {
+    caller = by;
+    keyPrefix = RedisKeys.prefix(database);
+    refusedByGate = refused;
+    if (spec.keyPositions() instanceof KeyPositions.Range range) {
+      keys = null;
+      keyCount = range.count(words.size());
+    } else {
+      keys = spec.keys(words);
+      keyCount = keys.size();
+    }
+  }
+
+  /** An EXEC stands for the stored keys of its MULTI. */
+  void repeat(List<ByteString> storedKeys) {
+    keyPrefix = ByteString.EMPTY;
+    keys = storedKeys;
+    keyCount = storedKeys.size();
+    repeatsKeys = true;
+  }
+
+  void answered(RedisClient to, Reply sent, Fate how, long bytes) {
+    client = to;
+    reply = sent;
+    fate = how;
+    sentBytes = bytes;
+  }
+
+  /**
+   * @param ofBatch null if no lane has run it
+   * @param behind whether it has mostly waited for the connection's earlier commands
+   */
+  void took(long wholeNanos, long nowNanos, @Nullable PartTimer ofBatch, boolean behind) {
+    nanos = wholeNanos;
+    endNanos = nowNanos;
+    timer = ofBatch;
+    wasBehind = behind;
+  }
+
+  private RedisClient client() {
+    return Objects.requireNonNull(client);
+  }
+
+  private Caller caller() {
+    return caller != null ? caller : client().identity().caller();
+  }
+
+  @Override
+  public CallerProtocol protocol() {
+    return CallerProtocol.REDIS;
+  }
+
+  @Override
+  public String command() {
+    return command == null ? "unknown" : command.spec.name();
+  }
+
+  @Override
+  public boolean writes() {
+    return command != null && command.writes;
+  }
+
+  @Override
+  public @Nullable String user() {
+    Principal principal = caller().principal();
+    return principal == null ? null : principal.user();
+  }
+
+  @Override
+  public String address() {
+    return caller().address();
+  }
+
+  @Override
+  public String connection() {
+    return client().address();
+  }
+
+  @Override
+  public String connectionName() {
+    return client().name;
+  }
+
+  /** A digest and the name of a function are single words, and the text of a script is not. */
+  @Override
+  public @Nullable String script() {
+    if (command == null || !command.runsScript || caller == null || refusedByGate) {
+      return null;
+    }
+    ByteString first = words.get(1);
+    return first.size() <= 64 && SCRIPT_NAME.matcher(first.toStringUtf8()).matches()
+        ? first.toStringUtf8()
+        : digest(first);
+  }
+
+  private static String digest(ByteString script) {
+    try {
+      MessageDigest sha1 = MessageDigest.getInstance("SHA-1");
+      sha1.update(script.asReadOnlyByteBuffer());
+      return HexFormat.of().formatHex(sha1.digest());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has SHA-1", e);
+    }
+  }
+
+  @Override
+  public int keyspace() {
+    return SHARDED;
+  }
+
+  @Override
+  public int keyCount() {
+    return keyCount;
+  }
+
+  @Override
+  public ByteString key(int index) {
+    if (keys != null) {
+      return keys.get(index);
+    }
+    var range = (KeyPositions.Range) Objects.requireNonNull(command).spec.keyPositions();
+    return words.get(range.first() + index * range.step());
+  }
+
+  @Override
+  public ByteString keyPrefix() {
+    return keyPrefix;
+  }
+
+  @Override
+  public boolean repeatsKeys() {
+    return repeatsKeys;
+  }
+
+  @Override
+  public long receivedBytes() {
+    long bytes = 0;
+    for (int i = 0; i < words.size(); i++) {
+      bytes += words.get(i).size();
+    }
+    return bytes;
+  }
+
+  @Override
+  public long sentBytes() {
+    return reply instanceof Reply.Bulk bulk ? bulk.value().size() : sentBytes;
+  }
+
+  @Override
+  public OperationOutcome outcome() {
+    if (!(reply instanceof Reply.Failure failure)) {
+      return OperationOutcome.OK;
+    }
+    boolean ofCluster = fate == Fate.REFUSED || failure.text().startsWith(TIMEOUT);
+    return ofCluster && !refusedByGate ? OperationOutcome.FAILED : OperationOutcome.REJECTED;
+  }
+
+  /** A script may put anything into its error, so of those only the port's own codes are told. */
+  @Override
+  public String error() {
+    if (!(reply instanceof Reply.Failure failure)) {
+      return "";
+    }
+    ByteString text = failure.text();
+    int end = 0;
+    while (end < Math.min(text.size(), MAX_CODE_LENGTH) && text.byteAt(end) != ' ') {
+      end++;
+    }
+    boolean invented =
+        command != null && command.runsScript && outcome() != OperationOutcome.FAILED;
+    return invented ? "ERR" : text.substring(0, end).toStringUtf8();
+  }
+
+  @Override
+  public long endNanos() {
+    return endNanos;
+  }
+
+  @Override
+  public long nanos() {
+    return nanos;
+  }
+
+  @Override
+  public TimeSpent timeSpent() {
+    return timer != null
+        ? TimeSpent.of(timer, nanos, endNanos)
+        : TimeSpent.allIn(wasBehind ? TimePart.QUEUED : TimePart.READING, nanos);
+  }
+}
