@@ -37,7 +37,7 @@ class OrderedCollectionsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"lists", "sorted-sets", "streams"})
+  @ValueSource(strings = {"lists", "sorted-sets", "streams", "consumer-groups"})
   void answersAsRedisDid(String family) throws IOException {
     List<String> lines;
     try (InputStream in = getClass().getResourceAsStream("/transcripts/" + family + ".txt")) {

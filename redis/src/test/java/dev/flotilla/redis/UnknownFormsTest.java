@@ -31,10 +31,14 @@ class UnknownFormsTest {
 
   private final RedisFixture redis = new RedisFixture();
 
-  /** HEADER stands for a stream's 40 bytes, and ID for the 16 of the id 1-0. */
+  /**
+   * HEADER stands for a stream's 40 bytes, ID for the 16 of the id 1-0, and GROUPS for the further
+   * trees with one group.
+   */
   private static ByteString hex(String spaced) {
     String digits =
         spaced
+            .replace("GROUPS", "01 00 20 0167 1d 0000000001 ID ffffffffffffffff" + "0000".repeat(5))
             .replace("HEADER", "ID 0000000000000001" + "00".repeat(16))
             .replace("ID", "0000000000000001 0000000000000000")
             .replace(" ", "");
@@ -111,6 +115,8 @@ class UnknownFormsTest {
           """
           another format,           LIST,   02 00 00 010000 00 03 000161
           a further tree,           STREAM, 01 28HEADER 00 010000 00 16 10ID 04 01660176 00 00
+          a tree after the groups,  STREAM, 01 28HEADER 00 010000 00 00 GROUPS 00 00
+          no group in their trees,  STREAM, 01 28HEADER 00 010000 00 00 01 0000 0000 0000 0000 0000 0000
           a longer header,          STREAM, 01 29HEADER07 00 010000 00 16 10ID 04 01660176
           a shorter header,         STREAM, 01 10ID 00 010000 00 16 10ID 04 01660176
           a header in a hash,       HASH,   01 0107 00 010000 00 04 01610131
@@ -149,6 +155,24 @@ class UnknownFormsTest {
     assertRefused(command);
     assertNotExported();
     assertThat(ReplyText.of(redis.run("DEL k"))).as(form).isEqualTo(":1");
+  }
+
+  /** A balancer of 0.4.0 is sure to refuse bytes after the tree of the entries. */
+  @Test
+  void groupsFollowTheFormOfOlderStreamsAndGoWithoutATrace() {
+    String older = "01 28HEADER 00 010000 00 16 10ID 04 01660176";
+    redis.pipeline("XADD k 1 f v", "XGROUP CREATE k g 1");
+    assertThat(root()).isEqualTo(hex(older + "GROUPS"));
+
+    redis.pipeline("XCLAIM k g c 0 1 FORCE", "XGROUP DESTROY k g");
+    assertThat(root()).isEqualTo(hex(older));
+  }
+
+  private ByteString root() {
+    return ((KvAnswer.Committed) send(CollectionReader.request(KEY)))
+        .results()
+        .getFirst()
+        .getValue();
   }
 
   @Test

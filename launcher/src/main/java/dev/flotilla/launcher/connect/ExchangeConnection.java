@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.level.Levels;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -37,13 +38,24 @@ public final class ExchangeConnection implements AutoCloseable {
 
   /** Completes normally, by the timeout or shortly after. */
   public synchronized CompletableFuture<KvAnswer> send(KvRequest request) {
+    BalancerService service = service();
+    return refusal == null
+        ? service.execute(request, options)
+        : CompletableFuture.completedFuture(refusal);
+  }
+
+  /** The cluster's. If the balancer does not tell it, every request fails with the reason. */
+  public synchronized int level() {
+    BalancerService service = service();
+    return refusal == null ? service.layout().level() : Levels.NEWEST;
+  }
+
+  private BalancerService service() {
     if (open == null) {
       open = connect();
       refusal = open.service.describe(options).join().orElse(null);
     }
-    return refusal == null
-        ? open.service.execute(request, options)
-        : CompletableFuture.completedFuture(refusal);
+    return open.service;
   }
 
   private Open connect() {

@@ -40,6 +40,7 @@ final class ElementJson {
             putScore(put(array.addObject(), "member", member), score);
         case Element.Entry(Id id, List<Element.Field> fields) ->
             addAll(array.addObject().put("id", id.toString()).putArray("fields"), fields);
+        case Element.OfGroup ofGroup -> GroupJson.put(array.addObject(), ofGroup);
       }
     }
   }
@@ -97,14 +98,17 @@ final class ElementJson {
           ObjectNode scored = LineFields.known(json, OF_SCORED);
           yield new Element.Scored(bytes(scored, "member"), score(scored.path("score")));
         }
-        case ENTRIES -> entry(LineFields.known(json, OF_ENTRY));
+        case ENTRIES ->
+            GroupJson.isOfGroup(json)
+                ? GroupJson.parse(json)
+                : entry(LineFields.known(json, OF_ENTRY));
       };
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("%s[%d]: %s".formatted(name, index, e.getMessage()), e);
     }
   }
 
-  private static ByteString bytes(ObjectNode object, String name) {
+  static ByteString bytes(ObjectNode object, String name) {
     return ByteString.copyFrom(LineFields.bytes(object, name));
   }
 

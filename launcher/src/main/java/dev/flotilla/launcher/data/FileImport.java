@@ -31,6 +31,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -61,6 +62,7 @@ final class FileImport {
 
   private final Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll;
   private final Function<KvRequest, CompletableFuture<KvAnswer>> exchange;
+  private final IntSupplier level;
   private final boolean keepsExisting;
   private final LineWarnings warnings;
   private final RandomGenerator stamps = new SecureRandom();
@@ -80,15 +82,18 @@ final class FileImport {
   private long expired;
 
   /**
+   * @param level of the cluster
    * @param keepsExisting whether keys that exist are left as they are
    */
   FileImport(
       Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll,
       Function<KvRequest, CompletableFuture<KvAnswer>> exchange,
+      IntSupplier level,
       boolean keepsExisting,
       LineWarnings warnings) {
     this.warnings = warnings;
     this.exchange = exchange;
+    this.level = level;
     this.executeAll = executeAll;
     this.keepsExisting = keepsExisting;
   }
@@ -296,7 +301,8 @@ final class FileImport {
         key,
         type,
         expiresAtMillis.orElse(0),
-        keepsExisting);
+        keepsExisting,
+        level.getAsInt());
   }
 
   private void finishCollection() {

@@ -97,7 +97,7 @@ public final class ImportCommand implements Callable<Integer> {
         LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
       terminal.whenInterrupted("Some keys may be written. The same command may run again.");
       FileImport.Counts keys =
-          new FileImport(client::executeAll, exchange::send, ifAbsent, warnings)
+          new FileImport(client::executeAll, exchange::send, exchange::level, ifAbsent, warnings)
               .read(file, ValueInput::standardInput, partial);
       options.print(
           terminal,

@@ -140,7 +140,7 @@ enum CopiedType {
   }
 
   /** The next id, because Redis before 6.2 has no exclusive ranges; null after the highest. */
-  private static @Nullable String after(String id) {
+  static @Nullable String after(String id) {
     long millis = Long.parseUnsignedLong(id.substring(0, id.indexOf('-')));
     long sequence = Long.parseUnsignedLong(id.substring(id.indexOf('-') + 1)) + 1;
     if (sequence == 0 && ++millis == 0) {

@@ -49,7 +49,7 @@ final class MissingFeatures {
     return found;
   }
 
-  private static Map<String, Reply> fields(Reply pairs) throws CopyException {
+  static Map<String, Reply> fields(Reply pairs) throws CopyException {
     List<? extends Reply> items = RedisReplies.items(pairs);
     Map<String, Reply> fields = new HashMap<>();
     for (int i = 0; i + 1 < items.size(); i += 2) {

@@ -15,10 +15,17 @@ final class RedisWrites {
   private static final int PIPELINE_BYTES = 1 << 20;
   private static final int PIPELINE_COMMANDS = 500;
 
+  /** Its key follows its subcommand. */
+  private static final ByteString XGROUP = ByteString.copyFromUtf8("XGROUP");
+
   private final RedisLink target;
   private final int maxValueBytes;
   private final List<List<ByteString>> pending = new ArrayList<>();
   private final Map<ByteString, String> problems = new LinkedHashMap<>();
+
+  /** The streams whose groups the target is too old for. */
+  private final Map<ByteString, String> withoutGroups = new LinkedHashMap<>();
+
   private long pendingBytes;
 
   private RedisWrites(RedisLink target, int maxValueBytes) {
@@ -43,6 +50,7 @@ final class RedisWrites {
       writes.add(command("DEL", failed));
     }
     writes.flush();
+    writes.withoutGroups.forEach(writes.problems::putIfAbsent);
     for (ScannedKey key : keys) {
       String caveat = key.caveat();
       if (caveat != null) {
@@ -57,6 +65,11 @@ final class RedisWrites {
     CopiedType type = key.type();
     if (type != null && type != CopiedType.STRING) {
       add(command("DEL", name));
+    }
+    for (var page = key.nextOfGroups(); page != null; page = key.nextOfGroups()) {
+      for (List<ByteString> write : page.writes()) {
+        add(write);
+      }
     }
     boolean isEmpty = true;
     for (var page = key.nextPage(); type != null && page != null; page = key.nextPage()) {
@@ -112,7 +125,14 @@ final class RedisWrites {
         if (text.startsWith("NOPERM")) {
           throw new CopyException("this cluster answered " + text);
         }
-        problems.putIfAbsent(pending.get(i).get(1), text);
+        List<ByteString> write = pending.get(i);
+        ByteString key = write.get(write.getFirst().equals(XGROUP) ? 2 : 1);
+        if (text.contains("upgrade finalize")) {
+          withoutGroups.put(
+              key, "its entries are copied, but consumer groups need flotilla upgrade finalize");
+        } else {
+          problems.putIfAbsent(key, text);
+        }
       }
     }
     pending.clear();

@@ -30,6 +30,7 @@ final class ScannedKey {
   private final Map<String, String> streamFacts = new HashMap<>();
   private @Nullable CopiedType type;
   private @Nullable String problem;
+  private @Nullable ScannedGroups groups;
   private boolean isHyperLogLog;
   private long ttlMillis = -1;
   private @Nullable String position = CopiedType.START;
@@ -89,6 +90,8 @@ final class ScannedKey {
           streamFacts.put(
               RedisReplies.text(pairs.items().get(i)), RedisReplies.text(pairs.items().get(i + 1)));
         }
+        boolean hasGroups = !streamFacts.getOrDefault("groups", "0").equals("0");
+        groups = hasGroups ? new ScannedGroups(link, name) : null;
       } else {
         refused(facts);
       }
@@ -120,9 +123,6 @@ final class ScannedKey {
 
   /** Why a copy will not work as the key does. A string shows that once it is read. */
   @Nullable String caveat() {
-    if (!streamFacts.getOrDefault("groups", "0").equals("0")) {
-      return "its entries are copied, but there are no consumer groups here";
-    }
     return isHyperLogLog ? "its bytes are copied, but there are no HyperLogLogs here" : null;
   }
 
@@ -141,6 +141,16 @@ final class ScannedKey {
   /** Whether it is right for the other server not to have this key. */
   boolean isGoneOrAboutTo() {
     return type == null || (expires() && millisLeft() <= EXPIRY_TOLERANCE.toMillis());
+  }
+
+  /** The next part of a stream's consumer groups; null at the end. */
+  ScannedGroups.@Nullable Page nextOfGroups() throws IOException, CopyException {
+    ScannedGroups.Page page = groups == null ? null : groups.next();
+    Reply refusal = groups == null ? null : groups.refusal();
+    if (refusal != null) {
+      refused(refusal);
+    }
+    return page;
   }
 
   /** The next elements; null at the end. */
@@ -213,7 +223,7 @@ final class ScannedKey {
     ByteBuffer number = ByteBuffer.allocate(Long.BYTES);
     long sum = 0;
     long index = 0;
-    for (var page = nextPage(); page != null; page = nextPage()) {
+    for (var page = nextCompared(); page != null; page = nextCompared()) {
       for (List<ByteString> element : page) {
         hash.update(number.putLong(0, ordered ? index++ : 0).array());
         for (ByteString word : element) {
@@ -224,6 +234,11 @@ final class ScannedKey {
       }
     }
     return sum;
+  }
+
+  private @Nullable List<List<ByteString>> nextCompared() throws IOException, CopyException {
+    ScannedGroups.Page ofGroups = nextOfGroups();
+    return ofGroups == null ? nextPage() : ofGroups.facts();
   }
 
   private static MessageDigest sha256() {

@@ -9,6 +9,7 @@ import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.json.Json;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -41,7 +42,12 @@ class FileImportTest {
 
   private static void importOneKey(Outcome<WriteResult> outcome) throws IOException {
     byte[] line = "{\"key\":\"a\",\"value\":\"b\"}".getBytes(StandardCharsets.UTF_8);
-    new FileImport(_ -> List.of(outcome), NO_EXCHANGE, false, new LineWarnings(_ -> {}))
+    new FileImport(
+            _ -> List.of(outcome),
+            NO_EXCHANGE,
+            () -> Levels.NEWEST,
+            false,
+            new LineWarnings(_ -> {}))
         .read(null, () -> new ByteArrayInputStream(line), false);
   }
 
@@ -54,6 +60,7 @@ class FileImportTest {
                   batch.size(), new Outcome.Applied<>(new WriteResult(1, false)));
             },
             NO_EXCHANGE,
+            () -> Levels.NEWEST,
             false,
             new LineWarnings(warnings::add));
     return importer.read(null, () -> new ByteArrayInputStream(input), partial).written();
@@ -189,7 +196,8 @@ class FileImportTest {
   @Test
   void aSourceThatIsNoFileLeadsToItsCommand() {
     FileImport importer =
-        new FileImport(_ -> List.of(), NO_EXCHANGE, false, new LineWarnings(_ -> {}));
+        new FileImport(
+            _ -> List.of(), NO_EXCHANGE, () -> Levels.NEWEST, false, new LineWarnings(_ -> {}));
     Map.of(".", "flotilla restore", "redis://127.0.0.1:1", "--redis")
         .forEach((source, advice) ->
             assertThatThrownBy(
@@ -224,6 +232,7 @@ class FileImportTest {
                       : new Outcome.Applied<>(new WriteResult(1, false)));
             },
             NO_EXCHANGE,
+            () -> Levels.NEWEST,
             false,
             new LineWarnings(warnings::add));
     assertThatThrownBy(() -> importer.read(null, () -> new ByteArrayInputStream(input), false))

@@ -148,10 +148,48 @@ final class RedisImportTest {
   }
 
   @Test
+  void groupsArriveWithPendingEntriesThatAreGoneAndSurviveAnExport() throws IOException {
+    script("for i = 1, 2500 do redis.call('xadd', 'jobs', i .. '-1', 'n', i) end");
+    write(
+        "XGROUP CREATE jobs \u00ff 0",
+        "XGROUP CREATE jobs late $",
+        "XGROUP CREATE unused workers 0 MKSTREAM",
+        "XGROUP CREATECONSUMER jobs late quiet",
+        "XREADGROUP GROUP \u00ff ann COUNT 1200 STREAMS jobs >",
+        "XREADGROUP GROUP \u00ff \u00fe COUNT 1000 STREAMS jobs >",
+        "XCLAIM jobs late bob 0 70-1 FORCE IDLE 900000 RETRYCOUNT 7",
+        "XTRIM jobs MINID 50",
+        "XDEL jobs 2000-1");
+    String[] views = {
+      "XPENDING jobs \u00ff", "XPENDING jobs late", "XRANGE jobs - +", "XINFO GROUPS unused"
+    };
+
+    assertThat(copy(ExitCode.DONE, redis.url(), "--once").out()).contains("Equal: 2 keys");
+
+    assertSame(views);
+    assertThat(target.call("XPENDING jobs late IDLE 900000 - + 9")).matches(".* bob :9\\d{5} :7");
+    assertThat(target.call("XINFO STREAM jobs")).contains("entries-added :2500");
+    write("XACK jobs \u00ff 1500-1");
+    assertThat(copy(ExitCode.DONE, redis.url(), "--once", "--overwrite").out()).contains("Equal");
+    assertSame(views);
+
+    String full = target.call("XINFO STREAM jobs FULL COUNT 0");
+    CommandRun export = CommandRun.quick();
+    assertThat(export.run("export", "--cluster", clusterFile.toString())).isZero();
+    Path file = Files.writeString(temp.resolve("groups.jsonl"), export.out());
+    awaitHere("FLUSHALL", "+OK");
+    assertThat(
+            CommandRun.quick().run("import", file.toString(), "--cluster", clusterFile.toString()))
+        .isZero();
+    assertThat(target.call("XINFO STREAM jobs FULL COUNT 0")).isEqualTo(full);
+    assertSame(views);
+  }
+
+  @Test
   void whatCannotBeCopiedIsNamedAndLeavesNoPart() throws IOException {
     write("SET fine 1", "SETRANGE huge 3000000 x", "SET " + "k".repeat(5000) + " 1");
-    write("XADD jobs 1-1 a b", "XGROUP CREATE jobs workers 0");
-    write("XGROUP CREATE unused workers 0 MKSTREAM", "SELECT 17", "SET far 1", "SELECT 0");
+    write("XADD jobs 1-1 a b", "XGROUP CREATE jobs " + "g".repeat(5000) + " 0");
+    write("SELECT 17", "SET far 1", "SELECT 0");
     script(
         """
         for i = 1, 1500 do redis.call('rpush', 'tail', i) end
@@ -160,17 +198,16 @@ final class RedisImportTest {
 
     CommandRun run = copy(ExitCode.FAILED, redis.url(), "--once");
 
-    assertThat(run.out()).contains("Not equal: 7 keys compared, 6 not copied.");
+    assertThat(run.out()).contains("Not equal: 6 keys compared, 5 not copied.");
     assertThat(run.err())
         .contains(
             "not copied: huge in database 0: it has a value above limits.value-bytes",
             "not copied: tail in database 0: it has a value above limits.value-bytes",
-            "not copied: jobs in database 0: its entries are copied, but",
-            "not copied: unused in database 0: its entries are copied, but",
+            "not copied: jobs in database 0: ERR the name of a group",
             "not copied: far in database 17: this cluster has the databases 0 to 15",
             "not copied: kkkk");
-    assertThat(target.call("EXISTS huge tail")).isEqualTo(":0");
-    assertSame("GET fine", "XRANGE jobs - +");
+    assertThat(target.call("EXISTS huge tail jobs")).isEqualTo(":0");
+    assertSame("GET fine");
     assertThat(CopiedType.named("ReJSON-RL")).isEmpty();
   }
 

@@ -100,6 +100,7 @@ public final class ElementsController {
             .limit(SHOWN_FIELDS_OF_ENTRY)
             .forEach(field -> describe(field, fields.addObject()));
       }
+      case Element.OfGroup _ -> throw new IllegalArgumentException("a page has no groups");
     }
   }
 

@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.function.LongSupplier;
 
@@ -35,9 +36,9 @@ public record RedisHost(
   Reply levelError(int level) {
     return !router.knowsLevel()
         ? Reply.error("TRYAGAIN the balancer has not reached the cluster yet")
-        : Reply.error(
-            ("ERR the Redis port needs level %d, and the cluster is at level %d; once all processes"
-                    + " run release %s, run `flotilla upgrade finalize`")
-                .formatted(level, router.layout().level(), Levels.release(level)));
+        : EngineErrors.needsLevel(
+            level > Levels.V0_4 ? "this command" : "the Redis port",
+            level,
+            router.layout().level());
   }
 }

@@ -78,11 +78,11 @@ final class CommandDescriptions {
       case KeyPositions.Counted counted -> List.of(counted(flags, counted));
       case KeyPositions.FirstAndCounted both ->
           List.of(keySpec(flags, index(1), range(0, 1, 0)), counted(flags, both.sources()));
-      case KeyPositions.Streams _ ->
+      case KeyPositions.Streams(int earliest) ->
           List.of(
               keySpec(
                   flags,
-                  search("keyword", map("keyword", "STREAMS", "startfrom", 1)),
+                  search("keyword", map("keyword", "STREAMS", "startfrom", earliest)),
                   range(-1, 1, 2)));
     };
   }

@@ -22,7 +22,7 @@ public sealed interface KeyPositions {
   KeyPositions ALL_BUT_LAST = new Range(1, -2, 1);
 
   /** As in XREAD. */
-  KeyPositions STREAMS = new Streams();
+  KeyPositions STREAMS = new Streams(1);
 
   /** The keys among these arguments. Arguments that make no sense have none. */
   List<ByteString> keys(List<ByteString> arguments);
@@ -88,12 +88,18 @@ public sealed interface KeyPositions {
     }
   }
 
-  /** The first half of what follows the word STREAMS. */
-  record Streams() implements KeyPositions {
+  /**
+   * The first half of what follows the word STREAMS.
+   *
+   * @param earliest the first index that the word can have
+   */
+  record Streams(int earliest) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       for (int i = 1; i < arguments.size(); i++) {
-        if (Arguments.is(arguments.get(i), "STREAMS")) {
+        if (Arguments.is(arguments.get(i), "GROUP")) {
+          i += 2; // a group or a consumer may be named "streams"
+        } else if (Arguments.is(arguments.get(i), "STREAMS")) {
           return arguments.subList(i + 1, i + 1 + (arguments.size() - i - 1) / 2);
         }
       }

@@ -26,6 +26,7 @@ public final class CollectionReader {
   private final RemoteKey view;
   private final List<Element> unread = new ArrayList<>();
   private final @Nullable CollectionHeader header;
+  private final long groups;
 
   private @Nullable Supplier<Step> rest;
   private boolean begun;
@@ -45,6 +46,7 @@ public final class CollectionReader {
             });
     ElementTransfer transfer = ElementTransfer.of(first.type(), view, key);
     this.header = view.run(transfer::header);
+    this.groups = view.run(transfer::groups);
     this.rest = view.run(transfer::begin);
   }
 
@@ -80,6 +82,11 @@ public final class CollectionReader {
   /** Null unless the type has one. */
   public @Nullable CollectionHeader header() {
     return header;
+  }
+
+  /** How many consumer groups a stream had when it was opened. */
+  public long groups() {
+    return groups;
   }
 
   /** Whether a list has changed between two pieces, so that elements may be missing or repeated. */

@@ -7,6 +7,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.tree.CollectionHeader;
@@ -28,12 +29,14 @@ public final class CollectionWriter {
   private final ByteString key;
   private final KeyType type;
   private final long expiresAtMillis;
+  private final int level;
   private final RemoteKey view;
   private Condition condition;
 
   /**
    * @param expiresAtMillis 0 = never
    * @param ifAbsent whether a key that exists is left as it is
+   * @param level of the cluster
    */
   public CollectionWriter(
       Function<KvRequest, KvAnswer> cluster,
@@ -41,7 +44,9 @@ public final class CollectionWriter {
       ByteString key,
       KeyType type,
       long expiresAtMillis,
-      boolean ifAbsent) {
+      boolean ifAbsent,
+      int level) {
+    this.level = level;
     this.cluster = cluster;
     this.key = key;
     this.type = type;
@@ -129,6 +134,11 @@ public final class CollectionWriter {
   }
 
   private Put.Builder put(List<Element> elements, @Nullable CollectionHeader header) {
+    if (level < Levels.V0_5 && elements.stream().anyMatch(Element.OfGroup.class::isInstance)) {
+      throw new DumpException(
+          "consumer groups need level %d, which flotilla upgrade finalize brings"
+              .formatted(Levels.V0_5));
+    }
     return view.run(
             () -> {
               // A piece that only repeats elements changes nothing, and then this root is written.

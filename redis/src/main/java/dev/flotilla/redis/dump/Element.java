@@ -60,4 +60,41 @@ public sealed interface Element {
       return fields.stream().mapToLong(field -> field.bytes() + Long.BYTES).sum();
     }
   }
+
+  /** Of a stream's consumer group. These follow the entries, and a group precedes its own. */
+  sealed interface OfGroup extends Element {
+    /** The group's name. */
+    ByteString group();
+  }
+
+  /**
+   * @param entriesRead -1 = unknown
+   */
+  record Group(ByteString group, Id lastId, long entriesRead) implements OfGroup {
+    @Override
+    public long bytes() {
+      return group.size();
+    }
+  }
+
+  /**
+   * @param activeAtMillis -1 = never
+   */
+  record Consumer(ByteString group, ByteString name, long seenAtMillis, long activeAtMillis)
+      implements OfGroup {
+    @Override
+    public long bytes() {
+      return (long) group.size() + name.size();
+    }
+  }
+
+  /** An entry that a consumer has not acknowledged. The stream may no longer have it. */
+  record Pending(
+      ByteString group, Id id, ByteString consumer, long deliveredAtMillis, long deliveries)
+      implements OfGroup {
+    @Override
+    public long bytes() {
+      return (long) group.size() + consumer.size();
+    }
+  }
 }

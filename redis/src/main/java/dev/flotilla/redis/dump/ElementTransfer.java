@@ -34,6 +34,11 @@ interface ElementTransfer {
     return null;
   }
 
+  /** The number of consumer groups. */
+  default long groups() {
+    return 0;
+  }
+
   /** The elements between two ranks. */
   CollectionPage page(long from, long to);
 

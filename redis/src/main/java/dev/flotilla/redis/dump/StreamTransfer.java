@@ -1,6 +1,7 @@
 package dev.flotilla.redis.dump;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.ElementTransfer.Step;
 import dev.flotilla.redis.stream.StreamHeader;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.CollectionHeader;
@@ -17,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
   @Override
   public Supplier<Step> begin() {
-    Id end = header().lastId();
-    return () -> step(Id.MIN, end);
+    StreamHeader first = header();
+    return () -> step(Id.MIN, first);
   }
 
-  private Step step(Id after, Id end) {
+  private Step step(Id after, StreamHeader first) {
+    Id end = first.lastId();
     TreeStream stream = TreeStream.open(view, key);
     long from = after.equals(Id.MIN) ? 0 : stream.countBelow(after, true);
     List<TreeStream.Item> items =
@@ -32,12 +34,21 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
             .map(StreamTransfer::entry)
             .toList();
     boolean more = entries.size() == items.size() && from + items.size() < stream.size();
-    return new Step(entries, more ? () -> step(items.getLast().id(), end) : null);
+    return new Step(
+        entries,
+        more
+            ? () -> step(items.getLast().id(), first)
+            : () -> new GroupTransfer(view, key, first).groups(null));
   }
 
   @Override
   public StreamHeader header() {
     return StreamHeader.decode(TreeStream.open(view, key).header());
+  }
+
+  @Override
+  public long groups() {
+    return TreeStream.open(view, key).groups().count();
   }
 
   @Override
@@ -59,7 +70,13 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
     TreeStream stream = TreeStream.open(view, key);
     StreamHeader before = StreamHeader.decode(stream.header());
     Id last = before.lastId();
+    long added = before.entriesAdded();
     for (Element element : elements) {
+      if (element instanceof Element.OfGroup ofGroup) {
+        GroupTransfer.add(stream, ofGroup);
+        continue;
+      }
+      added++;
       Element.Entry entry = (Element.Entry) element;
       if (entry.id().compareTo(last) <= 0) {
         throw new DumpException("the id " + entry.id() + " is not above " + last);
@@ -69,7 +86,6 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
           entry.fields().stream().flatMap(field -> Stream.of(field.name(), field.value())).toList();
       stream.append(last, PackedStrings.pack(words));
     }
-    long added = before.entriesAdded() + elements.size();
     StreamHeader after = new StreamHeader(last, added, before.maxDeletedId());
     if (header instanceof StreamHeader given) {
       if (given.lastId().compareTo(last) < 0) {

@@ -165,9 +165,9 @@ final class CommitPlan {
   /** Call it before the replies, so that a waiter is ahead of the writer's next command. */
   void wake(Waiters waiters) {
     for (BatchKey key : reads.keys()) {
-      Item item = key.version == null ? null : key.version.item();
-      if (item != null) {
-        waiters.changed(key.name, item.type());
+      if (key.version != null) {
+        Item item = key.version.item();
+        waiters.changed(key.name, item == null ? null : item.type());
       }
     }
   }

@@ -210,6 +210,10 @@ final class JobContext implements CommandContext {
     if (spec.has(CommandFlag.NOSCRIPT) || spec.handler() == null) {
       return Reply.error("ERR This Redis command is not allowed from script");
     }
+    int level = run.context.router.layout().level();
+    if (spec.level() > level) {
+      return EngineErrors.needsLevel("this command", spec.level(), level);
+    }
     if (readOnly && spec.mayWrite()) {
       return Reply.error("ERR Write commands are not allowed from read-only scripts.");
     }
@@ -392,10 +396,20 @@ final class JobContext implements CommandContext {
   @Override
   public Reply block(
       List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> again) {
+    return blockInGroup(null, keys, timeoutMillis, onTimeout, again);
+  }
+
+  @Override
+  public Reply blockInGroup(
+      @Nullable ByteString group,
+      List<ByteString> keys,
+      long timeoutMillis,
+      Reply onTimeout,
+      List<ByteString> again) {
     if (mayBlock()) {
       KeyType type = Objects.requireNonNull(job.commands.getFirst().spec().awaitedType());
       List<ByteString> stored = keys.stream().map(key -> RedisKeys.of(database(), key)).toList();
-      result.unserved = new JobResult.Unserved(new Wait(stored, type, timeoutMillis), again);
+      result.unserved = new JobResult.Unserved(new Wait(stored, type, group, timeoutMillis), again);
     }
     return onTimeout;
   }

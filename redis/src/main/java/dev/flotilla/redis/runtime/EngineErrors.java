@@ -3,6 +3,7 @@ package dev.flotilla.redis.runtime;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
@@ -43,6 +44,16 @@ public final class EngineErrors {
 
   public static String mebibytes(long bytes) {
     return (bytes >> 20) + " MiB";
+  }
+
+  /**
+   * @param subject such as {@code this command}
+   */
+  public static Reply needsLevel(String subject, int needed, int level) {
+    return Reply.error(
+        ("ERR %s needs level %d, and the cluster is at level %d; once all processes run release"
+                + " %s, run `flotilla upgrade finalize`")
+            .formatted(subject, needed, level, Levels.release(needed)));
   }
 
   public static Reply tryAgain(String reason) {

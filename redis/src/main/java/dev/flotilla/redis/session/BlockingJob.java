@@ -135,7 +135,8 @@ final class BlockingJob implements Job.Listener, Waiter.Command {
       return whole;
     }
     long spent = TimeUnit.NANOSECONDS.toMillis(now() - startNanos);
-    return new Wait(whole.keys(), whole.type(), Math.max(1, whole.timeoutMillis() - spent));
+    return new Wait(
+        whole.keys(), whole.type(), whole.group(), Math.max(1, whole.timeoutMillis() - spent));
   }
 
   @Override

@@ -68,6 +68,10 @@ public final class StreamCommands {
             FAST);
     StreamReads.register(table);
     StreamInfo.register(table);
+    ConsumerGroupCommands.register(table);
+    GroupReads.register(table);
+    PendingCommands.register(table);
+    ClaimCommands.register(table);
   }
 
   /**
@@ -76,7 +80,7 @@ public final class StreamCommands {
    * @param given null for {@code *}
    * @param exact false if the sequence number is to be chosen
    */
-  private record Wanted(@Nullable Id given, boolean exact) {
+  private record Wanted(TreeStream.@Nullable Id given, boolean exact) {
     static Wanted parse(ByteString argument) {
       if (StreamIds.is(argument, '*')) {
         return new Wanted(null, false);
@@ -97,7 +101,7 @@ public final class StreamCommands {
       if (id.compareTo(last) > 0) {
         return id;
       }
-      Id next = StreamIds.after(last);
+      Id next = last.next();
       if (given == null || (!exact && next.millis() == given.millis())) {
         return next;
       }
@@ -136,7 +140,7 @@ public final class StreamCommands {
     stream.append(id, StoredCollection.requireStorable(context, PackedStrings.pack(fields)));
     stream.header(new StreamHeader(id, added, header.maxDeletedId()).encode());
     trimming.apply(stream, added);
-    stream.save();
+    stream.tidyAndSave();
     return StreamIds.reply(id);
   }
 
@@ -183,6 +187,11 @@ public final class StreamCommands {
     if (!stream.exists()) {
       throw Errors.noSuchKey();
     }
+    StreamHeader old = StreamHeader.decode(stream.header());
+    if (given.lastId().compareTo(old.maxDeletedId()) < 0) {
+      throw new CommandError(
+          "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
+    }
     if (stream.countBelow(given.lastId(), true) < stream.size()) {
       throw new CommandError(
           "ERR The ID specified in XSETID is smaller than the target stream top item");
@@ -191,7 +200,6 @@ public final class StreamCommands {
       throw new CommandError(
           "ERR The entries_added specified in XSETID is smaller than the target stream length");
     }
-    StreamHeader old = StreamHeader.decode(stream.header());
     long added = given.entriesAdded() < 0 ? old.entriesAdded() : given.entriesAdded();
     Id deleted = given.maxDeletedId().equals(Id.MIN) ? old.maxDeletedId() : given.maxDeletedId();
     stream.header(new StreamHeader(given.lastId(), added, deleted).encode());

@@ -29,6 +29,15 @@ final class StreamIds {
         : new Id(number(text.substring(0, dash)), number(text.substring(dash + 1)));
   }
 
+  static boolean isId(ByteString argument) {
+    try {
+      var _ = parse(argument, 0);
+      return true;
+    } catch (CommandError noId) {
+      return false;
+    }
+  }
+
   /** Also takes {@code -} and {@code +} for the lowest and the highest id. */
   static Id parseBound(ByteString argument, long sequence) {
     if (is(argument, '-')) {
@@ -41,13 +50,32 @@ final class StreamIds {
     return argument.size() == 1 && argument.byteAt(0) == sign;
   }
 
-  /**
-   * @param id not the highest
-   */
-  static Id after(Id id) {
-    return id.sequence() == HIGHEST
-        ? new Id(id.millis() + 1, 0)
-        : new Id(id.millis(), id.sequence() + 1);
+  /** The start of a range, which {@code (} moves to the next id. */
+  static Id parseStart(ByteString argument) {
+    if (!isExclusive(argument)) {
+      return parseBound(argument, 0);
+    }
+    Id id = parse(argument.substring(1), 0);
+    if (id.equals(Id.MAX)) {
+      throw new CommandError("ERR invalid start ID for the interval");
+    }
+    return id.next();
+  }
+
+  /** The end of a range, which {@code (} moves to the id before. */
+  static Id parseEnd(ByteString argument) {
+    if (!isExclusive(argument)) {
+      return parseBound(argument, HIGHEST);
+    }
+    Id id = parse(argument.substring(1), HIGHEST);
+    if (id.equals(Id.MIN)) {
+      throw new CommandError("ERR invalid end ID for the interval");
+    }
+    return new Id(id.sequence() == 0 ? id.millis() - 1 : id.millis(), id.sequence() - 1);
+  }
+
+  private static boolean isExclusive(ByteString argument) {
+    return argument.size() > 1 && argument.byteAt(0) == '(';
   }
 
   static Reply reply(Id id) {

@@ -13,10 +13,12 @@ import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** XINFO. */
 final class StreamInfo {
-  private static final KeyPositions SECOND = new KeyPositions.Range(2, 2, 1);
+  static final KeyPositions SECOND = new KeyPositions.Range(2, 2, 1);
+
   private static final long DEFAULT_COUNT = 10;
 
   private StreamInfo() {}
@@ -35,14 +37,35 @@ final class StreamInfo {
             "XINFO|GROUPS key",
             3,
             SECOND,
-            "Lists a stream's consumer groups, of which there are none.",
+            "Lists a stream's consumer groups, with how far each has read.",
             StreamInfo::groups,
+            READONLY)
+        .add(
+            "XINFO|CONSUMERS key group",
+            4,
+            SECOND,
+            "Lists a group's consumers, with their pending entries and idle times.",
+            StreamInfo::consumers,
             READONLY);
   }
 
   private static Reply groups(CommandContext context, List<ByteString> arguments) {
-    open(context, arguments);
-    return Reply.EMPTY_ARRAY;
+    return eachGroup(open(context, arguments), new GroupInfo()::brief);
+  }
+
+  private static Reply eachGroup(TreeStream stream, Function<OpenGroup, Reply> description) {
+    return Reply.array(
+        stream.groups().all().stream()
+            .map(group -> description.apply(new OpenGroup(stream, group)))
+            .toList());
+  }
+
+  private static Reply consumers(CommandContext context, List<ByteString> arguments) {
+    OpenGroup group = OpenGroup.ofSubcommand(open(context, arguments), arguments);
+    GroupInfo info = new GroupInfo();
+    long now = context.now();
+    return Reply.array(
+        group.consumers.all().stream().map(consumer -> info.brief(group, consumer, now)).toList());
   }
 
   private static Reply stream(CommandContext context, List<ByteString> arguments) {
@@ -63,15 +86,17 @@ final class StreamInfo {
         "recorded-first-entry-id",
         StreamIds.reply(first.isEmpty() ? Id.MIN : first.getFirst().id()));
     if (arguments.size() == 3) {
-      put(info, "groups", Reply.ZERO);
+      put(info, "groups", Reply.integer(stream.groups().count()));
       put(info, "first-entry", entryOrNull(first));
       put(
           info,
           "last-entry",
           entryOrNull(stream.range(Math.max(0, stream.size() - 1), stream.size())));
     } else {
-      put(info, "entries", StreamReads.entries(stream.range(0, countOfFull(arguments))));
-      put(info, "groups", Reply.EMPTY_ARRAY);
+      long count = countOfFull(arguments);
+      GroupInfo groups = new GroupInfo();
+      put(info, "entries", new StreamNews().entries(stream.range(0, count)));
+      put(info, "groups", eachGroup(stream, group -> groups.full(group, count)));
     }
     return Reply.map(info);
   }
@@ -98,12 +123,10 @@ final class StreamInfo {
   }
 
   private static Reply entryOrNull(List<TreeStream.Item> items) {
-    return items.isEmpty()
-        ? Reply.NULL
-        : StreamReads.entry(items.getFirst().id(), items.getFirst().fields());
+    return items.isEmpty() ? Reply.NULL : new StreamNews().entry(items.getFirst());
   }
 
-  private static void put(List<Reply> info, String name, Reply value) {
+  static void put(List<Reply> info, String name, Reply value) {
     info.add(Reply.bulk(name));
     info.add(value);
   }

@@ -8,12 +8,10 @@ import static dev.flotilla.redis.command.KeyPositions.STREAMS;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.CommandTrait;
-import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
@@ -28,8 +26,6 @@ final class StreamReads {
 
   /** The count of an XREAD that has waited and names none, as in Redis. */
   private static final long COUNT_AFTER_WAITING = 1000;
-
-  private static final long DOES_NOT_BLOCK = -1;
 
   private StreamReads() {}
 
@@ -64,23 +60,9 @@ final class StreamReads {
     return Reply.integer(TreeStream.open(context, arguments.get(1)).size());
   }
 
-  private record Bound(Id id, boolean excluded) {
-    static Bound parse(ByteString text, boolean upper) {
-      long sequence = upper ? StreamIds.HIGHEST : 0;
-      if (text.size() < 2 || text.byteAt(0) != '(') {
-        return new Bound(StreamIds.parseBound(text, sequence), false);
-      }
-      Id id = StreamIds.parse(text.substring(1), sequence);
-      if (id.equals(upper ? Id.MIN : Id.MAX)) {
-        throw new CommandError("ERR invalid " + (upper ? "end" : "start") + " ID for the interval");
-      }
-      return new Bound(id, true);
-    }
-  }
-
   private static Reply range(CommandContext context, List<ByteString> arguments, boolean reverse) {
-    Bound start = Bound.parse(arguments.get(reverse ? 3 : 2), false);
-    Bound end = Bound.parse(arguments.get(reverse ? 2 : 3), true);
+    Id start = StreamIds.parseStart(arguments.get(reverse ? 3 : 2));
+    Id end = StreamIds.parseEnd(arguments.get(reverse ? 2 : 3));
     long count = ALL;
     Options options = new Options(arguments, 4);
     while (options.hasNext()) {
@@ -91,85 +73,44 @@ final class StreamReads {
       return Reply.NULL_ARRAY;
     }
     List<TreeStream.Item> items = between(stream, start, end, Math.max(0, count), reverse);
-    return entries(reverse ? items.reversed() : items);
+    return new StreamNews().entries(reverse ? items.reversed() : items);
   }
 
   private static List<TreeStream.Item> between(
-      TreeStream stream, Bound start, Bound end, long count, boolean fromEnd) {
+      TreeStream stream, Id start, Id end, long count, boolean fromEnd) {
     IndexRange range =
-        IndexRange.between(
-                stream.countBelow(start.id, start.excluded),
-                stream.countBelow(end.id, !end.excluded))
+        IndexRange.between(stream.countBelow(start, false), stream.countBelow(end, true))
             .take(count, fromEnd);
     return stream.incomplete() ? List.of() : stream.range(range.from(), range.to());
   }
 
-  /**
-   * @param count 0 if none is given
-   */
-  private record ReadOptions(
-      long count, long timeoutMillis, List<ByteString> keys, List<ByteString> ids) {
-    static ReadOptions parse(List<ByteString> arguments, boolean inScript) {
-      long count = 0;
-      long timeout = DOES_NOT_BLOCK;
-      Options options = new Options(arguments, 1);
-      while (!options.take("STREAMS", 1)) {
-        if (options.take("BLOCK", 1)) {
-          if (inScript) {
-            throw Errors.quoting(
-                "ERR ",
-                arguments.getFirst(),
-                " command is not allowed with BLOCK option from scripts");
-          }
-          timeout = Pops.timeoutOfMillis(options.next());
-        } else if (options.take("NOACK")) {
-          throw onlyForGroups("NOACK");
-        } else if (options.take("GROUP", 2)) {
-          throw onlyForGroups("GROUP");
-        } else {
-          count = Math.max(0, options.expect("COUNT").integer());
-        }
-      }
-      if (options.remaining() % 2 != 0) {
-        throw new CommandError(
-            "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be"
-                + " specified.");
-      }
-      return new ReadOptions(count, timeout, options.next(options.remaining() / 2), options.rest());
-    }
-
-    private static CommandError onlyForGroups(String option) {
-      return new CommandError(
-          "ERR The "
-              + option
-              + " option is only supported by XREADGROUP. You called XREAD instead.");
-    }
-  }
-
   private static Reply xread(CommandContext context, List<ByteString> arguments) {
-    ReadOptions options = ReadOptions.parse(arguments, context.inScript());
-    List<ByteString> keys = options.keys;
-    long count = options.count > 0 ? options.count : context.isRetry() ? COUNT_AFTER_WAITING : ALL;
+    ReadOptions options = ReadOptions.parse(arguments, false, context.inScript());
+    List<ByteString> keys = options.keys();
+    long count =
+        options.count() > 0 ? options.count() : context.isRetry() ? COUNT_AFTER_WAITING : ALL;
     List<ByteString> again = new ArrayList<>(arguments.subList(0, arguments.size() - keys.size()));
-    News news = new News();
+    StreamNews news = new StreamNews();
     for (int i = 0; i < keys.size(); i++) {
       ByteString key = keys.get(i);
       TreeStream stream =
           Pops.isPresent(context, key, KeyType.STREAM) ? TreeStream.open(context, key) : null;
       Id last = StreamHeader.decode(stream == null ? ByteString.EMPTY : stream.header()).lastId();
-      Id after = parseAfter(options.ids.get(i), last);
+      Id after = parseAfter(options.ids().get(i), last);
       again.add(ByteString.copyFromUtf8(after.toString()));
       if (stream != null && after.compareTo(last) < 0) {
-        news.add(
-            key, between(stream, new Bound(after, true), new Bound(Id.MAX, false), count, false));
+        List<TreeStream.Item> items = between(stream, after.next(), Id.MAX, count, false);
+        if (!items.isEmpty()) {
+          news.add(key, news.entries(items));
+        }
       }
     }
-    if (!news.flat.isEmpty()) {
-      return new Reply.Versioned(Reply.array(news.pairs), Reply.map(news.flat));
+    if (!news.isEmpty()) {
+      return news.reply();
     }
-    return options.timeoutMillis == DOES_NOT_BLOCK
-        ? Reply.NULL_ARRAY
-        : context.block(keys, options.timeoutMillis, Reply.NULL_ARRAY, again);
+    return options.blocks()
+        ? context.block(keys, options.timeoutMillis(), Reply.NULL_ARRAY, again)
+        : Reply.NULL_ARRAY;
   }
 
   private static Id parseAfter(ByteString argument, Id last) {
@@ -179,43 +120,5 @@ final class StreamReads {
               + " <consumer> option.");
     }
     return StreamIds.is(argument, '$') ? last : StreamIds.parse(argument, 0);
-  }
-
-  /** The entries of several streams, which together must fit into a reply. */
-  private static final class News {
-    final List<Reply> pairs = new ArrayList<>();
-    final List<Reply> flat = new ArrayList<>();
-    private long count;
-    private long bytes;
-
-    void add(ByteString key, List<TreeStream.Item> items) {
-      if (items.isEmpty()) {
-        return;
-      }
-      count += items.size();
-      for (TreeStream.Item item : items) {
-        bytes += item.payload().size();
-      }
-      ReplyLimit.require(count, bytes);
-      List<Reply> pair = List.of(Reply.bulk(key), entries(items));
-      pairs.add(Reply.array(pair));
-      flat.addAll(pair);
-    }
-  }
-
-  static Reply entries(List<TreeStream.Item> items) {
-    List<Reply> entries = new ArrayList<>(items.size());
-    long strings = 0;
-    for (TreeStream.Item item : items) {
-      List<ByteString> fields = item.fields();
-      strings += fields.size();
-      ReplyLimit.require(strings / 2, 0);
-      entries.add(entry(item.id(), fields));
-    }
-    return Reply.array(entries);
-  }
-
-  static Reply entry(Id id, List<ByteString> fields) {
-    return Reply.array(StreamIds.reply(id), Reply.bulks(fields));
   }
 }

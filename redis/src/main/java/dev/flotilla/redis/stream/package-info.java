@@ -1,4 +1,4 @@
-/** The commands of streams, which have no consumer groups. */
+/** The commands of streams and of their consumer groups. */
 @NullMarked
 package dev.flotilla.redis.stream;
 

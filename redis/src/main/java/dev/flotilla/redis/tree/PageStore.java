@@ -66,6 +66,10 @@ final class PageStore {
     return item != null;
   }
 
+  boolean hasChanged() {
+    return changed;
+  }
+
   boolean incomplete() {
     return incomplete;
   }

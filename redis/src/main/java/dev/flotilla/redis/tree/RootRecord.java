@@ -15,14 +15,21 @@ final class RootRecord {
   /** The most bytes of a length and of the byte before it. */
   private static final int FIELD_OVERHEAD = 6;
 
+  private static final long MAX_NUMBER = (1L << (Byte.SIZE * KeyedTree.NUMBER_BYTES)) - 2;
+
+  private final KeyType type;
   final PartNumbers numbers = new PartNumbers();
-  final Page[] tops;
+  Page[] tops;
   ByteString header = ByteString.EMPTY;
 
   /** 0 until a hash is needed. It then stays, because cursors are hashes. */
   long seed;
 
+  /** The last that a group or a consumer has got. */
+  private long lastNumber;
+
   RootRecord(KeyType type) {
+    this.type = type;
     tops = new Page[type.trees().size()];
     Arrays.setAll(tops, _ -> new Page(0));
   }
@@ -42,9 +49,12 @@ final class RootRecord {
       }
       root.seed = PageBytes.fixed(seed, 0, seed.length);
       root.numbers.readFrom(in);
-      for (int i = 0; i < root.tops.length; i++) {
-        root.tops[i] = Page.ofEntries(type.trees().get(i), in.readRawByte(), in.readBytes());
-        if (!root.tops[i].isLeaf() && root.tops[i].count() == 0) {
+      root.readTops(in, 0);
+      if (!in.isAtEnd()) {
+        root.lastNumber = in.readUInt64();
+        root.addFurtherTrees();
+        root.readTops(in, type.trees().size());
+        if (!root.hasFurtherTrees() || root.lastNumber < 1 || root.lastNumber > MAX_NUMBER) {
           throw CommandError.unreadable();
         }
       }
@@ -57,12 +67,51 @@ final class RootRecord {
     return root;
   }
 
+  private void readTops(CodedInputStream in, int first) throws IOException {
+    for (int i = first; i < tops.length; i++) {
+      tops[i] = Page.ofEntries(type.tree(i), in.readRawByte(), in.readBytes());
+      if (!tops[i].isLeaf() && tops[i].count() == 0) {
+        throw CommandError.unreadable();
+      }
+    }
+  }
+
+  /** Makes the type's further trees usable. They are stored only if one has an element. */
+  void addFurtherTrees() {
+    int known = tops.length;
+    tops = Arrays.copyOf(tops, type.trees().size() + type.furtherTrees().size());
+    for (int i = known; i < tops.length; i++) {
+      tops[i] = new Page(0);
+    }
+  }
+
+  boolean hasFurtherTrees() {
+    return furtherBytes() > 0;
+  }
+
+  /** Of the leaves of the further trees. */
+  long furtherBytes() {
+    long bytes = 0;
+    for (int i = type.trees().size(); i < tops.length; i++) {
+      bytes += tops[i].leafBytes();
+    }
+    return bytes;
+  }
+
+  /** A number that nothing in the further trees has. */
+  long takeNumber() {
+    if (lastNumber == MAX_NUMBER) {
+      throw CommandError.unreadable();
+    }
+    return ++lastNumber;
+  }
+
   private static boolean isNoneOr(int bytes, int found) {
     return found == 0 || found == bytes;
   }
 
   ByteString encode() {
-    int most = 2 * FIELD_OVERHEAD + header.size() + Long.BYTES;
+    int most = 3 * FIELD_OVERHEAD + header.size() + Long.BYTES;
     boolean hasParts = false;
     for (Page top : tops) {
       most += FIELD_OVERHEAD + top.length();
@@ -78,7 +127,13 @@ final class RootRecord {
       out.writeBytesNoTag(header);
       out.writeByteArrayNoTag(seed == 0 ? PageBytes.NONE : PageBytes.ofFixed(Long.BYTES, seed));
       numbers.writeTo(out);
-      for (Page top : tops) {
+      int first = type.trees().size();
+      int count = hasFurtherTrees() ? tops.length : first;
+      for (int i = 0; i < count; i++) {
+        if (i == first) {
+          out.writeUInt64NoTag(lastNumber);
+        }
+        Page top = tops[i];
         out.writeRawByte(top.height);
         out.writeUInt32NoTag(top.length());
         out.writeRawBytes(top.data(), 0, top.length());

@@ -160,11 +160,13 @@ public abstract sealed class StoredCollection<T>
    */
   final boolean rebuildWithout(long from, long to) {
     long size = size();
-    if (from >= to || (to - from < size && !isMostlyWithin(from, to))) {
+    boolean keepsNothing = to - from >= size && !store.root.hasFurtherTrees();
+    if (from >= to || !(keepsNothing || isMostlyWithin(from, to))) {
       return false;
     }
     List<T> kept = new ArrayList<>(reader.piece(0, from));
     kept.addAll(reader.piece(to, size));
+    List<Runnable> further = furtherElements();
     if (incomplete()) {
       return true;
     }
@@ -173,12 +175,29 @@ public abstract sealed class StoredCollection<T>
     }
     store.clear();
     kept.forEach(this::restore);
+    further.forEach(Runnable::run);
     return true;
+  }
+
+  /** For each element of the further trees, the step that adds it again. */
+  private List<Runnable> furtherElements() {
+    List<Runnable> steps = new ArrayList<>();
+    for (int slot = type().trees().size(); slot < store.root.tops.length; slot++) {
+      Tree further = new Tree(store, slot);
+      TreeWalk.EntryVisitor keep =
+          (_, leaf, index) -> {
+            byte[] key = leaf.keyBytes(index);
+            ByteString value = leaf.value(index);
+            return steps.add(() -> further.append(key, value));
+          };
+      new TreeWalk(further, 0, further.size(), keep).all(PagePrefetch.NONE);
+    }
+    return steps;
   }
 
   private boolean isMostlyWithin(long from, long to) {
     double threshold = (double) REBUILD_PAGES * store.sizes.pageBytes();
     double removed = (double) bytes() * (to - from) / size();
-    return removed > threshold && bytes() - removed < threshold;
+    return removed > threshold && bytes() - removed + store.root.furtherBytes() < threshold;
   }
 }

@@ -22,7 +22,7 @@ final class Tree {
   Tree(PageStore store, int slot, int loneRootBytes) {
     this.store = store;
     this.slot = slot;
-    this.form = store.type.trees().get(slot);
+    this.form = store.type.tree(slot);
     this.loneRootBytes = loneRootBytes;
   }
 

@@ -5,9 +5,11 @@ import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** A stream: payloads by id, and a small header. */
+/** A stream: payloads by id, a small header, and its consumer groups. */
 public final class TreeStream extends StoredCollection<TreeStream.Item> {
   /** The most entries in one of the blocks that trimming with {@code ~} removes. */
   public static final int BLOCK_ENTRIES = 100;
@@ -16,6 +18,11 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   public record Id(long millis, long sequence) implements Comparable<Id> {
     public static final Id MIN = new Id(0, 0);
     public static final Id MAX = new Id(-1, -1);
+
+    /** The next higher id, of any but the highest. */
+    public Id next() {
+      return sequence == -1 ? new Id(millis + 1, 0) : new Id(millis, sequence + 1);
+    }
 
     @Override
     public int compareTo(Id other) {
@@ -49,6 +56,10 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     }
   }
 
+  private @Nullable StreamGroups groups;
+  private long lastLeaf;
+  private long lookedUpBytes;
+
   TreeStream(PageStore store) {
     super(new Tree(store, 0), TreeStream::item);
   }
@@ -73,6 +84,50 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   public void append(Id id, ByteString payload) {
     byte[] key = key(id);
     tree.put(tree.find(key), key, payload);
+  }
+
+  public StreamGroups groups() {
+    if (groups == null) {
+      groups = new StreamGroups(store);
+    }
+    return groups;
+  }
+
+  /** Saves the changes, and with them removes some of what destroyed groups have left. */
+  public void tidyAndSave() {
+    if (store.hasChanged() && store.root.hasFurtherTrees()) {
+      groups().tidy();
+    }
+    save();
+  }
+
+  public @Nullable Item get(Id id) {
+    TreePath path = tree.find(key(id));
+    Page parent = path.pages.length > 1 ? path.pages[1] : null;
+    if (parent != null && parent.childNumber(path.indexes[1]) != lastLeaf) {
+      lastLeaf = parent.childNumber(path.indexes[1]);
+      lookedUpBytes += parent.childBytes(path.indexes[1]);
+    }
+    return path.read(TreeStream::item);
+  }
+
+  /**
+   * The bytes of the leaves that {@link #get} has asked for, whether or not they are read yet. So a
+   * command can stop before it asks for too much.
+   */
+  public long lookedUpBytes() {
+    return lookedUpBytes;
+  }
+
+  /** Up to so many entries above an id. They end with the leaf that passes the bytes. */
+  public List<Item> after(Id id, int count, long bytes) {
+    long from = countBelow(id, true);
+    List<Item> items = new ArrayList<>();
+    if (!incomplete()) {
+      new TreeWalk(tree, from, from + count, (_, leaf, index) -> items.add(item(leaf, index)))
+          .upTo(bytes, PagePrefetch.RANGE);
+    }
+    return items;
   }
 
   public boolean remove(Id id) {
@@ -106,7 +161,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     append(item.id(), item.payload());
   }
 
-  private static byte[] key(Id id) {
+  static byte[] key(Id id) {
     byte[] key = new byte[2 * Long.BYTES];
     PageBytes.putFixed(key, 0, Long.BYTES, id.millis());
     PageBytes.putFixed(key, Long.BYTES, Long.BYTES, id.sequence());
@@ -114,8 +169,13 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   }
 
   private static Item item(Page leaf, int index) {
-    long millis = leaf.keyNumber(index, 0, Long.BYTES);
-    long sequence = leaf.keyNumber(index, Long.BYTES, Long.BYTES);
-    return new Item(new Id(millis, sequence), leaf.value(index));
+    return new Item(id(leaf, index, 0), leaf.value(index));
+  }
+
+  /** The id that begins at this offset of an entry's key. */
+  static Id id(Page leaf, int index, int offset) {
+    return new Id(
+        leaf.keyNumber(index, offset, Long.BYTES),
+        leaf.keyNumber(index, offset + Long.BYTES, Long.BYTES));
   }
 }

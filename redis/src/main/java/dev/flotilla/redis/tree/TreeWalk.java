@@ -65,6 +65,11 @@ final class TreeWalk {
     run();
   }
 
+  void upTo(long bytes, PagePrefetch neighbours) {
+    ahead = neighbours;
+    upTo(bytes);
+  }
+
   /** For a visitor that may soon find what it looks for, and that keeps no leaf. */
   void search(boolean descending) {
     backwards = descending;

@@ -15,7 +15,7 @@
  * Lengths and the fields marked with * are unsigned varints. Other numbers are big-endian.
  *
  * <pre>
- * root    = 0x01  length header  length seed  numbers  tree...
+ * root    = 0x01  length header  length seed  numbers  tree...  [given* tree...]
  * numbers = next*  last*  ranges*  (first* count*)...    the part numbers that are not in use
  * tree    = height(1)  length entry...             a leaf has the height 0
  * part    = 0x01  stamp(8)  height(1)  entry...
@@ -50,6 +50,23 @@
  * is negative. A separator is the shortest prefix that tells two neighbours apart, but has at most
  * 128 bytes. A key that begins with a separator of that length is compared with the child's first
  * element instead.
+ *
+ * <h2>Consumer groups</h2>
+ *
+ * From level 6 on, a stream with groups has six further trees, all by key. {@code given} is the
+ * last number that a group or a consumer has got; such numbers have 5 bytes. When all six are empty
+ * they are left out, and 0.4.0 reads the stream again.
+ *
+ * <table>
+ *   <caption>The entries of their leaves</caption>
+ *   <tr><th>tree<th>key<th>value
+ *   <tr><td>groups<td>name<td>group last-id(16) entries-read(8)
+ *   <tr><td>consumers<td>group name<td>consumer seen(8) active(8)
+ *   <tr><td>names<td>group consumer<td>name
+ *   <tr><td>pending<td>group id(16)<td>consumer delivered(8) deliveries(1 to 8)
+ *   <tr><td>owned<td>group consumer id(16)<td>none
+ *   <tr><td>destroyed<td>group, if the four trees above still have some of it<td>none
+ * </table>
  *
  * <h2>Later forms</h2>
  *

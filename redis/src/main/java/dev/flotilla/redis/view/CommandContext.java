@@ -101,6 +101,17 @@ public interface CommandContext extends KeyView {
   Reply block(List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> again);
 
   /**
+   * Like {@link #block}, for a member of a consumer group. Those of one group take turns, and run
+   * again also when a key goes.
+   */
+  Reply blockInGroup(
+      ByteString group,
+      List<ByteString> keys,
+      long timeoutMillis,
+      Reply onTimeout,
+      List<ByteString> again);
+
+  /**
    * Sends a message if this run commits.
    *
    * @return the number of this balancer's subscribers that it will reach

@@ -72,6 +72,16 @@ public enum KeyType {
 
   private static final List<KeyType> ALL = List.of(values());
 
+  /** Groups, consumers, their names, pending entries, their owners, and destroyed groups. */
+  private static final List<TreeForm> OF_GROUPS =
+      List.of(
+          new TreeForm(Order.KEY, ANY, exactly(29)),
+          new TreeForm(Order.KEY, atLeast(5), exactly(21)),
+          new TreeForm(Order.KEY, exactly(10), ANY),
+          new TreeForm(Order.KEY, exactly(21), new Length(14, 21)),
+          new TreeForm(Order.KEY, exactly(26), NONE),
+          new TreeForm(Order.KEY, exactly(5), NONE));
+
   private final ValueType stored;
   private final String redisName;
   private final Wakes wakes;
@@ -145,5 +155,17 @@ public enum KeyType {
   /** In the order in which a root has them. The first has every element. */
   public List<TreeForm> trees() {
     return trees;
+  }
+
+  /** Those that follow the {@link #trees} in a root, from level 6 on, unless all are empty. */
+  public List<TreeForm> furtherTrees() {
+    return this == STREAM ? OF_GROUPS : List.of();
+  }
+
+  /**
+   * @param slot counts the trees, and then the further trees
+   */
+  public TreeForm tree(int slot) {
+    return slot < trees.size() ? trees.get(slot) : furtherTrees().get(slot - trees.size());
   }
 }

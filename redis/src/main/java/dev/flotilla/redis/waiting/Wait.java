@@ -3,12 +3,15 @@ package dev.flotilla.redis.waiting;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.KeyType;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a command waits for.
  *
  * @param keys as they are stored, with their database's prefix
  * @param type that one of them must get
+ * @param group the consumer group that it reads for, or null
  * @param timeoutMillis 0 = no limit
  */
-public record Wait(List<ByteString> keys, KeyType type, long timeoutMillis) {}
+public record Wait(
+    List<ByteString> keys, KeyType type, @Nullable ByteString group, long timeoutMillis) {}

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The blocked commands of one balancer. It is confined to the engine's loop. */
 public final class Waiters {
@@ -23,7 +24,9 @@ public final class Waiters {
 
   private final TaskLoop loop;
   private final StandingWatch watch;
-  private final Map<WaitingLine.Key, WaitingLine> lines = new LinkedHashMap<>();
+
+  /** By the stored key. */
+  private final Map<ByteString, Map<WaitingLine.Key, WaitingLine>> lines = new LinkedHashMap<>();
 
   /**
    * The number of the latest change, by a hash of the key. So a command that is parked learns of a
@@ -63,7 +66,10 @@ public final class Waiters {
     Waiter waiter = new Waiter(this, command);
     for (ByteString key : wait.keys()) {
       WaitingLine line =
-          lines.computeIfAbsent(new WaitingLine.Key(key, wait.type()), WaitingLine::new);
+          lines
+              .computeIfAbsent(key, _ -> new LinkedHashMap<>())
+              .computeIfAbsent(
+                  new WaitingLine.Key(key, wait.type(), wait.group()), WaitingLine::new);
       if (line.waiters.add(waiter)) {
         waiter.lines.add(line);
       }
@@ -89,13 +95,21 @@ public final class Waiters {
     }
   }
 
-  /** A key has been written, and now has this type. */
-  public void changed(ByteString key, KeyType type) {
-    if (type.wakes() != Wakes.NOBODY) {
+  /**
+   * A key has been written.
+   *
+   * @param type that it now has; null if it is gone
+   */
+  public void changed(ByteString key, @Nullable KeyType type) {
+    if (type != null && type.wakes() != Wakes.NOBODY) {
       recent[slot(key)] = ++changes;
-      WaitingLine line = lines.isEmpty() ? null : lines.get(new WaitingLine.Key(key, type));
-      if (line != null) {
-        line.wake();
+    }
+    Map<WaitingLine.Key, WaitingLine> ofKey = lines.isEmpty() ? null : lines.get(key);
+    if (ofKey != null) {
+      for (WaitingLine line : List.copyOf(ofKey.values())) {
+        if (line.isConcernedBy(type)) {
+          line.wake();
+        }
       }
     }
   }
@@ -104,7 +118,12 @@ public final class Waiters {
     for (WaitingLine line : waiter.lines) {
       line.waiters.remove(waiter);
       if (line.waiters.isEmpty()) {
-        lines.remove(line.key);
+        lines.computeIfPresent(
+            line.key.key(),
+            (_, ofKey) -> {
+              ofKey.remove(line.key);
+              return ofKey.isEmpty() ? null : ofKey;
+            });
       }
     }
   }
@@ -115,7 +134,10 @@ public final class Waiters {
   }
 
   private void wakeAll() {
-    List.copyOf(lines.values()).forEach(WaitingLine::wake);
+    lines.values().stream()
+        .flatMap(ofKey -> ofKey.values().stream())
+        .toList()
+        .forEach(WaitingLine::wake);
   }
 
   private final class Changes implements StandingWatch.User {
@@ -133,9 +155,14 @@ public final class Waiters {
     @Override
     public void changed(List<Event> events) {
       for (Event event : events) {
+        ByteString key = event.getKv().getKey();
+        KeyType type = KeyType.of(ValueTypes.of(event.getValueType()));
         if (event.getType() == Event.EventType.PUT) {
-          Waiters.this.changed(
-              event.getKv().getKey(), KeyType.of(ValueTypes.of(event.getValueType())));
+          Waiters.this.changed(key, type);
+        } else if (type.wakes() == Wakes.READERS) {
+          // Its consumer groups have gone with it.
+          recent[slot(key)] = ++changes;
+          Waiters.this.changed(key, null);
         }
       }
     }

@@ -4,13 +4,15 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.KeyType;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Those who wait for one key to have one type, the oldest first.
  *
  * <p>They are woken in rounds, one after the other. The commands of a round share a batch. Rounds
  * grow until a command finds nothing, so one element costs two runs however long the line is, and
- * many elements cost few commits. Readers take nothing away, so a round has them all.
+ * many elements cost few commits. Readers take nothing away, so a round has them all. But each
+ * consumer group has a line of its own, whose members do take from each other.
  */
 final class WaitingLine {
   /** The second command usually shows, without another read, that the first has taken all. */
@@ -19,7 +21,7 @@ final class WaitingLine {
   private static final int GROWTH = 4;
   private static final int LARGEST_ROUND = 256;
 
-  record Key(ByteString key, KeyType type) {}
+  record Key(ByteString key, KeyType type, @Nullable ByteString group) {}
 
   final Key key;
   final Set<Waiter> waiters = new LinkedHashSet<>();
@@ -31,6 +33,11 @@ final class WaitingLine {
 
   WaitingLine(Key key) {
     this.key = key;
+  }
+
+  /** Whether its commands must run again now that the key has this type, or is absent. */
+  boolean isConcernedBy(@Nullable KeyType type) {
+    return type == key.type || key.group != null;
   }
 
   /** The key may have elements. */
@@ -66,6 +73,6 @@ final class WaitingLine {
   }
 
   private boolean onlyRead() {
-    return key.type.wakes() == KeyType.Wakes.READERS;
+    return key.group == null && key.type.wakes() == KeyType.Wakes.READERS;
   }
 }

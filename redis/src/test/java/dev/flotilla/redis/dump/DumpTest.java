@@ -10,7 +10,9 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.stream.StreamHeader;
 import dev.flotilla.redis.tree.TreeStream.Id;
@@ -21,6 +23,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,7 +50,8 @@ class DumpTest {
   }
 
   private CollectionWriter writer(KeyType type, long expiresAtMillis, boolean ifAbsent) {
-    return new CollectionWriter(this::send, new Random(7), KEY, type, expiresAtMillis, ifAbsent);
+    return new CollectionWriter(
+        this::send, new Random(7), KEY, type, expiresAtMillis, ifAbsent, Levels.NEWEST);
   }
 
   private CollectionReader reader() {
@@ -231,6 +235,64 @@ class DumpTest {
 
     assertThat(reader().header()).isEqualTo(new StreamHeader(new Id(7, 1), 1, new Id(7, 1)));
     assertThat(redis.run("XADD k 7-* f v")).isEqualTo(Reply.bulk("7-2"));
+  }
+
+  /** Groups with more consumers and pending entries than a piece has, and one with none. */
+  private static List<Element> streamWithGroups() {
+    List<Element> all = new ArrayList<>(elements(KeyType.STREAM, 1_500, 0));
+    all.add(new Element.Group(bytes(""), new Id(1_400, 0), 1_400));
+    IntFunction<ByteString> name = number -> bytes("c%04d".formatted(number));
+    for (int i = 0; i < 1_100; i++) {
+      all.add(new Element.Consumer(bytes(""), name.apply(i), 7 + i, i - 1));
+    }
+    for (int i = 0; i < 1_400; i++) {
+      all.add(new Element.Pending(bytes(""), new Id(i, 0), name.apply(i % 3), i, 1L << i % 63));
+    }
+    all.add(new Element.Group(bytes("g"), Id.MIN, -1));
+    return all;
+  }
+
+  @Test
+  void groupsFollowAStreamsEntries() {
+    List<Element> all = streamWithGroups();
+    assertThat(writer(KeyType.STREAM, 0, false).append(all, null)).isTrue();
+
+    CollectionReader reader = reader();
+    assertThat(reader.groups()).isEqualTo(2);
+    assertSame(KeyType.STREAM, rest(reader), all);
+    assertThat(ReplyText.of(redis.run("XINFO GROUPS k")))
+        .contains("consumers, :1100, pending, :1400, last-delivered-id, 1400-0", "lag, :100]");
+  }
+
+  @Test
+  void aGroupThatWorksWhileItIsReadEndsWithTheEntriesOfTheCopy() {
+    writer(KeyType.STREAM, 0, false).append(streamWithGroups(), null);
+    CollectionReader reader = reader();
+    redis.run("XADD k 9999 f v");
+    redis.run("XREADGROUP GROUP \"\" c0000 STREAMS k >");
+
+    List<Element> read = rest(reader);
+
+    assertThat(read.contains(new Element.Group(bytes(""), new Id(1_500, 0), 1_500))).isTrue();
+    assertThat(read.stream().filter(Element.Pending.class::isInstance).count()).isEqualTo(1_500);
+  }
+
+  @Test
+  void wrongGroupsAndThoseBelowTheirLevelAreNotWritten() {
+    Element group = new Element.Group(bytes("g"), Id.MIN, -1);
+    Element pending = new Element.Pending(bytes("g"), new Id(1, 0), bytes("c"), 0, 1);
+    CollectionWriter writer = writer(KeyType.STREAM, 0, false);
+    CollectionWriter old =
+        new CollectionWriter(this::send, new Random(7), KEY, KeyType.STREAM, 0, false, Levels.V0_4);
+
+    assertThatThrownBy(() -> writer.append(List.of(pending), null))
+        .hasMessageContaining("before its group");
+    assertThatThrownBy(() -> writer.append(List.of(group, group), null))
+        .hasMessage("a group comes twice");
+    assertThatThrownBy(() -> writer.append(List.of(group, pending, pending), null))
+        .hasMessageContaining("pending twice");
+    assertThatThrownBy(() -> old.whole(List.of(group), null, 0)).hasMessageContaining("level 6");
+    assertThat(redis.run("EXISTS k")).isEqualTo(Reply.ZERO);
   }
 
   @Test

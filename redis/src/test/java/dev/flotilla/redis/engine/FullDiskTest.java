@@ -34,6 +34,8 @@ final class FullDiskTest {
         "ZADD zset 1 a 2 b",
         "XADD stream 1 a 1",
         "XADD stream 2 a 1",
+        "XGROUP CREATE stream workers 0",
+        "XREADGROUP GROUP workers ann COUNT 1 STREAMS stream >",
         "SET text 1 EX 100");
     return redis;
   }
@@ -57,6 +59,9 @@ final class FullDiskTest {
         "ZREMRANGEBYSCORE zset 0 1",
         "XDEL stream 1",
         "XTRIM stream MAXLEN 1",
+        "XREADGROUP GROUP workers new BLOCK 1 STREAMS stream >;XACK stream workers 1 2",
+        "XCLAIM stream workers new 0 1;XAUTOCLAIM stream workers other 0 0",
+        "XGROUP DELCONSUMER stream workers ann;XGROUP DESTROY stream workers",
         "EXPIRE list 10",
         "PERSIST text",
         "GETEX text EX 5",
@@ -85,6 +90,7 @@ final class FullDiskTest {
         "RPUSH list d",
         "LSET list 0 d",
         "COPY list other",
+        "XGROUP CREATE stream other 0",
         "PUBLISH news 1",
         "MULTI;LPOP list;RPUSH list d;EXEC",
         "MULTI;EVAL \"redis.call('lpop', 'list')\" 0;SET a 1;EXEC",

@@ -78,7 +78,7 @@ public final class RedisFixture {
     return new Balancer(Levels.NEWEST, commands);
   }
 
-  Balancer addBalancerAtLevel(int level) {
+  public Balancer addBalancerAtLevel(int level) {
     return new Balancer(level, table);
   }
 

@@ -22,7 +22,8 @@ final class RandomCommands {
           "BZPOPMIN",
           "BZPOPMAX",
           "BZMPOP",
-          "XREAD");
+          "XREAD",
+          "XREADGROUP");
   private static final List<String> SCRIPTS =
       List.of(
           "return redis.call(unpack(ARGV))",
@@ -179,6 +180,15 @@ final class RandomCommands {
       boolean compares = line.contains("\nGT\n") || line.contains("\nLT\n");
       return words.size() < 3
           || !words.get(2).matches(compares ? "4294967296|[1-9][0-9]{0,4}" : "[1-9][0-9]{0,4}");
+    }
+    if (name.equals("XREADGROUP")) {
+      // Without a count it gives only a part of a long backlog here.
+      return line.matches("(?s).*\nCOUNT\n[1-9][0-9]{0,3}\n.*");
+    }
+    if (name.matches("XCLAIM|XAUTOCLAIM|XPENDING")) {
+      // The fifth word may be the least idle time. XAUTOCLAIM allocates memory for its count.
+      return (words.size() < 5 || !words.get(4).matches("[1-9][0-9]{0,4}"))
+          && !line.contains("\nCOUNT\n4294967296\n");
     }
     if (name.equals("SCAN")) {
       // A cursor that the port has not given out is refused.

@@ -129,6 +129,9 @@ final class RandomOperands {
       case "next-id" -> chance(4) ? lastId + "-*" : ++lastId + pick("", "-0", "-1", "-*");
       case "id" -> id();
       case "id-bound" -> chance(3) ? pick("-", "+") : pick("", "", "(") + id();
+      case "group" -> "g" + (chance(4) ? random.nextInt(3) : 0);
+      case "consumer" -> "c" + random.nextInt(3);
+      case "idle" -> pick("0", "0", "-1", "500000", "1000000");
       case "script" -> pick(SCRIPTS);
       case "known-script" -> "return 1";
       case "sha" -> "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";

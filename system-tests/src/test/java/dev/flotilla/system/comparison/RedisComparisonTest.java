@@ -120,18 +120,22 @@ class RedisComparisonTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"hash", "list", "set", "zset", "lex", "stream"})
-  void largeCollectionsAnswerAsRedisDoes(String type) throws IOException {
-    SplittableRandom random = new SplittableRandom(SEED * 10 + type.hashCode());
+  @ValueSource(strings = {"hash", "list", "set", "zset", "lex", "stream", "group"})
+  void largeCollectionsAnswerAsRedisDoes(String section) throws IOException {
+    String type = section.equals("group") ? "stream" : section;
+    SplittableRandom random = new SplittableRandom(SEED * 10 + section.hashCode());
     for (int round = 0; round < ROUNDS; round++) {
       try (ServerPair servers = connect(random.nextInt(2, 4))) {
-        List<String> sections = type.equals("lex") ? List.of(type) : List.of(type, "any");
+        List<String> sections = type.equals("lex") ? List.of(type) : List.of(section, "any");
         RandomCommands commands = new RandomCommands(random.nextLong(), true, sections);
         for (int i = 0; i < 100 && !servers.hasSeenEnough(); i++) {
           fill(servers, type);
           servers.run(commands.pipeline());
         }
         fill(servers, type);
+        if (section.equals("group")) {
+          servers.run("XINFO", "STREAM", "stream0", "FULL", "COUNT", "0");
+        }
         servers.run("RENAME", type + 0, "renamed");
         servers.compareKeys("*1*");
         servers.assertAgreed(SEED);

@@ -17,12 +17,14 @@ import java.time.Duration;
  * A Redis 7.0 of our own on loopback, which stores nothing. {@code REDIS_SERVER} names its program.
  */
 final class ReferenceRedis implements AutoCloseable {
+  private static final String PROGRAM =
+      System.getenv().getOrDefault("REDIS_SERVER", "redis-server");
+
   private final Process process;
   private final int port;
 
   ReferenceRedis(Path directory) throws IOException {
-    String program = System.getenv().getOrDefault("REDIS_SERVER", "redis-server");
-    assumeTrue(version(program).contains(" v=7.0."), "this is not Redis 7.0: " + program);
+    assumeTrue(isVersion("7.0"), "this is not Redis 7.0: " + PROGRAM);
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
     }
@@ -30,7 +32,7 @@ final class ReferenceRedis implements AutoCloseable {
     // Redis looks for timeouts of blocking commands so many times a second.
     process =
         new ProcessBuilder(
-                program, "--bind", "127.0.0.1", "--port", "" + port, "--save", "", "--hz", "500")
+                PROGRAM, "--bind", "127.0.0.1", "--port", "" + port, "--save", "", "--hz", "500")
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
@@ -40,6 +42,10 @@ final class ReferenceRedis implements AutoCloseable {
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> Files.readString(log).contains("Ready to accept connections"));
+  }
+
+  static boolean isVersion(String number) {
+    return version(PROGRAM).contains(" v=" + number + ".");
   }
 
   private static String version(String program) {

@@ -56,15 +56,22 @@ final class ReplyRules {
 
   private static Frame comparable(String name, List<String> command, Frame reply) {
     if (reply.isError()) {
-      // The settings have different names.
-      return reply.with(reply.text().replaceFirst("(?<=maximum allowed size) \\(.*?\\)", ""));
+      // The settings have different names, and 7.2 has reworded an error of XREADGROUP.
+      return reply.with(
+          reply
+              .text()
+              .replaceFirst("(?<=maximum allowed size) \\(.*?\\)", "")
+              .replaceFirst("(?<=Unbalanced) .* must be", ""));
     }
     return switch (name) {
       case "KEYS", "HKEYS", "HVALS", "SMEMBERS", "SINTER", "SUNION", "SDIFF" -> sorted(reply, 1);
       case "HGETALL" -> sorted(reply, 2);
       case "SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "TIME" -> shape(reply);
       case "XADD" -> command.contains("*") ? shape(reply) : reply;
-      case "XINFO" -> sorted(withoutLayout(reply), 2);
+      case "XINFO" -> GroupRules.ofXinfo(command, withoutLayout(reply));
+      case "XREAD", "XREADGROUP" -> GroupRules.ofRead(reply);
+      case "XGROUP" -> GroupRules.ofXgroup(command, reply);
+      case "XPENDING" -> GroupRules.ofXpending(command, reply);
       case "CLIENT" ->
           command.size() == 2 && command.get(1).equalsIgnoreCase("ID") ? shape(reply) : reply;
       case "SCAN", "HSCAN", "SSCAN", "ZSCAN" ->

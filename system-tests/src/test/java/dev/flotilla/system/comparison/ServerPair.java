@@ -85,6 +85,9 @@ final class ServerPair implements AutoCloseable {
       return IntStream.range(0, queued.size())
           .allMatch(i -> compare(queued.get(i), expected.items().get(i), actual.items().get(i)));
     }
+    if (GroupRules.isRefusedSince72(actual)) {
+      return expected.isError();
+    }
     return note(command, ReplyRules.difference(command, expected, actual));
   }
 
@@ -116,6 +119,9 @@ final class ServerPair implements AutoCloseable {
             case "stream" -> List.of("XRANGE", key, "-", "+");
             default -> List.of("GET", key);
           };
+      if (type.equals("stream")) {
+        run("XINFO", "STREAM", key, "FULL", "COUNT", "0");
+      }
       if (run(List.of(read, List.of("PTTL", key))) && type.matches("hash|z?set")) {
         String scan = type.toUpperCase(Locale.ROOT).charAt(0) + "SCAN";
         compareScans(List.of(scan, key), pattern, type.equals("set") ? 1 : 2);

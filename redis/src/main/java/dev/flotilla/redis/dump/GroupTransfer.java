@@ -1,0 +1,145 @@
+package dev.flotilla.redis.dump;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.ElementTransfer.Step;
+import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.GroupConsumers;
+import dev.flotilla.redis.tree.GroupConsumers.Consumer;
+import dev.flotilla.redis.tree.PendingEntries.Pending;
+import dev.flotilla.redis.tree.StreamGroups;
+import dev.flotilla.redis.tree.StreamGroups.Group;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.KeyView;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups of a stream as elements. A group's position is read before its pending entries. So
+ * while consumers work, the copy may deliver an entry again, but it loses none.
+ *
+ * @param first the stream's header when its reading began
+ */
+record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
+  /**
+   * Reads the next group and all that follow it.
+   *
+   * @param after null to begin with the first
+   */
+  Step groups(@Nullable ByteString after) {
+    TreeStream stream = TreeStream.open(view, key);
+    Group group = stream.groups().after(after);
+    if (group == null) {
+      return new Step(List.of(), null);
+    }
+    Id last = stream.groups().pending(group).last();
+    Id end = last == null ? Id.MIN : isNewer(last, stream) ? first.lastId() : last;
+    Element element =
+        isNewer(group.lastId(), stream)
+            ? new Element.Group(group.name(), first.lastId(), first.entriesAdded())
+            : new Element.Group(group.name(), group.lastId(), group.entriesRead());
+    return new Step(List.of(element), () -> consumers(group, null, end));
+  }
+
+  /** Whether an id was added after the reading began, so that the copy lacks it. */
+  private boolean isNewer(Id id, TreeStream stream) {
+    return id.compareTo(first.lastId()) > 0
+        && id.compareTo(StreamHeader.decode(stream.header()).lastId()) <= 0;
+  }
+
+  private Step consumers(Group group, @Nullable ByteString after, Id end) {
+    StreamGroups groups = TreeStream.open(view, key).groups();
+    List<Consumer> found =
+        stillExists(groups, group)
+            ? groups.consumers(group).after(after, Element.MAX_IN_PIECE)
+            : List.of();
+    List<Element> elements = new ArrayList<>();
+    for (Consumer each : found) {
+      elements.add(
+          new Element.Consumer(
+              group.name(), each.name(), each.seenAtMillis(), each.activeAtMillis()));
+    }
+    return new Step(
+        elements,
+        found.size() == Element.MAX_IN_PIECE
+            ? () -> consumers(group, found.getLast().name(), end)
+            : () -> pending(group, Id.MIN, end));
+  }
+
+  private Step pending(Group group, Id from, Id end) {
+    StreamGroups groups = TreeStream.open(view, key).groups();
+    List<Pending> found =
+        stillExists(groups, group)
+            ? groups.pending(group).between(from, end, Element.MAX_IN_PIECE)
+            : List.of();
+    GroupConsumers consumers = groups.consumers(group);
+    List<Element> elements = new ArrayList<>();
+    for (Pending each : found) {
+      elements.add(
+          new Element.Pending(
+              group.name(),
+              each.id(),
+              consumers.nameOf(each.consumer()),
+              each.deliveredAtMillis(),
+              each.deliveries()));
+    }
+    return new Step(
+        elements,
+        found.size() == Element.MAX_IN_PIECE && !found.getLast().id().equals(end)
+            ? () -> pending(group, found.getLast().id().next(), end)
+            : () -> groups(group.name()));
+  }
+
+  private static boolean stillExists(StreamGroups groups, Group group) {
+    Group now = groups.find(group.name());
+    return now != null && now.number() == group.number();
+  }
+
+  /** After a page that is missing it goes on, to find the other pages that it needs. */
+  static void add(TreeStream stream, Element.OfGroup element) {
+    StreamGroups groups = stream.groups();
+    Group group = groups.find(checked(element.group()));
+    if (element instanceof Element.Group given) {
+      require(group == null, stream, "a group comes twice");
+      require(given.entriesRead() >= StreamGroups.UNKNOWN, stream, "a count is negative");
+      groups.create(given.group(), given.lastId(), given.entriesRead());
+    } else if (group == null) {
+      require(false, stream, "a consumer or a pending entry comes before its group");
+    } else if (element instanceof Element.Consumer given) {
+      GroupConsumers consumers = groups.consumers(group);
+      consumers.update(
+          consumer(consumers, given.name(), given.seenAtMillis())
+              .withTimes(given.seenAtMillis(), given.activeAtMillis()));
+    } else if (element instanceof Element.Pending given) {
+      long time = given.deliveredAtMillis();
+      Consumer owner = consumer(groups.consumers(group), given.consumer(), time);
+      require(
+          groups
+              .pending(group)
+              .put(new Pending(given.id(), owner.number(), time, given.deliveries())),
+          stream,
+          "an entry is pending twice in one group");
+    }
+  }
+
+  private static Consumer consumer(GroupConsumers consumers, ByteString name, long seenAtMillis) {
+    Consumer known = consumers.find(checked(name));
+    return known == null ? consumers.create(name, seenAtMillis) : known;
+  }
+
+  private static ByteString checked(ByteString name) {
+    if (name.size() > StreamGroups.MAX_NAME_BYTES) {
+      throw new DumpException(
+          "the name of a group or a consumer has more than %d bytes"
+              .formatted(StreamGroups.MAX_NAME_BYTES));
+    }
+    return name;
+  }
+
+  private static void require(boolean holds, TreeStream stream, String problem) {
+    if (!holds && !stream.incomplete()) {
+      throw new DumpException(problem);
+    }
+  }
+}

@@ -1,0 +1,179 @@
+package dev.flotilla.redis.stream;
+
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.stream.OpenGroup.Gain;
+import dev.flotilla.redis.tree.GroupConsumers.Consumer;
+import dev.flotilla.redis.tree.PendingEntries.Pending;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.CommandContext;
+import java.util.ArrayList;
+import java.util.List;
+
+/** XCLAIM and XAUTOCLAIM, with which a consumer takes over pending entries. */
+final class ClaimCommands {
+  private static final long DEFAULT_COUNT = 100;
+  private static final long MAX_COUNT = Long.MAX_VALUE / 16;
+
+  /** XAUTOCLAIM looks at this many entries for each one that it may claim. */
+  private static final int ATTEMPTS = 10;
+
+  private ClaimCommands() {}
+
+  static void register(CommandTable.Builder table) {
+    table
+        .add(
+            "XCLAIM key group consumer min-idle-time id [id ...] [IDLE milliseconds]"
+                + " [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]",
+            -6,
+            FIRST,
+            "Gives these pending entries to a consumer, if they are idle.",
+            ClaimCommands::xclaim,
+            WRITE,
+            FAST,
+            OpenGroup.LEVEL)
+        .add(
+            "XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]",
+            -6,
+            FIRST,
+            "Gives the next idle pending entries to a consumer.",
+            ClaimCommands::xautoclaim,
+            WRITE,
+            FAST,
+            OpenGroup.LEVEL);
+  }
+
+  /** The terms on which a command claims entries, and those that it has claimed. */
+  private static final class Claim {
+    final long now;
+    final long minIdleMillis;
+    final List<Reply> claimed = new ArrayList<>();
+    long deliveredAtMillis;
+
+    /** Negative if they are counted. */
+    long deliveries = -1;
+
+    boolean onlyIds;
+    private final StreamNews news = new StreamNews();
+
+    Claim(long now, long minIdleMillis) {
+      this.now = now;
+      this.minIdleMillis = minIdleMillis;
+      this.deliveredAtMillis = now;
+    }
+
+    boolean isIdle(Pending entry) {
+      return minIdleMillis <= 0 || now - entry.deliveredAtMillis() >= minIdleMillis;
+    }
+
+    void take(OpenGroup group, Consumer consumer, TreeStream.Item entry, long deliveriesBefore) {
+      long count = deliveries >= 0 ? deliveries : deliveriesBefore + (onlyIds ? 0 : 1);
+      group.pending.put(new Pending(entry.id(), consumer.number(), deliveredAtMillis, count));
+      claimed.add(onlyIds ? StreamIds.reply(entry.id()) : news.entry(entry));
+    }
+
+    void save(OpenGroup group, Consumer consumer) {
+      group.save(consumer, claimed.isEmpty() ? Gain.NOTHING : Gain.PENDING_ENTRIES, now);
+    }
+  }
+
+  private static Reply xclaim(CommandContext context, List<ByteString> arguments) {
+    OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
+    Claim claim = new Claim(context.now(), number(arguments.get(4), "min-idle-time", "XCLAIM"));
+    List<Id> ids =
+        arguments.stream()
+            .skip(5)
+            .takeWhile(StreamIds::isId)
+            .map(id -> StreamIds.parse(id, 0))
+            .toList();
+    boolean force = false;
+    long time = claim.now;
+    Id lastId = Id.MIN;
+    Options options = new Options(arguments, 5 + ids.size());
+    while (options.hasNext()) {
+      if (options.take("FORCE")) {
+        force = true;
+      } else if (options.take("JUSTID")) {
+        claim.onlyIds = true;
+      } else if (options.take("IDLE", 1)) {
+        time = claim.now - number(options.next(), "IDLE option", "XCLAIM");
+      } else if (options.take("TIME", 1)) {
+        time = number(options.next(), "TIME option", "XCLAIM");
+      } else if (options.take("RETRYCOUNT", 1)) {
+        claim.deliveries = number(options.next(), "RETRYCOUNT option", "XCLAIM");
+      } else if (options.take("LASTID", 1)) {
+        lastId = StreamIds.parse(options.next(), 0);
+      } else {
+        throw Errors.quoting("ERR Unrecognized XCLAIM option '", options.next(), "'");
+      }
+    }
+    // The client's clock may be wrong.
+    claim.deliveredAtMillis = time < 0 || time > claim.now ? claim.now : time;
+    if (lastId.compareTo(group.group().lastId()) > 0) {
+      group.moveTo(lastId, group.group().entriesRead());
+    }
+    Consumer consumer = group.consumer(arguments.get(3), claim.now);
+    for (Id id : ids) {
+      Pending pending = group.pending.get(id);
+      TreeStream.Item entry = pending != null || force ? group.stream.get(id) : null;
+      if (entry == null) {
+        group.pending.remove(id);
+      } else if (pending == null || claim.isIdle(pending)) {
+        claim.take(group, consumer, entry, pending == null ? 1 : pending.deliveries());
+      }
+    }
+    claim.save(group, consumer);
+    return Reply.array(claim.claimed);
+  }
+
+  private static Reply xautoclaim(CommandContext context, List<ByteString> arguments) {
+    long minIdle = number(arguments.get(4), "min-idle-time", "XAUTOCLAIM");
+    Id start = StreamIds.parseStart(arguments.get(5));
+    Claim claim = new Claim(context.now(), minIdle);
+    long count = DEFAULT_COUNT;
+    Options options = new Options(arguments, 6);
+    while (options.hasNext()) {
+      if (options.take("JUSTID")) {
+        claim.onlyIds = true;
+      } else {
+        count = options.expect("COUNT").integer(1, MAX_COUNT, "ERR COUNT must be > 0");
+      }
+    }
+    count = Math.min(count, StreamNews.MOST_DELIVERED);
+    OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
+    Consumer consumer = group.consumer(arguments.get(3), claim.now);
+    List<Reply> deleted = new ArrayList<>();
+    long attempts = ATTEMPTS * count;
+    Id next = Id.MIN;
+    for (Pending pending : group.pending.between(start, Id.MAX, attempts + 1)) {
+      if (attempts-- == 0
+          || claim.claimed.size() + deleted.size() == count
+          || group.stream.lookedUpBytes() >= StreamNews.MOST_DELIVERED_BYTES) {
+        next = pending.id();
+        break;
+      }
+      TreeStream.Item entry = group.stream.get(pending.id());
+      if (entry != null && claim.isIdle(pending)) {
+        claim.take(group, consumer, entry, pending.deliveries());
+      } else if (entry == null && !group.stream.incomplete()) {
+        group.pending.remove(pending.id());
+        deleted.add(StreamIds.reply(pending.id()));
+      }
+    }
+    claim.save(group, consumer);
+    return Reply.array(StreamIds.reply(next), Reply.array(claim.claimed), Reply.array(deleted));
+  }
+
+  private static long number(ByteString argument, String name, String command) {
+    return Arguments.integer(argument, "ERR Invalid " + name + " argument for " + command);
+  }
+}

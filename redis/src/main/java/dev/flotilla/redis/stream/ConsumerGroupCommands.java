@@ -1,0 +1,165 @@
+package dev.flotilla.redis.stream;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.stream.OpenGroup.LEVEL;
+import static dev.flotilla.redis.stream.StreamInfo.SECOND;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.GroupConsumers.Consumer;
+import dev.flotilla.redis.tree.StreamGroups;
+import dev.flotilla.redis.tree.StreamGroups.Group;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+
+/** XGROUP. */
+final class ConsumerGroupCommands {
+  private ConsumerGroupCommands() {}
+
+  static void register(CommandTable.Builder table) {
+    table
+        .container("XGROUP", "Manages a stream's consumer groups.")
+        .add(
+            "XGROUP|CREATE key group (id | $) [MKSTREAM] [ENTRIESREAD entries-read]",
+            -5,
+            SECOND,
+            "Creates a consumer group, which gets the entries after an id.",
+            ConsumerGroupCommands::create,
+            WRITE,
+            DENYOOM,
+            LEVEL)
+        .add(
+            "XGROUP|SETID key group (id | $) [ENTRIESREAD entries-read]",
+            -5,
+            SECOND,
+            "Sets the id after which a group gets entries.",
+            ConsumerGroupCommands::setId,
+            WRITE,
+            LEVEL)
+        .add(
+            "XGROUP|DESTROY key group",
+            4,
+            SECOND,
+            "Removes a group with its consumers and pending entries.",
+            ConsumerGroupCommands::destroy,
+            WRITE,
+            LEVEL)
+        .add(
+            "XGROUP|CREATECONSUMER key group consumer",
+            5,
+            SECOND,
+            "Adds a consumer to a group.",
+            ConsumerGroupCommands::createConsumer,
+            WRITE,
+            DENYOOM,
+            LEVEL)
+        .add(
+            "XGROUP|DELCONSUMER key group consumer",
+            5,
+            SECOND,
+            "Removes a consumer, and forgets its pending entries.",
+            ConsumerGroupCommands::deleteConsumer,
+            WRITE,
+            LEVEL);
+  }
+
+  private record GroupOptions(boolean createsStream, long entriesRead) {
+    static GroupOptions parse(List<ByteString> arguments, boolean mayCreateStream) {
+      boolean createsStream = false;
+      long entriesRead = StreamGroups.UNKNOWN;
+      Options options = new Options(arguments, 5);
+      while (options.hasNext()) {
+        if (mayCreateStream && options.take("MKSTREAM")) {
+          createsStream = true;
+        } else if (options.take("ENTRIESREAD", 1)) {
+          entriesRead = options.integer();
+          if (entriesRead < StreamGroups.UNKNOWN) {
+            throw new CommandError("ERR value for ENTRIESREAD must be positive or -1");
+          }
+        } else {
+          throw Errors.subcommandSyntax(arguments);
+        }
+      }
+      return new GroupOptions(createsStream, entriesRead);
+    }
+  }
+
+  private static Reply create(CommandContext context, List<ByteString> arguments) {
+    GroupOptions options = GroupOptions.parse(arguments, true);
+    TreeStream stream =
+        options.createsStream
+            ? TreeStream.open(context, arguments.get(2))
+            : existing(context, arguments);
+    if (arguments.size() > 8) {
+      throw Errors.subcommandSyntax(arguments);
+    }
+    StreamHeader header = StreamHeader.decode(stream.header());
+    ByteString given = arguments.get(4);
+    Id id = StreamIds.is(given, '$') ? header.lastId() : StreamIds.parse(given, 0);
+    if (stream.groups().find(arguments.get(3)) != null) {
+      throw new CommandError("BUSYGROUP Consumer Group name already exists");
+    }
+    stream.header(header.encode());
+    stream.groups().create(arguments.get(3), id, options.entriesRead);
+    stream.tidyAndSave();
+    return Reply.OK;
+  }
+
+  private static Reply setId(CommandContext context, List<ByteString> arguments) {
+    GroupOptions options = GroupOptions.parse(arguments, false);
+    OpenGroup group = OpenGroup.ofSubcommand(existing(context, arguments), arguments);
+    if (arguments.size() > 7) {
+      throw Errors.subcommandSyntax(arguments);
+    }
+    ByteString given = arguments.get(4);
+    Id id = StreamIds.is(given, '$') ? group.header.lastId() : StreamIds.parseBound(given, 0);
+    group.moveTo(id, options.entriesRead);
+    group.stream.tidyAndSave();
+    return Reply.OK;
+  }
+
+  private static Reply destroy(CommandContext context, List<ByteString> arguments) {
+    TreeStream stream = existing(context, arguments);
+    Group group = stream.groups().find(arguments.get(3));
+    if (group != null) {
+      stream.groups().destroy(group);
+      stream.save();
+    }
+    return Reply.flag(group != null);
+  }
+
+  private static Reply createConsumer(CommandContext context, List<ByteString> arguments) {
+    OpenGroup group = OpenGroup.ofSubcommand(existing(context, arguments), arguments);
+    if (group.consumers.find(arguments.get(4)) != null) {
+      return Reply.ZERO;
+    }
+    group.consumers.create(arguments.get(4), context.now());
+    group.stream.tidyAndSave();
+    return Reply.ONE;
+  }
+
+  private static Reply deleteConsumer(CommandContext context, List<ByteString> arguments) {
+    OpenGroup group = OpenGroup.ofSubcommand(existing(context, arguments), arguments);
+    Consumer consumer = group.consumers.find(arguments.get(4));
+    long pending = consumer == null ? 0 : group.consumers.remove(consumer);
+    group.stream.tidyAndSave();
+    return Reply.integer(pending);
+  }
+
+  private static TreeStream existing(CommandContext context, List<ByteString> arguments) {
+    TreeStream stream = TreeStream.open(context, arguments.get(2));
+    if (!stream.exists()) {
+      throw new CommandError(
+          "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want"
+              + " to use the MKSTREAM option to create an empty stream automatically.");
+    }
+    return stream;
+  }
+}

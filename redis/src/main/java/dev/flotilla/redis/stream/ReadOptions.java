@@ -1,0 +1,75 @@
+package dev.flotilla.redis.stream;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.command.Pops;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The arguments of XREAD and XREADGROUP.
+ *
+ * @param count 0 if none is given
+ * @param member null for XREAD
+ */
+record ReadOptions(
+    long count,
+    long timeoutMillis,
+    @Nullable Member member,
+    boolean noAck,
+    List<ByteString> keys,
+    List<ByteString> ids) {
+  private static final long DOES_NOT_BLOCK = -1;
+
+  /** Who reads. */
+  record Member(ByteString group, ByteString consumer) {}
+
+  static ReadOptions parse(List<ByteString> arguments, boolean ofGroup, boolean inScript) {
+    long count = 0;
+    long timeout = DOES_NOT_BLOCK;
+    Member member = null;
+    boolean noAck = false;
+    Options options = new Options(arguments, 1);
+    while (!options.take("STREAMS", 1)) {
+      if (options.take("BLOCK", 1)) {
+        if (inScript) {
+          throw Errors.quoting(
+              "ERR ",
+              arguments.getFirst(),
+              " command is not allowed with BLOCK option from scripts");
+        }
+        timeout = Pops.timeoutOfMillis(options.next());
+      } else if (options.take("NOACK")) {
+        requireGroup(ofGroup, "NOACK");
+        noAck = true;
+      } else if (options.take("GROUP", 2)) {
+        requireGroup(ofGroup, "GROUP");
+        member = new Member(options.next(), options.next());
+      } else {
+        count = Math.max(0, options.expect("COUNT").integer());
+      }
+    }
+    if (options.remaining() % 2 != 0) {
+      throw new CommandError(
+          "ERR Unbalanced %s list of streams: for each stream key an ID or '%s' must be specified."
+              .formatted(ofGroup ? "'xreadgroup'" : "XREAD", ofGroup ? ">" : "$"));
+    }
+    return new ReadOptions(
+        count, timeout, member, noAck, options.next(options.remaining() / 2), options.rest());
+  }
+
+  private static void requireGroup(boolean ofGroup, String option) {
+    if (!ofGroup) {
+      throw new CommandError(
+          "ERR The "
+              + option
+              + " option is only supported by XREADGROUP. You called XREAD instead.");
+    }
+  }
+
+  boolean blocks() {
+    return timeoutMillis != DOES_NOT_BLOCK;
+  }
+}

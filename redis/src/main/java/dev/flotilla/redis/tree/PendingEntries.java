@@ -1,0 +1,143 @@
+package dev.flotilla.redis.tree;
+
+import static dev.flotilla.redis.tree.KeyedTree.NUMBER_BYTES;
+import static dev.flotilla.redis.tree.KeyedTree.key;
+
+import dev.flotilla.redis.tree.GroupConsumers.Consumer;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.CommandError;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries that one group has been given and has not acknowledged. One tree has them by id, and
+ * another by their consumer. Ranges of ids include both ends.
+ */
+public final class PendingEntries {
+  /**
+   * @param consumer the number of its owner
+   */
+  public record Pending(Id id, long consumer, long deliveredAtMillis, long deliveries) {}
+
+  private final StreamGroups trees;
+  private final long group;
+
+  PendingEntries(StreamGroups trees, long group) {
+    this.trees = trees;
+    this.group = group;
+  }
+
+  public long count() {
+    return trees.pending.startOf(group + 1) - trees.pending.startOf(group);
+  }
+
+  public long countOf(Consumer consumer) {
+    return trees.owned.startOf(group, consumer.number() + 1)
+        - trees.owned.startOf(group, consumer.number());
+  }
+
+  public @Nullable Pending get(Id id) {
+    return trees.pending.get(keyOf(id));
+  }
+
+  /** The highest id. */
+  public @Nullable Id last() {
+    long end = trees.pending.startOf(group + 1);
+    long from = Math.max(trees.pending.startOf(group), end - 1);
+    return trees.pending.range(from, end, 1).stream().map(Pending::id).findFirst().orElse(null);
+  }
+
+  public List<Pending> between(Id first, Id last, long count) {
+    return trees.pending.range(
+        trees.pending.countBelow(keyOf(first), false),
+        trees.pending.countBelow(keyOf(last), true),
+        count);
+  }
+
+  /** Only those of one consumer. */
+  public List<Pending> between(Id first, Id last, long count, Consumer owner) {
+    List<Pending> found = new ArrayList<>();
+    for (Id id : idsOf(owner, first, last, count)) {
+      Pending entry = get(id);
+      if (entry != null) {
+        found.add(entry);
+      } else if (!trees.store.incomplete()) {
+        throw CommandError.unreadable();
+      }
+    }
+    return found;
+  }
+
+  private List<Id> idsOf(Consumer owner, Id first, Id last, long count) {
+    return trees.owned.range(
+        trees.owned.countBelow(keyOf(owner.number(), first), false),
+        trees.owned.countBelow(keyOf(owner.number(), last), true),
+        count);
+  }
+
+  /** Has the pages read into which a consumer's entries after this id will go. */
+  public void prefetch(Consumer consumer, Id id) {
+    var _ = get(id);
+    var _ = trees.owned.get(keyOf(consumer.number(), id));
+  }
+
+  /** Adds an entry, or changes it and its owner. Tells whether it is new. */
+  public boolean put(Pending entry) {
+    Pending old = trees.pending.put(keyOf(entry.id), value(entry));
+    if (old == null || old.consumer != entry.consumer) {
+      if (old != null) {
+        trees.owned.remove(keyOf(old.consumer, entry.id));
+      }
+      trees.owned.put(keyOf(entry.consumer, entry.id), PageBytes.NONE);
+    }
+    return old == null;
+  }
+
+  /** Tells whether it was pending. */
+  public boolean remove(Id id) {
+    Pending old = trees.pending.remove(keyOf(id));
+    if (old != null) {
+      trees.owned.remove(keyOf(old.consumer, id));
+    }
+    return old != null;
+  }
+
+  long removeAllOf(Consumer owner) {
+    long count = countOf(owner);
+    if (count > 0 && count == count()) {
+      // This reads no leaves, so a lone consumer that never acknowledges may have many more.
+      trees.pending.removeFirst(group, count);
+      trees.owned.removeFirst(group, count);
+    } else {
+      idsOf(owner, Id.MIN, Id.MAX, count).forEach(this::remove);
+    }
+    return count;
+  }
+
+  private byte[] keyOf(Id id) {
+    return key(TreeStream.key(id), group);
+  }
+
+  private byte[] keyOf(long consumer, Id id) {
+    return key(TreeStream.key(id), group, consumer);
+  }
+
+  private static byte[] value(Pending entry) {
+    int width = Long.BYTES - Long.numberOfLeadingZeros(entry.deliveries | 1) / Byte.SIZE;
+    byte[] rest = new byte[Long.BYTES + width];
+    PageBytes.putFixed(rest, 0, Long.BYTES, entry.deliveredAtMillis);
+    PageBytes.putFixed(rest, Long.BYTES, width, entry.deliveries);
+    return key(rest, entry.consumer);
+  }
+
+  static Pending pending(Page leaf, int index) {
+    byte[] value = leaf.value(index).toByteArray();
+    int rest = NUMBER_BYTES + Long.BYTES;
+    return new Pending(
+        TreeStream.id(leaf, index, NUMBER_BYTES),
+        PageBytes.fixed(value, 0, NUMBER_BYTES),
+        PageBytes.longAt(value, NUMBER_BYTES),
+        PageBytes.fixed(value, rest, value.length - rest));
+  }
+}
