@@ -41,7 +41,7 @@ function from(ranges, key) {
  * @param list reads keys, as in kv.js
  * @param ranges what the user may read of the prefix
  * @param position `next` of the page before; null = the first page
- * @returns {rows: [{folder, first, count, more}], next}. `folder` is null for a key, `first` is the
+ * @returns {rows: [{folder, first, count, bytes, more}], next}. `folder` is null for a key, `first` is the
  *     key or the folder's first one, and `more` says that the folder may have uncounted keys
  */
 export async function foldedPage(list, ranges, prefix, position) {
@@ -54,10 +54,11 @@ export async function foldedPage(list, ranges, prefix, position) {
       const last = rows.at(-1);
       if (folder !== null && last?.folder && compare(folder, last.folder) === 0) {
         last.count++;
+        last.bytes += entry.bytes;
       } else if (rows.length === PAGE_ROWS) {
         return { rows, next: from(ranges, entry.key) };
       } else {
-        rows.push({ folder, first: entry, count: 1, more: false });
+        rows.push({ folder, first: entry, count: 1, bytes: entry.bytes, more: false });
       }
     }
     next = cursor === null ? from(ranges, next.end) : { ...next, cursor };

@@ -1,14 +1,15 @@
 // The list of the key browser: the keys and folders below a prefix that the user may read.
 
-import { compare, keyLabel, textOf, utf8 } from './bytes.js';
-import { byId, h, icon, setAttr } from './dom.js';
+import { afterPrefix, compare, keyLabel, textOf, utf8 } from './bytes.js';
+import { byId, h, icon, setAttr, setText } from './dom.js';
 import { typeName } from './elements.js';
 import { BATCH, foldedPage, folderOf, within } from './folding.js';
 import { count, seconds, size } from './format.js';
 import { list } from './kv.js';
 import { Pager } from './pager.js';
-import { address, go } from './router.js';
+import { address, currentPage, go } from './router.js';
 import { session } from './session.js';
+import { countSizes } from './sums.js';
 
 /** A folder of one key is shown as that key. */
 const isFolder = (row) => row.folder !== null && (row.count > 1 || row.more);
@@ -24,6 +25,21 @@ function summary({ rows, next }, number, prefix) {
   return number === 1 && next === null ? found : `Page ${number} has ${found}`;
 }
 
+const folderNote = (keys, bytes) => `${count(keys, 'key')} · ${size(bytes)}`;
+
+/** Links to a page for each folder on the way to a prefix. */
+export function pathLinks(page, prefix) {
+  const seesAll = session.readable.some(({ start, end }) => start.length === 0 && end === null);
+  const links = [h('a', { href: address(page), text: seesAll ? 'All keys' : 'Your keys' })];
+  for (let from = 0; from < prefix.length; ) {
+    const part = folderOf(prefix, from) ?? prefix;
+    links.push(icon('chevron'), h('a', { href: address(page, { prefix: part }) }, h('bdi', { class: 'key-name', text: keyLabel(part.subarray(from)) })));
+    from = part.length;
+  }
+  links.at(-1).setAttribute('aria-current', 'location');
+  return links;
+}
+
 export class KeyList {
   #input = byId('prefix-input');
   #items = byId('key-list');
@@ -31,6 +47,8 @@ export class KeyList {
   #prefix = null;
   #selected = null;
   #links = [];
+  #folders = [];
+  #counting = null;
 
   constructor() {
     byId('list-form').addEventListener('submit', (event) => {
@@ -53,18 +71,25 @@ export class KeyList {
     this.#prefix = prefix;
     this.#input.value = textOf(prefix) ?? '';
     const hadFocus = [this.#items, byId('key-path')].some((part) => part.contains(document.activeElement));
-    this.#drawPath(prefix);
+    byId('key-path').replaceChildren(...pathLinks('keys', prefix));
     if (hadFocus) {
       byId('key-path').lastElementChild.focus({ preventScroll: true });
     }
     const ranges = within(session.readable, prefix);
     this.#pager.open({
-      read: (position) => foldedPage(list, ranges, prefix, position),
+      read: (position) => {
+        this.leave();
+        return foldedPage(list, ranges, prefix, position);
+      },
       clear: () => this.#items.replaceChildren(),
       draw: (page, number) => {
         this.#links = [];
+        this.#folders = [];
         this.#items.replaceChildren(...page.rows.map((row) => this.#item(row, prefix)));
         this.#items.scrollTop = 0;
+        if (currentPage() === 'keys') {
+          this.#countLarge(prefix);
+        }
         this.#mark();
         return ranges.length > 0 ? summary(page, number, prefix) : `You may read no keys${prefix.length > 0 ? ' with this prefix' : ''}.`;
       },
@@ -75,16 +100,26 @@ export class KeyList {
     this.#pager.reload();
   }
 
-  #drawPath(prefix) {
-    const seesAll = session.readable.some(({ start, end }) => start.length === 0 && end === null);
-    const links = [h('a', { href: address('keys'), text: seesAll ? 'All keys' : 'Your keys' })];
-    for (let from = 0; from < prefix.length; ) {
-      const part = folderOf(prefix, from) ?? prefix;
-      links.push(icon('chevron'), h('a', { href: address('keys', { prefix: part }) }, h('bdi', { class: 'key-name', text: keyLabel(part.subarray(from)) })));
-      from = part.length;
+  /** Ends the count of large folders, and with it the nodes' work. */
+  leave() {
+    this.#counting?.abort();
+  }
+
+  /** A list skips most of a large folder, so the nodes count those. If they fail, its note stays a lower bound. */
+  async #countLarge(prefix) {
+    const large = this.#folders.filter(({ row }) => row.more);
+    if (large.length === 0) {
+      return;
     }
-    links.at(-1).setAttribute('aria-current', 'location');
-    byId('key-path').replaceChildren(...links);
+    this.#counting = new AbortController();
+    const range = { start: large[0].row.folder, end: afterPrefix(large.at(-1).row.folder) };
+    const sums = await countSizes({ prefix, ...range, limit: 1000, largest: 0 }, this.#counting.signal).catch(() => null);
+    for (const { row, note } of large) {
+      const sum = sums?.folders.find(({ name }) => compare(name, row.folder) === 0);
+      if (sum !== undefined) {
+        setText(note, folderNote(sum.keys, sum.bytes));
+      }
+    }
   }
 
   #mark() {
@@ -94,12 +129,13 @@ export class KeyList {
   #item(row, prefix) {
     const name = (bytes) => h('bdi', { class: 'key-name', text: keyLabel(bytes.length > prefix.length ? bytes.subarray(prefix.length) : bytes) });
     if (isFolder(row)) {
-      const keys = row.more ? `${Math.min(row.count, BATCH)}+ keys` : count(row.count, 'key');
+      const note = h('span', { class: 'note', text: row.more ? `${Math.min(row.count, BATCH)}+ keys` : folderNote(row.count, row.bytes) });
+      this.#folders.push({ row, note });
       const props = { class: 'key-row', 'data-testid': 'folder-row', href: address('keys', { prefix: row.folder }) };
-      return h('li', {}, h('a', props, icon('folder'), name(row.folder), h('span', { class: 'note', text: keys })));
+      return h('li', {}, h('a', props, icon('folder'), name(row.folder), note));
     }
-    const { key, type, size: bytes, expiresAt } = row.first;
-    const about = [type === null ? size(bytes) : null, expiresAt === null ? null : `expires in ${seconds((expiresAt - Date.now()) / 1000)}`];
+    const { key, type, size: valueBytes, bytes, expiresAt } = row.first;
+    const about = [size(type === null ? valueBytes : bytes), expiresAt === null ? null : `expires in ${seconds((expiresAt - Date.now()) / 1000)}`];
     const link = h(
       'a',
       { class: 'key-row', 'data-testid': 'key-row', href: address('keys', { prefix, key }) },

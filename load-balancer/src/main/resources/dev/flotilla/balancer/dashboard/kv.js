@@ -192,7 +192,8 @@ export async function remove(key, condition) {
  *
  * @param end null = the range has no end
  * @param cursor from the page before; null = the first page
- * @returns {keys: [{key: Uint8Array, revision, size, type, expiresAt}], cursor}
+ * @returns {keys: [{key: Uint8Array, revision, size, bytes, type, expiresAt}], cursor}. `size` is
+ *     the value's. `bytes` includes the name and a collection's elements; NaN = a node does not say
  */
 export async function list({ start, end, cursor }, limit) {
   const parts = Object.entries({ start, end, cursor: cursor === null ? null : utf8(cursor) })
@@ -220,6 +221,7 @@ function listed(raw) {
         key,
         revision: raw.revision,
         size: raw.size,
+        bytes: raw.type === undefined ? key.length + raw.size : (raw.bytes ?? NaN),
         type: raw.type ?? null,
         expiresAt: raw.expires_at_millis ?? null,
       };

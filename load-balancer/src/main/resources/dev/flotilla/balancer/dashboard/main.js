@@ -23,6 +23,7 @@ import { address, currentPage, go, parameter, startRouter } from './router.js';
 import { hasLevel, session, showLogIn, startSession } from './session.js';
 import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
+import { SizesView } from './sizes.js';
 import { State } from './state.js';
 import { Stream } from './stream.js';
 import { startTheme } from './theme.js';
@@ -48,6 +49,7 @@ const groups = new GroupsView({
 });
 const keys = new KeyList();
 const editor = new KeyEditor(() => keys.reload());
+const sizes = new SizesView();
 const keyspace = new KeyspaceView();
 const access = new AccessView();
 const api = new ApiView();
@@ -126,6 +128,10 @@ const stream = new Stream({
 /** Pages read their data when they are entered, so a page that only watches the cluster reads no keys. */
 function showPage(page, entered) {
   drawHeader();
+  sizes.leave();
+  if (page !== 'keys') {
+    keys.leave();
+  }
   if (page === 'api') {
     api.show();
   } else if (session.level === 'anyone') {
@@ -143,6 +149,8 @@ function showPage(page, entered) {
     if (key.length > 0) {
       editor.open(key).then(() => byId('key-input').scrollIntoView({ block: 'nearest' }));
     }
+  } else if (page === 'sizes') {
+    sizes.enter();
   } else if (page === 'etcd' && entered) {
     keyspace.enter();
   } else if (page === 'access' && entered) {

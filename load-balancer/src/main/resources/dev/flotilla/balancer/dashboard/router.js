@@ -10,6 +10,7 @@ const PAGES = {
   backups: { title: 'Backups', about: 'How recent a state each target can restore.' },
   events: { title: 'Events', about: 'What this balancer has seen happen to the cluster.' },
   keys: { title: 'Keys', about: 'The keys of HTTP, Java and Redis clients.' },
+  sizes: { title: 'Sizes', about: 'The bytes of names, values and elements in one replica, before compression.' },
   etcd: { title: 'etcd', about: "The keys, leases and locks of etcd's clients." },
   access: { title: 'Access', about: 'Who may do what.' },
   api: { title: 'API', about: 'Every HTTP route of this balancer.' },

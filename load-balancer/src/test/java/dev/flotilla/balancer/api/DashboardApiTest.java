@@ -37,7 +37,7 @@ final class DashboardApiTest {
   void everyPageHasAnAddressThatNeedsNoToken() {
     String page = API.call("GET", "/", "").body();
     List<String> names =
-        List.of("groups", "nodes", "keys", "etcd", "backups", "access", "events", "api");
+        List.of("groups", "nodes", "keys", "sizes", "etcd", "backups", "access", "events", "api");
     for (String name : names) {
       HttpResponse<String> answer = API.call("GET", "/ui/" + name + "?prefix=a", "");
       assertThat(answer.body()).as(name).isEqualTo(page).contains("href=\"/ui/" + name + "\"");

@@ -10,6 +10,8 @@ import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -226,8 +228,8 @@ final class DashboardTourIT {
             .containsExactly(
                 MARKUP + "|11 bytes|string",
                 "only/one/" + "long".repeat(40) + "|5 bytes|string",
-                "redis/|10 keys",
-                "session/|100+ keys",
+                "redis/|10 keys · 19 KiB",
+                "session/|250 keys · 5.4 KiB",
                 "0xfffe|10 bytes|string"));
     choose("0xfffe");
     assertThat(find("key-value").getDomProperty("value")).isEqualTo("binary key");
@@ -244,14 +246,14 @@ final class DashboardTourIT {
     assertThat(names)
         .isEqualTo(IntStream.range(100, 350).mapToObj(i -> i + "|11 bytes|string").toList());
     browser.navigate().back();
-    soon(() -> assertThat(keyRows()).contains("session/|100+ keys"));
+    soon(() -> assertThat(keyRows()).contains("session/|250 keys · 5.4 KiB"));
   }
 
   @Test
   @Order(3)
   void everyTypeShowsItsElements() throws IOException {
     browser.get(balancer + "/ui/keys?prefix=redis/0/shop:");
-    soon(() -> assertThat(keyRows()).contains("order:|3 keys", "top||sorted set"));
+    soon(() -> assertThat(keyRows()).contains("order:|3 keys · 75 bytes", "jobs|19 KiB|list"));
 
     assertThat(elementsOf("cart", "hash", "1 field")).containsExactly("<b>|" + MARKUP);
     assertThat(browser.findElements(By.cssSelector("main :is(img, b)"))).isEmpty();
@@ -268,6 +270,36 @@ final class DashboardTourIT {
 
     browser.navigate().refresh();
     soon(() -> assertThat(find("elements-note").getText()).isEqualTo("1 to 25 of 2,000"));
+  }
+
+  @Test
+  @Order(3)
+  void sizesLeadToTheLargestFolderAndStayText() throws IOException {
+    String planted =
+        "/v1/kv/" + URLEncoder.encode(MARKUP + ":x", StandardCharsets.UTF_8).replace("+", "%20");
+    HttpApi admin = new HttpApi(URI.create(balancer), TIMEOUT, null, adminToken);
+    admin.send("PUT", planted, Map.of(), new byte[10_000]).orFail("");
+    window.open("sizes");
+    admin.send("DELETE", planted).orFail("");
+
+    assertThat(window.rows("#sizes-folders tbody tr").stream().map(row -> row.split("\\|")[0]))
+        .containsExactly("redis/", MARKUP + ":", "session/", "only/", "Keys in no folder");
+    assertThat(window.rows("#sizes-map a").get(1)).startsWith(MARKUP + ":|9.8 KiB");
+    assertThat(window.rows("#sizes-largest tbody tr").get(1))
+        .isEqualTo(MARKUP + ":x|string|9.8 KiB");
+    assertThat(browser.findElements(By.cssSelector("main :is(img, b)"))).isEmpty();
+    window.picture("tour-sizes");
+    assertThat(browser.findElements(By.cssSelector("#sizes :is(a[href], button, input)")))
+        .noneMatch(control -> control.getAccessibleName().isBlank());
+    assertThat(Accessibility.notForKeyboards(browser)).isEmpty();
+
+    window.click("#sizes-map a");
+    window.click("#sizes-depth :nth-child(2)");
+    window.awaitAnswers();
+    assertThat(window.rows("#sizes-folders tbody tr").getFirst()).startsWith("0/shop:|");
+    window.click("#sizes-largest a");
+    soon(
+        () -> assertThat(find("key-input").getDomProperty("value")).isEqualTo("redis/0/shop:jobs"));
   }
 
   @Test
@@ -298,6 +330,7 @@ final class DashboardTourIT {
             "backups", "The newest restore point is",
             "events", "leads g1",
             "keys", "session/",
+            "sizes", "Largest keys",
             "etcd", "config/region",
             "access", "redis/0/shop:*",
             "api", "The HTTP API"));
@@ -312,18 +345,31 @@ final class DashboardTourIT {
     tour(
         "user",
         Map.of(
-            "overview", FOR_OPERATORS,
-            "groups", FOR_OPERATORS,
-            "nodes", FOR_OPERATORS,
-            "backups", FOR_OPERATORS,
-            "events", FOR_OPERATORS,
-            "keys", "Your keys",
-            "etcd", "redis/0/shop:open",
-            "access", "redis/0/shop:*",
-            "api", "The HTTP API"));
+            "overview",
+            FOR_OPERATORS,
+            "groups",
+            FOR_OPERATORS,
+            "nodes",
+            FOR_OPERATORS,
+            "backups",
+            FOR_OPERATORS,
+            "events",
+            FOR_OPERATORS,
+            "keys",
+            "Your keys",
+            "sizes",
+            "Only the keys that you may read",
+            "etcd",
+            "redis/0/shop:open",
+            "access",
+            "redis/0/shop:*",
+            "api",
+            "The HTTP API"));
 
+    window.open("sizes");
+    assertThat(shown()).contains("in 9 keys").doesNotContain("session/", "secret", "only/");
     window.open("keys");
-    assertThat(keyRows()).containsExactly("redis/|9 keys");
+    assertThat(keyRows()).containsExactly("redis/|9 keys · 19 KiB");
     List.of("redis/", "0/", "shop:", "motto").forEach(DashboardTourIT::choose);
     assertThat(find("key-value").getDomProperty("value")).isEqualTo("Everything must go");
     assertThat(find("key-save").isDisplayed()).isFalse();

@@ -17,7 +17,17 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 /** What the tests of the dashboard do with its window. */
 record DashboardWindow(ChromeDriver browser) {
   static final List<String> PAGES =
-      List.of("overview", "groups", "nodes", "backups", "events", "keys", "etcd", "access", "api");
+      List.of(
+          "overview",
+          "groups",
+          "nodes",
+          "backups",
+          "events",
+          "keys",
+          "sizes",
+          "etcd",
+          "access",
+          "api");
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
