@@ -15,6 +15,11 @@ final class RedisSteps {
   /** So many that they do not fit into a hash's root. */
   private static final int FIELDS = 28;
 
+  private static final List<String> GROUPS = List.of("g", "g", "g", "h");
+
+  /** Their padding gives the trees of a group several pages. */
+  private static final List<String> CONSUMERS = List.of("~a", "~b", "~c", "~d", "~e", "~f");
+
   // The scripts declare no keys, so their lanes know nothing of each other.
   private static final String COPY =
       "local^seen=redis.call('GET',ARGV[1])^redis.call('SET',ARGV[2],ARGV[3])^return^seen";
@@ -53,11 +58,18 @@ final class RedisSteps {
 
   /** Gives each collection several pages. */
   RedisStep fill(Shelf shelf) {
-    return multi(
-        List.of(
-            push(shelf.lists.getFirst(), 12),
-            addMembers(shelf, 8),
-            putFields(shelf, 0, FIELDS - 4)));
+    List<RedisStep> steps =
+        new ArrayList<>(
+            List.of(
+                push(shelf.lists.getFirst(), 12),
+                addMembers(shelf, 8),
+                putFields(shelf, 0, FIELDS - 4),
+                createGroup(shelf.stream, GROUPS.getFirst())));
+    for (String consumer : CONSUMERS) {
+      steps.add(addEntry(shelf.stream));
+      steps.add(deliver(shelf.stream, GROUPS.getFirst(), consumer, 1, ""));
+    }
+    return multi(steps);
   }
 
   /** A list that soon expires with its parts. No other step looks at it. */
@@ -74,7 +86,10 @@ final class RedisSteps {
       case 0, 1 ->
           multi(Stream.generate(() -> command(shelf)).limit(random.nextInt(2, 5)).toList());
       case 2, 3 -> script(shelf);
-      case 4 -> blockingPop(shelf.lists.getLast());
+      case 4 ->
+          random.nextInt(3) > 0
+              ? blockingPop(shelf.lists.getLast())
+              : deliver(shelf.stream, pick(GROUPS), pick(CONSUMERS), 2, "BLOCK 100 ");
       default -> command(shelf);
     };
   }
@@ -138,11 +153,12 @@ final class RedisSteps {
   }
 
   private RedisStep command(Shelf shelf) {
-    return switch (random.nextInt(8)) {
+    return switch (random.nextInt(10)) {
       case 0, 1, 2, 3 -> onStrings(shelf);
       case 4, 5 -> onLists(shelf);
       case 6 -> onHash(shelf);
-      default -> onSortedSet(shelf);
+      case 7 -> onSortedSet(shelf);
+      default -> onStream(shelf.stream);
     };
   }
 
@@ -271,6 +287,55 @@ final class RedisSteps {
       case 1 ->
           write("ZREMRANGEBYRANK " + key + " 0 " + (count - 1), it -> it.take(key, count).size());
       default -> read("ZRANGE " + key + " 0 -1", model -> model.elements(key), List.of(key));
+    };
+  }
+
+  private RedisStep addEntry(String key) {
+    String value = element();
+    return write("XADD " + key + " 1-* f " + value, it -> new StreamModel(it, key).add(value), key);
+  }
+
+  private static RedisStep createGroup(String key, String group) {
+    return write(
+        String.join(" ", "XGROUP CREATE", key, group, "0 MKSTREAM"),
+        model -> new StreamModel(model, key).create(group));
+  }
+
+  private static RedisStep deliver(
+      String key, String group, String consumer, int count, String options) {
+    return write(
+        "XREADGROUP GROUP %s %s COUNT %s %sSTREAMS %s >"
+            .formatted(group, consumer, count, options, key),
+        model -> new StreamModel(model, key).deliver(group, consumer, count));
+  }
+
+  private RedisStep onStream(String key) {
+    String group = pick(GROUPS);
+    String consumer = pick(CONSUMERS);
+    int count = 1 + random.nextInt(3);
+    List<Integer> numbers = random.ints(count, 0, 10).boxed().toList();
+    List<String> ids = numbers.stream().map(StreamModel::id).toList();
+    return switch (random.nextInt(12)) {
+      case 0, 1, 2 -> addEntry(key);
+      case 3, 4, 5 -> deliver(key, group, consumer, count, "");
+      case 6, 7 ->
+          write(
+              String.join(" ", "XACK", key, group, String.join(" ", ids)),
+              model -> new StreamModel(model, key).acknowledge(group, numbers));
+      case 8 ->
+          write(
+              String.join(" ", "XAUTOCLAIM", key, group, consumer, "0 0 JUSTID COUNT " + count),
+              model -> new StreamModel(model, key).claim(group, consumer, count));
+      case 9 ->
+          write(
+              "XTRIM " + key + " MAXLEN " + 2 * count,
+              model -> new StreamModel(model, key).trim(2 * count));
+      case 10 -> createGroup(key, GROUPS.getLast());
+      default ->
+          read(
+              "XPENDING " + key + " " + group,
+              model -> new StreamModel(model, key).summary(group),
+              List.of(key));
     };
   }
 

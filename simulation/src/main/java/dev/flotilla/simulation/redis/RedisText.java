@@ -2,6 +2,7 @@ package dev.flotilla.simulation.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -34,7 +35,7 @@ final class RedisText {
 
   /** As Java prints the model's values and lists. */
   static String of(Reply reply) {
-    return switch (reply) {
+    return switch (Reply.in(RespVersion.RESP2, reply)) {
       case Reply.Status status -> status.text().toStringUtf8();
       case Reply.Failure failure -> "-" + failure.text().toStringUtf8();
       case Reply.Int number -> String.valueOf(number.value());

@@ -47,6 +47,7 @@ final class Shelf {
   final List<String> lists;
   final String hash;
   final String sortedSet;
+  final String stream;
   final String expiring;
   private final List<Sent> history = new ArrayList<>();
 
@@ -58,12 +59,13 @@ final class Shelf {
     lists = List.of(prefix + "list", prefix + "queue");
     hash = prefix + "hash";
     sortedSet = prefix + "sorted";
+    stream = prefix + "stream";
     expiring = prefix + "expiring";
   }
 
   /** The keys that the model knows. */
   List<String> keys() {
-    return Stream.of(strings, lists, List.of(counter, hash, sortedSet))
+    return Stream.of(strings, lists, List.of(counter, hash, sortedSet, stream))
         .flatMap(List::stream)
         .toList();
   }

@@ -11,10 +11,15 @@ import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.GroupConsumers;
 import dev.flotilla.redis.tree.PageCache;
+import dev.flotilla.redis.tree.PendingEntries;
+import dev.flotilla.redis.tree.StreamGroups;
 import dev.flotilla.redis.tree.TreeCopy;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeList;
+import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
@@ -86,8 +91,34 @@ final class StoredTrees implements KeyView {
           TreeZSet.open(this, key).range(0, Long.MAX_VALUE).stream()
               .map(scored -> RedisText.of(scored.member()))
               .toList();
+      case STREAM -> fieldsOf(TreeStream.open(this, key), name);
       default -> List.of(RedisText.of(item.value()));
     };
+  }
+
+  private List<String> fieldsOf(TreeStream stream, String name) {
+    StreamModel copy = new StreamModel(new RedisModel(), name);
+    copy.setAdded(StreamHeader.decode(stream.header()).entriesAdded());
+    for (TreeStream.Item entry : stream.all()) {
+      copy.putEntry(entry.id().sequence(), RedisText.of(entry.fields().getLast()));
+    }
+    for (StreamGroups.Group group : stream.groups().all()) {
+      String groupName = group.name().toStringUtf8();
+      copy.setNext(groupName, group.lastId().millis() == 0 ? 0 : group.lastId().sequence() + 1);
+      PendingEntries pending = stream.groups().pending(group);
+      long owned = 0;
+      for (GroupConsumers.Consumer consumer : stream.groups().consumers(group).all()) {
+        for (var entry :
+            pending.between(TreeStream.Id.MIN, TreeStream.Id.MAX, Long.MAX_VALUE, consumer)) {
+          copy.putPending(groupName, entry.id().sequence(), RedisText.of(consumer.name()));
+          owned++;
+        }
+      }
+      if (owned != pending.count()) {
+        throw new Violation("a pending entry has one owner", where + ": " + name);
+      }
+    }
+    return copy.model().elements(name);
   }
 
   private CommandResult read(ByteString key) {

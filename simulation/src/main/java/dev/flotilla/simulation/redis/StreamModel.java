@@ -1,0 +1,151 @@
+package dev.flotilla.simulation.redis;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stream with consumer groups in a {@link RedisModel}, which keeps it as a hash. Its ids are 1-0,
+ * 1-1 and so on, and here an entry is known by the second number.
+ *
+ * <p>The fields are {@code added}, {@code entry:N} with the value, {@code next:GROUP} with the
+ * first entry that the group has not got, and {@code pending:GROUP:N} with the consumer.
+ */
+record StreamModel(RedisModel model, String key) {
+  private static final String ADDED = "added";
+
+  String add(String value) {
+    int number = added();
+    putEntry(number, value);
+    setAdded(number + 1);
+    return id(number);
+  }
+
+  int trim(int length) {
+    List<Integer> all = numbers("entry:");
+    List<Integer> gone = all.subList(0, Math.max(0, all.size() - length));
+    gone.forEach(number -> model.removeField(key, "entry:" + number));
+    return gone.size();
+  }
+
+  String create(String group) {
+    if (has(group)) {
+      return "-BUSYGROUP Consumer Group name already exists";
+    }
+    setAdded(added());
+    setNext(group, 0);
+    return "OK";
+  }
+
+  /** XREADGROUP with {@code >}. */
+  @Nullable Object deliver(String group, String consumer, int count) {
+    if (!has(group)) {
+      return noGroup(group) + " in XREADGROUP with GROUP option";
+    }
+    int next = Integer.parseInt(Objects.requireNonNull(model.field(key, "next:" + group)));
+    List<Object> entries = new ArrayList<>();
+    for (int number : numbers("entry:").stream().filter(it -> it >= next).limit(count).toList()) {
+      putPending(group, number, consumer);
+      setNext(group, number + 1);
+      entries.add(List.of(id(number), List.of("f", Objects.requireNonNull(value(number)))));
+    }
+    return entries.isEmpty() ? null : List.of(List.of(key, entries));
+  }
+
+  int acknowledge(String group, List<Integer> numbers) {
+    return numbers.stream().mapToInt(it -> model.removeField(key, pending(group) + it)).sum();
+  }
+
+  /** XAUTOCLAIM from the start, with no idle time and JUSTID. */
+  Object claim(String group, String consumer, int count) {
+    if (!has(group)) {
+      return noGroup(group);
+    }
+    List<Integer> all = numbers(pending(group));
+    List<String> claimed = new ArrayList<>();
+    List<String> deleted = new ArrayList<>();
+    for (int number : all.subList(0, Math.min(count, all.size()))) {
+      if (value(number) == null) {
+        acknowledge(group, List.of(number));
+        deleted.add(id(number));
+      } else {
+        putPending(group, number, consumer);
+        claimed.add(id(number));
+      }
+    }
+    return List.of(all.size() > count ? id(all.get(count)) : "0-0", claimed, deleted);
+  }
+
+  /** The short form of XPENDING. */
+  Object summary(String group) {
+    if (!has(group)) {
+      return noGroup(group);
+    }
+    List<Integer> all = numbers(pending(group));
+    if (all.isEmpty()) {
+      return "[0, null, null, null]";
+    }
+    Map<String, Integer> owners = new TreeMap<>();
+    for (int number : all) {
+      String owner = Objects.requireNonNull(model.field(key, pending(group) + number));
+      owners.merge(owner, 1, Integer::sum);
+    }
+    return List.of(
+        all.size(),
+        id(all.getFirst()),
+        id(all.getLast()),
+        owners.entrySet().stream().map(it -> List.of(it.getKey(), it.getValue())).toList());
+  }
+
+  void setAdded(long count) {
+    model.putField(key, ADDED, String.valueOf(count));
+  }
+
+  void setNext(String group, long number) {
+    model.putField(key, "next:" + group, String.valueOf(number));
+  }
+
+  void putEntry(long number, String value) {
+    model.putField(key, "entry:" + number, value);
+  }
+
+  void putPending(String group, long number, String consumer) {
+    model.putField(key, pending(group) + number, consumer);
+  }
+
+  static String id(int number) {
+    return "1-" + number;
+  }
+
+  private int added() {
+    return Integer.parseInt(Objects.requireNonNullElse(model.field(key, ADDED), "0"));
+  }
+
+  private boolean has(String group) {
+    return model.field(key, "next:" + group) != null;
+  }
+
+  private @Nullable String value(int number) {
+    return model.field(key, "entry:" + number);
+  }
+
+  private String noGroup(String group) {
+    return "-NOGROUP No such key '%s' or consumer group '%s'".formatted(key, group);
+  }
+
+  private static String pending(String group) {
+    return "pending:" + group + ":";
+  }
+
+  /** Of the fields with this prefix, ascending. */
+  private List<Integer> numbers(String prefix) {
+    return model.elements(key).stream()
+        .filter(it -> it.startsWith(prefix))
+        .map(it -> Integer.valueOf(it.substring(prefix.length(), it.indexOf('='))))
+        .sorted()
+        .toList();
+  }
+}
