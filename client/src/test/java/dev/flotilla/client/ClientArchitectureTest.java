@@ -141,6 +141,8 @@ final class ClientArchitectureTest {
         .definedBy(routing + ".leader")
         .layer("scan")
         .definedBy(routing + ".scan")
+        .layer("cache")
+        .definedBy(routing + ".cache")
         .layer("call")
         .definedBy(routing + ".call")
         .whereLayer("shared")
@@ -151,8 +153,10 @@ final class ClientArchitectureTest {
         .mayOnlyAccessLayers("shared")
         .whereLayer("scan")
         .mayOnlyAccessLayers("shared", "request")
+        .whereLayer("cache")
+        .mayOnlyAccessLayers("shared")
         .whereLayer("call")
-        .mayOnlyAccessLayers("shared", "request", "leader")
+        .mayOnlyAccessLayers("shared", "request", "leader", "cache")
         .check(CLASSES);
   }
 

@@ -28,6 +28,7 @@ final class KvState extends MovableState {
   private final LockTable locks = new LockTable();
   private final Summaries summaries = new Summaries(this);
   private final Claims claims = new Claims();
+  private final Journal journal = new Journal();
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private long requests;
@@ -43,6 +44,7 @@ final class KvState extends MovableState {
   public void load() {
     Arrays.fill(slotRevisions, NOT_LOADED);
     super.load();
+    journal.stop();
     summaries.load();
     sessions.reset();
     locks.load(this);
@@ -103,7 +105,11 @@ final class KvState extends MovableState {
   /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
   RecordStore openRecords(ExpiryIndex expiry) {
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
-    return new RecordStore(this, expiry, table, locks, summaries, history::expire);
+    return new RecordStore(this, expiry, table, locks, summaries, history::expire, journal);
+  }
+
+  Journal journal() {
+    return journal;
   }
 
   ChangeHistory history() {
@@ -114,7 +120,14 @@ final class KvState extends MovableState {
     return slotTable;
   }
 
+  /** Another group may change the keys of a slot that this one does not serve. */
+  @Override
+  protected void servedSlotsChanged() {
+    journal.stop();
+  }
+
   void assign(OwnedSlots table) {
+    servedSlotsChanged();
     slotTable = table;
     slotTableRecord = table.encode();
     staged().put(KeyCodec.SLOT_TABLE, slotTableRecord);

@@ -46,6 +46,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final CommandExecutor commands;
   private final QueryExecutor queries;
   private final MoveQueries moveQueries;
+  private final JournalQueries rollCalls;
   private final SlotSampler sampler;
   private volatile KvStats stats;
 
@@ -72,6 +73,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             new MoveExecutor(state(), records.sessions(), records),
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
+    rollCalls = new JournalQueries(state(), records);
     queries = new QueryExecutor(engine, state(), records, new TxnQueries(keyValues, records));
     stats = state().stats();
   }
@@ -154,7 +156,19 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   @Override
+  public byte[] rollCall(byte[] request) {
+    checkUsable();
+    return rollCalls.answer(request);
+  }
+
+  @Override
+  public Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
+    return rollCalls.tryAnswer(request, minIndex);
+  }
+
+  @Override
   protected void changed() {
+    state().journal().publish(applied().index());
     stats = state().stats();
   }
 

@@ -45,6 +45,9 @@ public abstract class MovableState extends ReplicatedState {
   /** Called when a move has replaced a record that {@linkplain RecordKind#isCached is cached}. */
   protected abstract void forgetCached(int slot);
 
+  /** Called when a move pauses slots, or ends their pause. */
+  protected abstract void servedSlotsChanged();
+
   @Override
   public void load() {
     super.load();
@@ -66,6 +69,10 @@ public abstract class MovableState extends ReplicatedState {
   }
 
   public final void setTransfers(Transfers changed) {
+    if (changed.outgoing().awaitsDecision() != transfers.outgoing().awaitsDecision()
+        || changed.incoming().awaitsDecision() != transfers.incoming().awaitsDecision()) {
+      servedSlotsChanged();
+    }
     transfers = changed;
     staged().put(KeyCodec.TRANSFERS, changed.encode());
   }

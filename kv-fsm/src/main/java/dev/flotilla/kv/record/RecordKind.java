@@ -60,6 +60,12 @@ public enum RecordKind {
     }
 
     @Override
+    void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
+      changes.changed(
+          KeyCodec.userKey(key), after instanceof DataRecord record ? record.changeRevision() : 0);
+    }
+
+    @Override
     public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
       return DataRecord.parse(bytes).withDeadline(shift(oldClockMillis, ttlShiftMillis));
     }
@@ -95,6 +101,18 @@ public enum RecordKind {
     void track(
         byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
       table.replaceLocks(key, (LockRecord) before, (LockRecord) after);
+    }
+
+    /** The transaction takes effect in another group, and this one learns of that only later. */
+    @Override
+    void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
+      if (after instanceof LockRecord locks) {
+        for (LockRecord.Entry entry : locks.entries()) {
+          if (entry.writes()) {
+            changes.changed(entry.key(), locks.number());
+          }
+        }
+      }
     }
 
     @Override
@@ -210,6 +228,9 @@ public enum RecordKind {
   /** Keeps the table in step with a record that is replaced; null = absent. */
   void track(
       byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {}
+
+  /** Names the users' keys that the replacement of a record changes; null = it is deleted. */
+  void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {}
 
   /** Whether a replica remembers such records, and so must learn when a move replaces one. */
   public boolean isCached() {

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.record;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SessionTable;
@@ -9,6 +10,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Replaces and expires records of any kind, and keeps the counts and indexes in step with them. */
 public final class RecordStore {
+  /** Hears of all that can change what a read of a user's key returns. */
+  public interface KeyChanges {
+    /**
+     * @param changeRevision that the key has or, under a lock, will have; 0 = it is gone
+     */
+    void changed(ByteString key, long changeRevision);
+  }
+
   private static final byte[] EMPTY = new byte[0];
 
   private final ReplicatedState state;
@@ -18,6 +27,7 @@ public final class RecordStore {
   private final PartStore parts;
   private final Summaries summaries;
   private final BiConsumer<byte[], DataRecord> onExpired;
+  private final KeyChanges changes;
 
   /**
    * @param onExpired gets the record of each user's key that expires
@@ -28,7 +38,9 @@ public final class RecordStore {
       SessionTable sessions,
       LockTable locks,
       Summaries summaries,
-      BiConsumer<byte[], DataRecord> onExpired) {
+      BiConsumer<byte[], DataRecord> onExpired,
+      KeyChanges changes) {
+    this.changes = changes;
     this.state = state;
     this.expiry = expiry;
     this.sessions = sessions;
@@ -104,6 +116,7 @@ public final class RecordStore {
     }
     kind.track(key, before, after, locks);
     summaries.replace(key, before, after);
+    kind.report(key, after, changes);
     return state.replaceHashed(
         key, before == null ? null : before.hash(), after == null ? null : after.bytes());
   }

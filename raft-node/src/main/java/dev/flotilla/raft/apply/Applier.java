@@ -320,11 +320,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
           replyTimeout(call);
           continue;
         }
-        byte[] body = call.takeBody().toByteArray();
-        byte[] result =
-            call.isOwn()
-                ? handle.machine.queryOwn(body, query.groupMillis())
-                : handle.machine.query(body, query.groupMillis());
+        byte[] result = call.ask(handle.machine, query.groupMillis());
         if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
           // The lease ended during the read, so another leader may have committed newer writes
           // (H5).

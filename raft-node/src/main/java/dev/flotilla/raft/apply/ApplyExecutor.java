@@ -28,7 +28,7 @@ public interface ApplyExecutor {
         : new ParallelAppliers(workers, clock, listener, metrics);
   }
 
-  /** The loop's thread only. */
+  /** The loop's thread only. Any thread may submit a query to a group that is open. */
   void submit(ApplierWork work);
 
   List<? extends Worker> workers();

@@ -38,7 +38,7 @@ public final class RaftCore {
   public record Recovered(
       HardState hardState, LogReader log, long applied, ReplicaIdentity identity) {}
 
-  private final ReplicaState replica;
+  final ReplicaState replica;
   private final Roles roles;
   private final ProgressTracker followers;
   private final HeartbeatRounds rounds;

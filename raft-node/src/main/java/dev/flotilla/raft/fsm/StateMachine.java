@@ -43,6 +43,22 @@ public interface StateMachine extends AutoCloseable {
     return query(query, groupMillis);
   }
 
+  /**
+   * Answers a roll call to the leader from the current state. No majority has confirmed the leader
+   * or its time; the client does the former. A malformed request gets an error result.
+   */
+  default byte[] rollCall(byte[] request) {
+    return new byte[0];
+  }
+
+  /**
+   * The same from any thread, if that is quick and the state has applied {@code minIndex}. After an
+   * empty result, {@link #rollCall} is called.
+   */
+  default Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
+    return Optional.empty();
+  }
+
   /** Makes the state durable and returns the position that a restart would recover. */
   AppliedPosition flush();
 

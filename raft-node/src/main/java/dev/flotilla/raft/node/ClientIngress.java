@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 
 /**
  * Accepts client requests on the transport's threads. Without involving the loop, it refuses
@@ -44,10 +45,8 @@ final class ClientIngress {
   record Group(
       int maxCommandBytes,
       BiPredicate<byte[], Boolean> acceptsLarge,
-      InflightLimit.Share inflight) {
-    Group(int maxCommandBytes, InflightLimit.Share inflight) {
-      this(maxCommandBytes, (_, _) -> false, inflight);
-    }
+      InflightLimit.Share inflight,
+      Consumer<ClientCall> rollCalls) {
 
     boolean hasRoomFor(ClientCall call, boolean own) {
       return call.bytes() - (own ? OWN_EXTRA_BYTES : 0) <= maxCommandBytes
@@ -108,6 +107,8 @@ final class ClientIngress {
       } else if (!call.enter(group.inflight())) {
         metrics.requestsOverloaded.incrementAndGet();
         refuse(call, ErrorCode.ERROR_CODE_OVERLOADED, "too many requests wait for this node");
+      } else if (call.kind() == ClientCall.Kind.ROLL_CALL) {
+        group.rollCalls().accept(call);
       } else {
         calls.add(call);
       }
@@ -143,6 +144,7 @@ final class ClientIngress {
     return switch (consistency) {
       case READ_CONSISTENCY_STALE -> ClientCall.Kind.STALE_QUERY;
       case READ_CONSISTENCY_LEASE -> ClientCall.Kind.LEASE_QUERY;
+      case READ_CONSISTENCY_ROLL_CALL -> ClientCall.Kind.ROLL_CALL;
       // A newer client may send an unknown value; the strongest consistency is always correct.
       case READ_CONSISTENCY_UNSPECIFIED, READ_CONSISTENCY_LINEARIZABLE, UNRECOGNIZED ->
           ClientCall.Kind.QUERY;

@@ -101,7 +101,8 @@ final class ReplicaSet {
     ReplicaSpec spec = replica.spec();
     int group = spec.group();
     // Before the applier has the state machine, because the replica reads its position.
-    open.put(group, new Replica(context, replica));
+    Replica opened = new Replica(context, replica);
+    open.put(group, opened);
     context.active.reset(open.values());
     specs.put(group, spec);
     if (replica.log().hardState().term() > 0) {
@@ -116,7 +117,8 @@ final class ReplicaSet {
         new ClientIngress.Group(
             spec.maxCommandBytes(),
             replica.stateMachine().machine::acceptsLarge,
-            replica.inflight()));
+            replica.inflight(),
+            opened.presence::answer));
   }
 
   void open(ReplicaSpec spec, CompletableFuture<Boolean> done) {

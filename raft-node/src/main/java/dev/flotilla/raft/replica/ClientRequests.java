@@ -144,6 +144,7 @@ final class ClientRequests {
                   term,
                   Long.MAX_VALUE,
                   leaderClock.millis()));
+      case ROLL_CALL -> throw new IllegalArgumentException("the loop takes no roll calls");
     }
   }
 

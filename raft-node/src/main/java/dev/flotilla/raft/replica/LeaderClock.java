@@ -32,6 +32,9 @@ final class LeaderClock {
   /** Remaining lag behind the quorum's wall clocks. */
   private long behindNanos;
 
+  /** The group's time less that of the monotonic clock, as of the last reading. */
+  private volatile long offsetNanos;
+
   /**
    * @param lastMillis the group's time in the state machine; 0 when it has none
    * @param quorumMillis the latest time that the wall clocks of a quorum have reached; {@link
@@ -43,6 +46,7 @@ final class LeaderClock {
     this.atNanos = clock.nanoTime();
     this.groupNanos = lastMillis * NANOS_PER_MILLI;
     this.comparedNanos = atNanos - COMPARE_EVERY_NANOS;
+    this.offsetNanos = groupNanos - atNanos;
   }
 
   /** Moves this clock to a time received from another replica, if that is later. */
@@ -50,6 +54,7 @@ final class LeaderClock {
     if (groupMillis * NANOS_PER_MILLI > groupNanos) {
       millis();
       groupNanos = Math.max(groupNanos, groupMillis * NANOS_PER_MILLI);
+      offsetNanos = groupNanos - atNanos;
     }
   }
 
@@ -77,7 +82,16 @@ final class LeaderClock {
             : Math.clamp(behindNanos, -elapsed / SLEW_DIVISOR, elapsed / SLEW_DIVISOR);
     groupNanos += step;
     behindNanos -= step;
+    offsetNanos = groupNanos - atNanos;
     return groupNanos / NANOS_PER_MILLI;
+  }
+
+  /**
+   * For any thread. It is no earlier than any reading so far, and runs on while the loop sleeps.
+   */
+  long publishedMillis() {
+    long offset = offsetNanos; // first, so that the clock is read after the reading that set it
+    return (offset + clock.nanoTime()) / NANOS_PER_MILLI;
   }
 
   /**

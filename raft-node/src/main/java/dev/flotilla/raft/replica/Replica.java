@@ -54,6 +54,7 @@ public final class Replica implements Effects {
   public final ReplicaMembers members;
   public final ReplicaCuts cuts;
   public final ReplicaCompaction compaction;
+  public final Presence presence;
   private final ClientRequests requests;
   private final ReplicaSender sender;
   private final LeaderClock leaderClock;
@@ -121,6 +122,7 @@ public final class Replica implements Effects {
             () -> core.reachedByQuorum(context.wallClocks::millis));
     this.sender =
         new ReplicaSender(context.peers, group, identity.incarnation(), leaderClock, metrics);
+    this.presence = new Presence(context, core, identity.incarnation(), leaderClock, stateMachine);
     this.requests = new ClientRequests(context, stateMachine, leaderClock);
     this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
     this.transfers = new ReplicaTransfers(context, this);
@@ -373,6 +375,7 @@ public final class Replica implements Effects {
 
   @Override
   public void emit(Effect effect) {
+    presence.publish();
     switch (effect) {
       case Effect.Append append -> {
         stored.append(append.entries());
@@ -573,6 +576,7 @@ public final class Replica implements Effects {
 
   /** No request stays unanswered when a replica ends (H31). */
   private void answerOpen(ErrorCode error, String message) {
+    presence.stop();
     if (role == Role.LEADER) {
       sender.endPause();
     }

@@ -5,6 +5,7 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.raft.ClientChannel;
+import dev.flotilla.raft.fsm.StateMachine;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -30,6 +31,7 @@ public final class ClientCall {
   private InflightLimit.@Nullable Share inflight;
   private boolean answered;
   private boolean own;
+  private @Nullable Reply prepared;
 
   public enum Kind {
     COMMAND,
@@ -38,7 +40,9 @@ public final class ClientCall {
     /** A linearizable query that the leader's lease may confirm without a quorum round. */
     LEASE_QUERY,
     /** A query answered from the state this replica has. */
-    STALE_QUERY
+    STALE_QUERY,
+    /** A query whose client confirms the leader itself. It never reaches the loop. */
+    ROLL_CALL
   }
 
   /**
@@ -147,6 +151,20 @@ public final class ClientCall {
     return true;
   }
 
+  /** Sets fields that its reply gets, unless that is a refusal. */
+  public void prepare(Reply fields) {
+    prepared = fields;
+  }
+
+  /** What the state machine answers to this query. It takes the body. */
+  public byte[] ask(StateMachine machine, long groupMillis) {
+    byte[] query = takeBody().toByteArray();
+    if (kind == Kind.ROLL_CALL) {
+      return machine.rollCall(query);
+    }
+    return own ? machine.queryOwn(query, groupMillis) : machine.query(query, groupMillis);
+  }
+
   public boolean isAnswered() {
     return answered;
   }
@@ -159,6 +177,9 @@ public final class ClientCall {
     answered = true;
     if (inflight != null) {
       inflight.remove(bytes);
+    }
+    if (prepared != null && reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
+      reply.mergeFrom(prepared);
     }
     Reply built = reply.setId(id).build();
     if (kind == Kind.COMMAND || built.getResult().isEmpty()) {

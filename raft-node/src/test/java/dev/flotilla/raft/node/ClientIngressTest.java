@@ -23,7 +23,7 @@ final class ClientIngressTest {
     ClientIngress ingress =
         new ClientIngress(
             NodeOptions.Limits.DEFAULT,
-            Map.of(1, new ClientIngress.Group(1 << 10, inflight)),
+            Map.of(1, new ClientIngress.Group(1 << 10, (_, _) -> false, inflight, _ -> {})),
             new SystemClock(),
             queue,
             new NodeMetrics(1));
@@ -50,7 +50,7 @@ final class ClientIngressTest {
             Map.of(
                 1,
                 new ClientIngress.Group(
-                    2, (bytes, isCommand) -> isCommand && bytes[0] == 'y', inflight)),
+                    2, (bytes, isCommand) -> isCommand && bytes[0] == 'y', inflight, _ -> {})),
             new SystemClock(),
             queue,
             new NodeMetrics(1));
@@ -77,7 +77,10 @@ final class ClientIngressTest {
     ClientIngress ingress =
         new ClientIngress(
             NodeOptions.Limits.DEFAULT,
-            Map.of(1, new ClientIngress.Group(1 << 10, new InflightLimit(10, 1_000).newShare())),
+            Map.of(
+                1,
+                new ClientIngress.Group(
+                    1 << 10, (_, _) -> false, new InflightLimit(10, 1_000).newShare(), _ -> {})),
             clock,
             queue,
             new NodeMetrics(1));

@@ -66,7 +66,10 @@ final class ClientRequestFuzzTest {
     ClientIngress ingress =
         new ClientIngress(
             NodeOptions.Limits.DEFAULT,
-            Map.of(1, new ClientIngress.Group(1 << 10, new InflightLimit(10, 1_000).newShare())),
+            Map.of(
+                1,
+                new ClientIngress.Group(
+                    1 << 10, (_, _) -> false, new InflightLimit(10, 1_000).newShare(), _ -> {})),
             new ManualClock(),
             queue,
             new NodeMetrics(1));

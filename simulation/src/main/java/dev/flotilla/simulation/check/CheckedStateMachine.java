@@ -92,6 +92,16 @@ record CheckedStateMachine(
   }
 
   @Override
+  public byte[] rollCall(byte[] request) {
+    return machine.rollCall(request);
+  }
+
+  @Override
+  public Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
+    return machine.tryRollCall(request, minIndex);
+  }
+
+  @Override
   public Optional<String> outOfService() {
     return machine.outOfService();
   }

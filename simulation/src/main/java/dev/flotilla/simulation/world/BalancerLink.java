@@ -188,7 +188,9 @@ final class BalancerLink implements NodeChannel {
       this.sentOn = sentOn;
       this.group = request.getGroup();
       boolean fresh =
-          request.hasQuery() && request.getConsistency() != ReadConsistency.READ_CONSISTENCY_STALE;
+          request.hasQuery()
+              && request.getConsistency() != ReadConsistency.READ_CONSISTENCY_STALE
+              && request.getConsistency() != ReadConsistency.READ_CONSISTENCY_ROLL_CALL;
       this.arrival = fresh ? world.observer().readArrives(host, group) : null;
     }
 

@@ -54,6 +54,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   private volatile Runnable onUnreachable = () -> {};
   private volatile String explanation = "";
   private volatile LevelSource levels = LevelSource.NONE;
+  private volatile @Nullable ReadCaches caches;
 
   /**
    * @param first its addresses take precedence over those that the cluster reports later
@@ -114,6 +115,27 @@ public final class Router implements KvService, MvccService, LiveLayout {
     if (request instanceof KvRequest.Txn txn) {
       return transactions.execute(txn, withTimeout(call));
     }
+    ReadCaches cached = caches;
+    if (cached != null
+        && request instanceof KvRequest.Read read
+        && layout().level() >= Levels.V0_5
+        && CachedCall.suits(read, timeoutNanos(call))) {
+      return new CachedCall(this, read, withTimeout(call)).start(cached);
+    }
+    return executeAtLeader(request, call);
+  }
+
+  /** From now on, linearizable reads of one key try these caches first. */
+  public void readThrough(ReadCaches readCaches) {
+    caches = readCaches;
+  }
+
+  /** Null if it is not known. */
+  public GroupView.@Nullable Leader leaderOf(int group) {
+    return leaders.get(group);
+  }
+
+  CompletableFuture<KvAnswer> executeAtLeader(KvRequest request, CallOptions call) {
     SlotRequest toSlot = new SlotRequest(request);
     GroupRoute route = table.route(toSlot);
     return request instanceof KvRequest.Probe && route != null && route.kind == GroupKind.MVCC

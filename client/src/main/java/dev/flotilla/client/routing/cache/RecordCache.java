@@ -1,0 +1,274 @@
+package dev.flotilla.client.routing.cache;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.ValueType;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records by the hash of their key, one for each hash, within a fixed number of bytes. They lie in
+ * a ring of large arrays, which grows as it is filled, so the collector has next to nothing to do.
+ * When the ring is full, its oldest array is used again. A record that is read shortly before that
+ * moves to the front.
+ *
+ * <p>A record's <i>address</i> is its offset in all that was ever appended. It holds until the next
+ * {@link #put} or {@link #read}.
+ */
+final class RecordCache {
+  static final long NONE = -1;
+  static final int MAX_KEY_BYTES = 4 << 10;
+  static final int MAX_VALUE_BYTES = 16 << 10;
+
+  /** What a record is good for. */
+  enum Standing {
+    /** Only its room is left. */
+    DROPPED,
+    /** A roll call has brought it, and none has named its key since. */
+    FILLED,
+    GUESS,
+    /** It has no content, and says that the value is too large for the cache. */
+    TOO_LARGE
+  }
+
+  private static final Standing[] STANDINGS = Standing.values();
+
+  // A record's header. Its key and its value follow.
+  private static final int STAMP = 0;
+  private static final int REVISION = 8;
+  private static final int CHANGE_REVISION = 16;
+  private static final int EXPIRES_AT = 24;
+  private static final int GROUP = 32;
+  private static final int ROOM = 36;
+  private static final int KEY_BYTES = 38;
+  private static final int VALUE_BYTES = 40;
+  private static final int STANDING = 42;
+  private static final int TYPE = 43;
+  private static final int HAS_PARTS = 44;
+  private static final int HEADER_BYTES = 45;
+
+  /** Lets a value grow a little in its place. */
+  private static final int ALIGNMENT = 16;
+
+  private static final int SEGMENT_SHIFT = 16;
+  private static final int SEGMENT_BYTES = 1 << SEGMENT_SHIFT;
+  private static final int MIN_SEGMENTS = 4;
+
+  /** Bounds the cost of keys that were chosen to collide. They only push each other out. */
+  private static final int MAX_PROBES = 16;
+
+  private static final int FIRST_SLOTS = 256;
+  private static final int SLOT_BYTES = 2 * Long.BYTES;
+
+  private final @Nullable ByteBuffer[] segments;
+  private final int maxSlots;
+
+  /** For each slot a hash and an address; 0 = it was never used. */
+  private long[] index = new long[2 * FIRST_SLOTS];
+
+  private int usedSlots;
+  private int allocatedSegments;
+
+  /** The next address. It begins at the second segment, so that none is 0. */
+  private long head = SEGMENT_BYTES;
+
+  /** Lower addresses are overwritten. */
+  private long tail = SEGMENT_BYTES;
+
+  /** Lower addresses will soon be. */
+  private long oldBelow;
+
+  /** A quarter of the bytes is for the index. */
+  RecordCache(long maxBytes) {
+    maxSlots =
+        (int) Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), FIRST_SLOTS, 1 << 26);
+    long ringBytes = maxBytes - (long) maxSlots * SLOT_BYTES;
+    segments = new ByteBuffer[Math.clamp(ringBytes / SEGMENT_BYTES, MIN_SEGMENTS, 1 << 20)];
+  }
+
+  boolean isEmpty() {
+    return usedSlots == 0;
+  }
+
+  /** The memory that it has taken so far. */
+  long bytes() {
+    return (long) allocatedSegments * SEGMENT_BYTES + (long) index.length * Long.BYTES;
+  }
+
+  /** The record with this hash, whatever its key and its standing; or {@link #NONE}. */
+  long find(long hash) {
+    int mask = index.length - 1;
+    for (int i = 0, at = 2 * (int) hash & mask; i < MAX_PROBES; i++, at = (at + 2) & mask) {
+      long address = index[at + 1];
+      if (address == 0 || index[at] == hash) {
+        return address >= tail ? address : NONE;
+      }
+    }
+    return NONE;
+  }
+
+  /**
+   * The record of this key and group, unless it is dropped or has a lower stamp; or {@link #NONE}.
+   */
+  long find(long hash, ByteString key, int group, long minStamp) {
+    long address = find(hash);
+    if (address == NONE || standing(address) == Standing.DROPPED || stamp(address) < minStamp) {
+      return NONE;
+    }
+    ByteBuffer segment = segment(address);
+    int at = offset(address);
+    int size = key.size();
+    if (segment.getInt(at + GROUP) != group || segment.getChar(at + KEY_BYTES) != size) {
+      return NONE;
+    }
+    byte[] bytes = segment.array();
+    for (int i = 0; i < size; i++) {
+      if (bytes[at + HEADER_BYTES + i] != key.byteAt(i)) {
+        return NONE;
+      }
+    }
+    return address;
+  }
+
+  Standing standing(long address) {
+    return STANDINGS[segment(address).get(offset(address) + STANDING)];
+  }
+
+  /** The number of the answer that has brought it. */
+  long stamp(long address) {
+    return segment(address).getLong(offset(address) + STAMP);
+  }
+
+  long changeRevision(long address) {
+    return segment(address).getLong(offset(address) + CHANGE_REVISION);
+  }
+
+  void drop(long address) {
+    segment(address).put(offset(address) + STANDING, (byte) Standing.DROPPED.ordinal());
+  }
+
+  /** A copy of the record that {@link #find} has found for this hash and key. */
+  CachedRecord read(long address, long hash, ByteString key) {
+    ByteBuffer segment = segment(address);
+    int at = offset(address);
+    CachedRecord record =
+        changeRevision(address) == 0
+            ? CachedRecord.ABSENT
+            : new CachedRecord(
+                ValueType.forNumber(segment.get(at + TYPE)),
+                ByteString.copyFrom(
+                    segment.array(),
+                    at + HEADER_BYTES + key.size(),
+                    segment.getChar(at + VALUE_BYTES)),
+                segment.getLong(at + REVISION),
+                segment.getLong(at + CHANGE_REVISION),
+                segment.getLong(at + EXPIRES_AT),
+                segment.get(at + HAS_PARTS) != 0);
+    if (address < oldBelow) {
+      put(hash, key, segment.getInt(at + GROUP), stamp(address), standing(address), record);
+    }
+    return record;
+  }
+
+  /** Replaces the record with this hash. One that is too large only drops it. */
+  void put(
+      long hash, ByteString key, int group, long stamp, Standing standing, CachedRecord record) {
+    ByteString value = record.value();
+    long address = find(hash);
+    if (key.size() > MAX_KEY_BYTES || value.size() > MAX_VALUE_BYTES) {
+      if (address != NONE) {
+        drop(address);
+      }
+      return;
+    }
+    int bytes = HEADER_BYTES + key.size() + value.size();
+    if (address == NONE
+        || address < oldBelow
+        || segment(address).getChar(offset(address) + ROOM) < bytes) {
+      address = append((bytes + ALIGNMENT - 1) & -ALIGNMENT);
+      link(hash, address);
+    }
+    ByteBuffer segment = segment(address);
+    int at = offset(address);
+    segment
+        .putLong(at + STAMP, stamp)
+        .putLong(at + REVISION, record.revision())
+        .putLong(at + CHANGE_REVISION, record.changeRevision())
+        .putLong(at + EXPIRES_AT, record.expiresAtMillis())
+        .putInt(at + GROUP, group)
+        .putChar(at + KEY_BYTES, (char) key.size())
+        .putChar(at + VALUE_BYTES, (char) value.size())
+        .put(at + STANDING, (byte) standing.ordinal())
+        .put(at + TYPE, (byte) record.type().getNumber())
+        .put(at + HAS_PARTS, (byte) (record.mayHaveParts() ? 1 : 0));
+    key.copyTo(segment.array(), at + HEADER_BYTES);
+    value.copyTo(segment.array(), at + HEADER_BYTES + key.size());
+  }
+
+  private long append(int room) {
+    if (offset(head) + room > SEGMENT_BYTES) {
+      head += SEGMENT_BYTES - offset(head);
+    }
+    if (offset(head) == 0) {
+      beginSegment();
+    }
+    long address = head;
+    head += room;
+    segment(address).putChar(offset(address) + ROOM, (char) room);
+    return address;
+  }
+
+  private void beginSegment() {
+    int place = placeOf(head);
+    if (segments[place] == null) {
+      segments[place] = ByteBuffer.allocate(SEGMENT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+      allocatedSegments++;
+    }
+    long ringBytes = (long) segments.length * SEGMENT_BYTES;
+    tail = Math.max(tail, head + SEGMENT_BYTES - ringBytes);
+    oldBelow = head + SEGMENT_BYTES - ringBytes / 4 * 3;
+  }
+
+  /** Without a free slot nearby, it takes that of the oldest record. */
+  private void link(long hash, long address) {
+    if (usedSlots > index.length / 4 && index.length / 2 < maxSlots) {
+      grow();
+    }
+    int mask = index.length - 1;
+    int chosen = 2 * (int) hash & mask;
+    for (int i = 0, at = chosen; i < MAX_PROBES; i++, at = (at + 2) & mask) {
+      if (index[at + 1] == 0 || index[at] == hash) {
+        chosen = at;
+        break;
+      }
+      chosen = index[at + 1] < index[chosen + 1] ? at : chosen;
+    }
+    usedSlots += index[chosen + 1] == 0 ? 1 : 0;
+    index[chosen] = hash;
+    index[chosen + 1] = address;
+  }
+
+  private void grow() {
+    long[] old = index;
+    index = new long[2 * old.length];
+    usedSlots = 0;
+    for (int at = 0; at < old.length; at += 2) {
+      if (old[at + 1] >= tail) {
+        link(old[at], old[at + 1]);
+      }
+    }
+  }
+
+  private ByteBuffer segment(long address) {
+    return Objects.requireNonNull(segments[placeOf(address)]);
+  }
+
+  private int placeOf(long address) {
+    return (int) ((address >>> SEGMENT_SHIFT) % segments.length);
+  }
+
+  private static int offset(long address) {
+    return (int) address & (SEGMENT_BYTES - 1);
+  }
+}

@@ -1,0 +1,427 @@
+package dev.flotilla.client.routing.cache;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.LiveLayout;
+import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Voter;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.slot.KeyHash;
+import dev.flotilla.slot.Slots;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cache of one event loop, and the roll calls that keep it true. Only that loop may use it.
+ *
+ * <p>The rounds of all groups begin together, so that each node gets one message for all of them. A
+ * group that is slow holds the others up only until the next check.
+ */
+public final class RollCalls {
+  /** How old the records of {@link #readStale} may be. */
+  public static final Duration STALE_BOUND = Duration.ofMillis(100);
+
+  /** Then a read that still lacks a record takes the ordinary path. */
+  private static final int MAX_ROUNDS = 3;
+
+  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  /** The pauses between rounds that no read waits for. Guesses must learn of others' writes. */
+  private static final long GUESS_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private static final long STALE_PAUSE_NANOS = STALE_BOUND.toNanos() / 3;
+
+  /** For so long after their last use. It is also how old a guess may be. */
+  private static final long WARM_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long WARM_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  final RecordCache cache;
+  final CacheEvents events;
+  final IntFunction<GroupView.@Nullable Leader> leaders;
+
+  private final LiveLayout layouts;
+  private final NodeConnections nodes;
+  private final RouterEnvironment loop;
+  private final PeriodicTask callbacks;
+  private final Map<Integer, GroupRoll> groups = new LinkedHashMap<>();
+
+  /** Those with reads or a round, and those whose roll is called without being asked. */
+  private final Set<GroupRoll> active = new LinkedHashSet<>();
+
+  /** For each node that has been slow, how many such events there had been by then. */
+  private final Map<Integer, Long> slowness = new HashMap<>();
+
+  /** The group of each slot, as far as it was needed in this layout. */
+  private final @Nullable GroupRoll[] owners = new GroupRoll[Slots.COUNT];
+
+  private @Nullable Layout ownersLayout;
+  private long slowEvents;
+  private long stamp;
+  private long reportedBytes;
+
+  /** The rounds whose end the next ones wait for. */
+  private int holding;
+
+  private boolean callIsDue;
+  private boolean checkIsDue;
+  private boolean warmingIsDue;
+
+  /**
+   * @param leaders gives a group's leader, if that is known
+   * @param loop its timer runs tasks on the loop, also those without a delay, and any thread may
+   *     use it
+   * @param maxBytes of the cache
+   */
+  public RollCalls(
+      LiveLayout layouts,
+      IntFunction<GroupView.@Nullable Leader> leaders,
+      NodeConnections nodes,
+      RouterEnvironment loop,
+      long maxBytes,
+      CacheEvents events) {
+    this.layouts = layouts;
+    this.leaders = leaders;
+    this.nodes = nodes;
+    this.loop = loop;
+    this.callbacks = loop.task("cached-reads");
+    this.cache = new RecordCache(maxBytes);
+    this.events = events;
+  }
+
+  // ---- reads ----
+
+  /** Begins a linearizable read. False if it needs the ordinary path; it then hears nothing. */
+  public boolean read(Lookup lookup) {
+    lookup.arrival = stamp;
+    if (!locate(lookup) || !await(lookup)) {
+      events.passedOn(lookup.keys.size());
+      return false;
+    }
+    return true;
+  }
+
+  /**
+   * Fills in the records at once, if their groups were confirmed within {@link #STALE_BOUND}. They
+   * may be of different instants. This alone trusts the clock. After false, {@link #read} may
+   * follow.
+   *
+   * @param notBeforeNanos only rounds that began after this time count
+   */
+  public boolean readStale(Lookup lookup, long notBeforeNanos) {
+    if (!locate(lookup)) {
+      return false;
+    }
+    long now = now();
+    long oldest = now - STALE_BOUND.toNanos();
+    long after = notBeforeNanos - oldest > 0 ? notBeforeNanos : oldest;
+    int valueBytes = 0;
+    long millis = 0;
+    for (int i = 0; i < lookup.groups.length; i++) {
+      GroupRoll group = lookup.groups[i];
+      keepWarm(group, STALE_PAUSE_NANOS, now);
+      ByteString key = lookup.keys.get(i);
+      long address = group.view.findFilled(lookup.hashes[i], key);
+      if (address == RecordCache.NONE || !group.isConfirmedAfter(after)) {
+        return false;
+      }
+      CachedRecord record = cache.read(address, lookup.hashes[i], key);
+      long groupMillis = group.view.latestMillis(now);
+      millis = Math.max(millis, groupMillis);
+      valueBytes += record.value().size();
+      if (record.isDue(groupMillis) || valueBytes > Lookup.MAX_VALUE_BYTES) {
+        return false;
+      }
+      lookup.records[i] = record;
+    }
+    lookup.groupMillis = millis;
+    events.answeredStale(lookup.groups.length);
+    return true;
+  }
+
+  /** Finds the keys' groups. False if roll calls cannot serve them. */
+  private boolean locate(Lookup lookup) {
+    Layout layout = layout();
+    if (layout.level() < Levels.V0_5
+        || lookup.keys.isEmpty()
+        || lookup.keys.size() > Lookup.MAX_KEYS) {
+      return false;
+    }
+    for (int i = 0; i < lookup.groups.length; i++) {
+      ByteString key = lookup.keys.get(i);
+      if (key.size() > RecordCache.MAX_KEY_BYTES) {
+        return false;
+      }
+      lookup.hashes[i] = KeyHash.of(key);
+      lookup.groups[i] = ownerOf(key, layout);
+    }
+    return true;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // a layout is replaced when anything in it changes
+  private Layout layout() {
+    Layout layout = layouts.layout();
+    if (layout != ownersLayout) {
+      ownersLayout = layout;
+      Arrays.fill(owners, null);
+      groups.keySet().retainAll(layout.slots().groups());
+    }
+    return layout;
+  }
+
+  private GroupRoll ownerOf(ByteString key, Layout layout) {
+    int slot = Slots.of(key);
+    GroupRoll owner = owners[slot];
+    if (owner == null) {
+      owner = groups.computeIfAbsent(layout.slots().groupOf(slot), this::open);
+      owners[slot] = owner;
+    }
+    return owner;
+  }
+
+  private GroupRoll open(int group) {
+    return new GroupRoll(group, this, now());
+  }
+
+  /** Has the read wait for the next round of each of its groups. */
+  private boolean await(Lookup lookup) {
+    long now = now();
+    for (GroupRoll group : lookup.groups) {
+      if (!group.takesReads(now)) {
+        return false;
+      }
+    }
+    lookup.awaitedGroups = 0;
+    for (GroupRoll group : lookup.groups) {
+      if (!group.hasWaiting()) {
+        active.add(group);
+      }
+      lookup.awaitedGroups += group.add(lookup) ? 1 : 0;
+    }
+    lookup.needsOlderRecords = lookup.atOneInstant && lookup.awaitedGroups > 1;
+    lookup.since = stamp;
+    lookup.rounds++;
+    lookup.lacksRecord = false;
+    lookup.fetchedKeys = 0;
+    lookup.valueBytes = 0;
+    callSoon();
+    return true;
+  }
+
+  /** One of the read's groups has given it what it has. */
+  void groupIsRead(Lookup lookup) {
+    if (--lookup.awaitedGroups > 0) {
+      return;
+    }
+    if (!lookup.lacksRecord) {
+      events.hit(lookup.groups.length - lookup.fetchedKeys);
+      events.fetched(lookup.fetchedKeys);
+      end(lookup, true);
+    } else if (lookup.rounds == MAX_ROUNDS || !await(lookup)) {
+      passOn(lookup);
+    }
+  }
+
+  void passOn(Lookup lookup) {
+    if (!lookup.ended) {
+      events.passedOn(lookup.keys.size());
+      end(lookup, false);
+    }
+  }
+
+  /** One caller's failure must not leave the others without an answer. */
+  private void end(Lookup lookup, boolean found) {
+    lookup.ended = true;
+    try {
+      if (found) {
+        lookup.found();
+      } else {
+        lookup.missed();
+      }
+    } catch (RuntimeException e) {
+      callbacks.run(() -> {
+        throw e;
+      });
+    }
+  }
+
+  // ---- guesses ----
+
+  /** The key as it probably is, or null. Only a commit that checks its revision makes it count. */
+  public @Nullable CachedRecord guess(ByteString key) {
+    Layout layout = layout();
+    GroupRoll group = ownerOf(key, layout);
+    long now = now();
+    long hash = KeyHash.of(key);
+    long address = group.view.find(hash, key);
+    if (address == RecordCache.NONE || cache.standing(address) == RecordCache.Standing.TOO_LARGE) {
+      return null;
+    }
+    CachedRecord record = cache.read(address, hash, key);
+    if (layout.level() < Levels.V0_5) {
+      return record.expiresAtMillis() == 0 ? record : null; // nobody tells the time
+    }
+    keepWarm(group, GUESS_PAUSE_NANOS, now);
+    boolean isCurrent = group.view.wasAskedAfter(now - WARM_NANOS);
+    return isCurrent && !record.isDue(group.view.latestMillis(now)) ? record : null;
+  }
+
+  /** Keeps what an own commit has left of a key as a guess. */
+  public void remember(ByteString key, CachedRecord record) {
+    GroupRoll group = ownerOf(key, layout());
+    long hash = KeyHash.of(key);
+    long address = group.view.findFilled(hash, key);
+    if (address == RecordCache.NONE || cache.changeRevision(address) != record.changeRevision()) {
+      cache.put(hash, key, group.id, stamp, RecordCache.Standing.GUESS, record);
+      reportSize();
+    }
+  }
+
+  /** The key has probably changed, so the next read need not find that out by a round. */
+  public void forget(ByteString key) {
+    long address = cache.isEmpty() ? RecordCache.NONE : cache.find(KeyHash.of(key));
+    if (address != RecordCache.NONE) {
+      cache.drop(address);
+    }
+  }
+
+  // ---- rounds ----
+
+  void callSoon() {
+    if (!callIsDue && holding == 0) {
+      callIsDue = true; // the rest of this turn of the loop may bring more reads
+      loop.timer().after(0, this::call);
+    }
+  }
+
+  private void call() {
+    callIsDue = false;
+    long now = now();
+    for (GroupRoll group : List.copyOf(active)) {
+      boolean isWarm = group.warmUntilNanos - now > 0;
+      boolean isDue =
+          group.hasWaiting() || (isWarm && now - group.calledNanos >= group.warmEveryNanos);
+      if (isDue && (group.hasWaiting() || group.takesReads(now)) && !group.isInRound()) {
+        holding += group.call(now) ? 1 : 0;
+      } else if (!isDue && !isWarm && !group.needsChecks()) {
+        active.remove(group);
+      }
+    }
+    checkSoon();
+    reportSize();
+  }
+
+  void released() {
+    holding--;
+    callSoon();
+  }
+
+  private void checkSoon() {
+    if (!checkIsDue && active.stream().anyMatch(GroupRoll::needsChecks)) {
+      checkIsDue = true;
+      loop.timer().after(CHECK_NANOS, this::check);
+    }
+  }
+
+  private void check() {
+    checkIsDue = false;
+    long now = now();
+    for (GroupRoll group : List.copyOf(active)) {
+      if (now - group.calledNanos >= CHECK_NANOS / 2) {
+        group.check(now);
+      }
+    }
+    checkSoon();
+  }
+
+  private void keepWarm(GroupRoll group, long pauseNanos, long now) {
+    boolean wasWarm = group.warmUntilNanos - now > 0;
+    group.warmEveryNanos = wasWarm ? Math.min(group.warmEveryNanos, pauseNanos) : pauseNanos;
+    group.warmUntilNanos = now + WARM_NANOS;
+    if (!wasWarm) {
+      active.add(group);
+      warmSoon();
+    }
+  }
+
+  private void warmSoon() {
+    if (!warmingIsDue) {
+      warmingIsDue = true;
+      loop.timer().after(WARM_CHECK_NANOS, this::warm);
+    }
+  }
+
+  private void warm() {
+    warmingIsDue = false;
+    callSoon();
+    long now = now();
+    if (active.stream().anyMatch(group -> group.warmUntilNanos - now > 0)) {
+      warmSoon();
+    }
+  }
+
+  /** The answer comes as a task of the loop, and so never before this returns. */
+  void send(int node, int group, ByteString request, int timeoutMillis, Consumer<Reply> onReply) {
+    nodes
+        .to(node)
+        .query(
+            group,
+            request,
+            ReadConsistency.READ_CONSISTENCY_ROLL_CALL,
+            0,
+            timeoutMillis,
+            reply -> loop.timer().after(0, () -> onReply.accept(reply)));
+  }
+
+  /**
+   * The voter that the round has not asked, and that has not been slow for longest; 0 if none is
+   * left. All groups choose alike, so that they share messages.
+   */
+  int quickest(List<Voter> voters, Round round) {
+    int quickest = 0;
+    long least = Long.MAX_VALUE;
+    for (Voter voter : voters) {
+      long slow = slowness.getOrDefault(voter.getNode(), 0L);
+      if (slow < least && !round.hasAsked(voter.getNode())) {
+        quickest = voter.getNode();
+        least = slow;
+      }
+    }
+    return quickest;
+  }
+
+  void noteSlow(int node) {
+    slowness.put(node, ++slowEvents);
+  }
+
+  /** For an answer of a leader. */
+  long nextStamp() {
+    return ++stamp;
+  }
+
+  long now() {
+    return loop.ticker().nanoTime();
+  }
+
+  private void reportSize() {
+    if (cache.bytes() != reportedBytes) {
+      events.grown(cache.bytes() - reportedBytes);
+      reportedBytes = cache.bytes();
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package dev.flotilla.client.routing.call;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.cache.CachedRecord;
+import dev.flotilla.client.routing.cache.Lookup;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.ValueType;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Answers the read of one key from a cache, or else as an ordinary read in the time that is left.
+ */
+final class CachedCall extends Lookup {
+  /**
+   * A roll call may be silent for a while before its reads go on, which a shorter one cannot
+   * afford.
+   */
+  private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private final Router router;
+  private final KvRequest.Read read;
+  private final CallOptions options;
+  private final long startNanos;
+  private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
+
+  /**
+   * @param options with their timeout
+   */
+  CachedCall(Router router, KvRequest.Read read, CallOptions options) {
+    super(List.of(read.key()), true);
+    this.router = router;
+    this.read = read;
+    this.options = options;
+    this.startNanos = router.now();
+  }
+
+  static boolean suits(KvRequest.Read read, long timeoutNanos) {
+    return read.message().hasGet()
+        && read.consistency() != KvRequest.Consistency.STALE
+        && !read.key().isEmpty()
+        && timeoutNanos >= MIN_TIMEOUT_NANOS;
+  }
+
+  CompletableFuture<KvAnswer> start(ReadCaches caches) {
+    caches.onLoop(cache -> {
+      if (!cache.read(this)) {
+        missed();
+      }
+    });
+    return answer;
+  }
+
+  @Override
+  protected void found() {
+    KvAnswer result = answerOf(record(0), group(0), term(0));
+    try {
+      router.events.leaderCacheHit(group(0));
+      router.events.finished(read.op(), result, router.now() - startNanos);
+    } finally {
+      answer.complete(result);
+    }
+  }
+
+  private KvAnswer answerOf(CachedRecord record, int group, long term) {
+    if (!record.isPresent()) {
+      return new KvAnswer.Absent(group, term);
+    }
+    if (record.type() != ValueType.VALUE_TYPE_STRING && !read.message().getKnowsTypes()) {
+      return KvAnswer.Failed.wrongType(group, term, record.type());
+    }
+    ByteString value = record.value();
+    return new KvAnswer.Found(
+        group,
+        term,
+        record.revision(),
+        Integer.compareUnsigned(value.size(), read.maxValueBytes()) <= 0 ? value : ByteString.EMPTY,
+        value.size(),
+        record.expiresAtMillis(),
+        groupMillis(),
+        record.changeRevision());
+  }
+
+  @Override
+  protected void missed() {
+    var unused =
+        router
+            .executeAtLeader(read, options.after(router.now() - startNanos))
+            .thenAccept(answer::complete);
+  }
+}

@@ -1,0 +1,100 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.kv.v1.JournalPage;
+import dev.flotilla.proto.kv.v1.JournalRecord;
+import dev.flotilla.proto.kv.v1.ReadJournal;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.slot.Slots;
+import java.util.Optional;
+
+/** Answers roll calls with the journal's changes, and with the records that a balancer lacks. */
+final class JournalQueries {
+  /** A larger value would push many others out of a balancer's cache. */
+  private static final int MAX_VALUE_BYTES = 16 << 10;
+
+  private static final int MAX_RECORDS = 4_096;
+  private static final int MAX_PAGE_VALUE_BYTES = 1 << 20;
+  private static final byte[] INVALID = {};
+  private static final JournalRecord UNAVAILABLE = without(JournalRecord.State.STATE_UNAVAILABLE);
+  private static final JournalRecord ABSENT = without(JournalRecord.State.STATE_ABSENT);
+  private static final JournalRecord TOO_LARGE = without(JournalRecord.State.STATE_TOO_LARGE);
+
+  /** A request that names no key is never larger. */
+  private static final int MAX_CURSOR_BYTES = 22;
+
+  private final KvState state;
+  private final RecordStore records;
+
+  JournalQueries(KvState state, RecordStore records) {
+    this.state = state;
+    this.records = records;
+  }
+
+  private static JournalRecord without(JournalRecord.State reason) {
+    return JournalRecord.newBuilder().setState(reason).build();
+  }
+
+  /** For any thread, so it reads no record. */
+  Optional<byte[]> tryAnswer(byte[] bytes, long minIndex) {
+    ReadJournal request =
+        bytes.length > MAX_CURSOR_BYTES ? null : Messages.parse(ReadJournal.parser(), bytes);
+    JournalPage.Builder page =
+        request == null || request.getKeysCount() > 0
+            ? null
+            : state.journal().tryRead(request, minIndex);
+    return page == null ? Optional.empty() : Optional.of(page.build().toByteArray());
+  }
+
+  byte[] answer(byte[] bytes) {
+    ReadJournal request = Messages.parse(ReadJournal.parser(), bytes);
+    if (request == null) {
+      return INVALID;
+    }
+    JournalPage.Builder page = state.journal().read(request, state.applied().index());
+    int valueBytes = 0;
+    for (ByteString key : request.getKeysList()) {
+      if (page.getRecordsCount() == MAX_RECORDS || valueBytes >= MAX_PAGE_VALUE_BYTES) {
+        break;
+      }
+      JournalRecord record = read(key);
+      valueBytes += record.getValue().size();
+      page.addRecords(record);
+    }
+    return page.build().toByteArray();
+  }
+
+  /** Only the time of an entry lets a key count as absent, because a majority has seen that. */
+  private JournalRecord read(ByteString key) {
+    int slot = Slots.of(key);
+    state.countRequest(slot);
+    if (key.isEmpty() || !state.serves(slot)) {
+      return UNAVAILABLE;
+    }
+    KeyLock lock = state.locks().on(slot, key);
+    if (lock != null && lock.blocksRead(SlotLock.getDefaultInstance(), state.clockMillis())) {
+      return UNAVAILABLE;
+    }
+    DataRecord record = records.data(KeyCodec.data(slot, key));
+    if (record == null || !record.isLive(state.clockMillis())) {
+      return ABSENT;
+    }
+    if (record.valueBytes() > MAX_VALUE_BYTES) {
+      return TOO_LARGE;
+    }
+    return JournalRecord.newBuilder()
+        .setState(JournalRecord.State.STATE_PRESENT)
+        .setValue(record.value())
+        .setType(record.type())
+        .setRevision(record.revision())
+        .setChangeRevision(record.changeRevision())
+        .setExpiresAtMillis(record.expiresAtMillis())
+        .setHasParts(record.parts() != null)
+        .build();
+  }
+}

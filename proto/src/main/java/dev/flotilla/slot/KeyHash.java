@@ -1,0 +1,22 @@
+package dev.flotilla.slot;
+
+import com.google.protobuf.ByteString;
+
+/** Names a key in a roll call. Nodes and balancers must agree on it, so it never changes. */
+public final class KeyHash {
+  private static final long FNV_OFFSET = 0xcbf29ce484222325L;
+  private static final long FNV_PRIME = 0x100000001b3L;
+
+  private KeyHash() {}
+
+  /** FNV-1a of 64 bits, and then MurmurHash3's finalizer, so that every bit can choose a bucket. */
+  public static long of(ByteString key) {
+    long hash = FNV_OFFSET;
+    for (int i = 0, size = key.size(); i < size; i++) {
+      hash = (hash ^ (key.byteAt(i) & 0xff)) * FNV_PRIME;
+    }
+    hash = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;
+    hash = (hash ^ (hash >>> 33)) * 0xc4ceb9fe1a85ec53L;
+    return hash ^ (hash >>> 33);
+  }
+}
