@@ -124,7 +124,7 @@
     <!-- Most tests run their code too briefly for the optimising compiler to pay. Modules that compute much set 4. -->
     <test.jit.level>1</test.jit.level>
     <!-- JVM options of the tests; override with -Dtest.jvm.args=... -->
-    <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Xmx1g -XX:+UseParallelGC -XX:InlineSmallCode=500</test.jvm.args>
+    <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Xmx1g -Xss4m -XX:+UseParallelGC -XX:InlineSmallCode=500</test.jvm.args>
   </properties>
 
   <dependencyManagement>

@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.vm.LuaArguments;
 import dev.flotilla.redis.lua.vm.LuaNumbers;
 import dev.flotilla.redis.lua.vm.LuaTable;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HexFormat;
 
 /** {@code cjson.decode}. */
@@ -28,6 +30,22 @@ final class JsonDecoder {
     END,
     ERROR
   }
+
+  private static final class OpenTable {
+    final LuaTable table;
+    final boolean isObject;
+    int items;
+
+    OpenTable(LuaTable table, boolean isObject) {
+      this.table = table;
+      this.isObject = isObject;
+    }
+  }
+
+  /**
+   * The tables that have begun, the innermost last. Recursion could overflow the thread's stack.
+   */
+  private final Deque<OpenTable> open = new ArrayDeque<>();
 
   private final LuaArguments arguments;
   private final JsonSettings settings;
@@ -55,35 +73,42 @@ final class JsonDecoder {
       throw arguments.error("JSON parser does not support UTF-16 or UTF-32");
     }
     next();
-    Object result = value(1);
+    Object result = value();
+    while (!open.isEmpty()) {
+      continueTable(open.getLast());
+    }
     expect(next() == Kind.END, "the end");
     return result;
   }
 
-  private Object value(int depth) {
+  /** A table is still empty, and is filled while it is open. */
+  private Object value() {
     if (kind != Kind.OBJ_BEGIN && kind != Kind.ARR_BEGIN) {
       expect(kind.compareTo(Kind.STRING) >= 0 && kind.compareTo(Kind.NULL) <= 0, "value");
       return value;
     }
+    int depth = open.size() + 1;
     if (depth > Math.min(settings.decodeDepth, JsonSettings.MAX_DEPTH)) {
       throw arguments.error(
           "Found too many nested data structures (" + depth + ") at character " + at);
     }
-    boolean object = kind == Kind.OBJ_BEGIN;
-    Kind closing = object ? Kind.OBJ_END : Kind.ARR_END;
     LuaTable table = new LuaTable(arguments.budget());
-    if (next() == closing) {
-      return table;
+    open.add(new OpenTable(table, kind == Kind.OBJ_BEGIN));
+    return table;
+  }
+
+  /** Reads its next item, or its end. */
+  private void continueTable(OpenTable current) {
+    if (next() == (current.isObject ? Kind.OBJ_END : Kind.ARR_END)) {
+      open.removeLast();
+      return;
     }
-    for (int index = 1; ; index++) {
-      Object key = object ? key() : (Object) (double) index;
-      table.set(key, value(depth + 1));
-      if (next() == closing) {
-        return table;
-      }
-      expect(kind == Kind.COMMA, object ? "comma or object end" : "comma or array end");
+    if (current.items++ > 0) {
+      expect(kind == Kind.COMMA, current.isObject ? "comma or object end" : "comma or array end");
       next();
     }
+    Object key = current.isObject ? key() : (Object) (double) current.items;
+    current.table.set(key, value());
   }
 
   private Object key() {

@@ -7,6 +7,8 @@ import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.LuaNumbers;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HexFormat;
 
 /** {@code cjson.encode}. */
@@ -18,6 +20,26 @@ final class JsonEncoder {
   private final JsonSettings settings;
   private final LuaBuffer out;
 
+  /**
+   * The tables that have begun, the innermost last. Recursion could overflow the thread's stack.
+   */
+  private final Deque<OpenTable> open = new ArrayDeque<>();
+
+  private static final class OpenTable {
+    final LuaTable table;
+
+    /** 0 for an object. */
+    final int length;
+
+    /** The number of an array's items that are written, or where an object's next one is sought. */
+    int at;
+
+    OpenTable(LuaTable table, int length) {
+      this.table = table;
+      this.length = length;
+    }
+  }
+
   private JsonEncoder(LuaArguments arguments, JsonSettings settings) {
     this.arguments = arguments;
     this.settings = settings;
@@ -26,17 +48,20 @@ final class JsonEncoder {
 
   static String encode(LuaArguments arguments, JsonSettings settings) {
     JsonEncoder encoder = new JsonEncoder(arguments, settings);
-    encoder.write(arguments.get(1), 1);
+    encoder.write(arguments.get(1));
+    while (!encoder.open.isEmpty()) {
+      encoder.continueTable(encoder.open.getLast());
+    }
     return encoder.out.finish();
   }
 
-  private void write(Object value, int depth) {
+  private void write(Object value) {
     arguments.budget().step(3);
     switch (value) {
       case String text -> string(text);
       case Double number -> number(number);
       case Boolean flag -> out.add(flag.toString());
-      case LuaTable table -> table(table, depth);
+      case LuaTable table -> beginTable(table);
       default -> {
         if (value != NIL && value != ScriptRun.NULL) {
           throw refusal(value, "type not supported");
@@ -46,28 +71,31 @@ final class JsonEncoder {
     }
   }
 
-  private void table(LuaTable table, int depth) {
+  private void beginTable(LuaTable table) {
+    int depth = open.size() + 1;
     if (depth > Math.min(settings.encodeDepth, JsonSettings.MAX_DEPTH)) {
       throw arguments.error("Cannot serialise, excessive nesting (" + depth + ")");
     }
     int length = arrayLength(table);
-    if (length > 0) {
-      for (int i = 0; i < length; i++) {
-        out.add(i == 0 ? '[' : ',');
-        write(table.get(i + 1), depth + 1);
-      }
-      out.add(']');
+    out.add(length > 0 ? '[' : '{');
+    open.add(new OpenTable(table, length));
+  }
+
+  /** Writes its next item, or its end. */
+  private void continueTable(OpenTable current) {
+    boolean isArray = current.length > 0;
+    int at = isArray ? current.at : current.table.advance(current.at);
+    if (isArray ? at == current.length : at < 0) {
+      out.add(isArray ? ']' : '}');
+      open.removeLast();
       return;
     }
-    out.add('{');
-    String separator = "";
-    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
-      out.add(separator);
-      key(table.keyAt(at));
-      write(table.valueAt(at), depth + 1);
-      separator = ",";
+    out.add(current.at == 0 ? "" : ",");
+    current.at = at + 1;
+    if (!isArray) {
+      key(current.table.keyAt(at));
     }
-    out.add('}');
+    write(isArray ? current.table.get(at + 1) : current.table.valueAt(at));
   }
 
   private void key(Object key) {

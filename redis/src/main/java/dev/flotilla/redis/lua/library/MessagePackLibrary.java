@@ -7,7 +7,9 @@ import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.lua.vm.LuaNumbers;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.ScriptLimitException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 
 /** The table {@code cmsgpack}. */
@@ -59,7 +61,7 @@ final class MessagePackLibrary {
             "stack overflow (too many return values at once; use unpack_one or unpack_limit"
                 + " instead.)");
       }
-      values.add(unpacker.read(0));
+      values.add(unpacker.read());
     }
     if (!all) {
       values.addFirst(unpacker.at == data.length() ? -1.0 : (double) unpacker.at);
@@ -147,6 +149,7 @@ final class MessagePackLibrary {
   private static final class Unpacker {
     private final LuaArguments arguments;
     private final String data;
+    private final Deque<OpenTable> open = new ArrayDeque<>();
     private int at;
 
     Unpacker(LuaArguments arguments, String data, int at) {
@@ -155,18 +158,38 @@ final class MessagePackLibrary {
       this.at = at;
     }
 
-    Object read(int depth) {
+    /** Reads one whole value. It does not recurse, which could overflow the thread's stack. */
+    Object read() {
+      Object result = begin();
+      while (!open.isEmpty()) {
+        OpenTable current = open.getLast();
+        if (current.read == current.values) {
+          open.removeLast();
+        } else if (!current.isMap) {
+          current.table.set((int) ++current.read, begin());
+        } else if (current.read++ % 2 == 0) {
+          current.key = begin();
+        } else {
+          Object value = begin();
+          current.table.set(arguments.machine().operators().checkKey(current.key), value);
+        }
+      }
+      return result;
+    }
+
+    /** A table is still empty, and is filled while it is open. */
+    private Object begin() {
       arguments.budget().step(3);
-      if (depth > MAX_UNPACKED_DEPTH) {
+      if (open.size() > MAX_UNPACKED_DEPTH) {
         throw new ScriptLimitException(MAX_UNPACKED_DEPTH + " levels in MessagePack");
       }
       int tag = (int) integer(1);
       if (tag < 0x80 || tag >= 0xe0) {
         return (double) (byte) tag;
       } else if (tag < 0x90) {
-        return map(tag & 0xf, depth);
+        return table(tag & 0xf, true);
       } else if (tag < 0xa0) {
-        return array(tag & 0xf, depth);
+        return table(tag & 0xf, false);
       } else if (tag < 0xc0) {
         return string(tag & 0x1f);
       }
@@ -181,27 +204,15 @@ final class MessagePackLibrary {
         case 0xd2 -> (double) (int) integer(4);
         case 0xd3 -> (double) integer(8);
         case 0xd9, 0xda, 0xdb -> string(integer(1 << (tag - 0xd9)));
-        case 0xdc, 0xdd -> array(integer(2 << (tag - 0xdc)), depth);
-        case 0xde, 0xdf -> map(integer(2 << (tag - 0xde)), depth);
+        case 0xdc, 0xdd -> table(integer(2 << (tag - 0xdc)), false);
+        case 0xde, 0xdf -> table(integer(2 << (tag - 0xde)), true);
         default -> throw arguments.error("Bad data format in input.");
       };
     }
 
-    private LuaTable array(long length, int depth) {
+    private LuaTable table(long length, boolean isMap) {
       LuaTable table = new LuaTable(arguments.budget());
-      for (int i = 1; i <= length; i++) {
-        table.set(i, read(depth + 1));
-      }
-      return table;
-    }
-
-    private LuaTable map(long length, int depth) {
-      LuaTable table = new LuaTable(arguments.budget());
-      for (long i = 0; i < length; i++) {
-        Object key = read(depth + 1);
-        Object value = read(depth + 1);
-        table.set(arguments.machine().operators().checkKey(key), value);
-      }
+      open.add(new OpenTable(table, isMap, isMap ? 2 * length : length));
       return table;
     }
 
@@ -220,6 +231,21 @@ final class MessagePackLibrary {
       }
       at += (int) length;
       return at - (int) length;
+    }
+  }
+
+  /** A table that is being unpacked. Of a map, keys and values both count. */
+  private static final class OpenTable {
+    final LuaTable table;
+    final boolean isMap;
+    final long values;
+    long read;
+    Object key = NIL;
+
+    OpenTable(LuaTable table, boolean isMap, long values) {
+      this.table = table;
+      this.isMap = isMap;
+      this.values = values;
     }
   }
 }
