@@ -48,7 +48,7 @@ final class JournalQueries {
         request == null || request.getKeysCount() > 0
             ? null
             : state.journal().tryRead(request, minIndex);
-    return page == null ? Optional.empty() : Optional.of(page.build().toByteArray());
+    return page == null ? Optional.empty() : Optional.of(encode(page));
   }
 
   byte[] answer(byte[] bytes) {
@@ -66,7 +66,11 @@ final class JournalQueries {
       valueBytes += record.getValue().size();
       page.addRecords(record);
     }
-    return page.build().toByteArray();
+    return encode(page);
+  }
+
+  private byte[] encode(JournalPage.Builder page) {
+    return page.setHasClaims(!state.claims().isEmpty()).build().toByteArray();
   }
 
   /** Only the time of an entry lets a key count as absent, because a majority has seen that. */

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param localNodes nodes for fault injection; null = none
  * @param grafana URL of the Grafana dashboards; null = none
  * @param network event loops to share; null = the balancer creates its own
+ * @param eventLoops that serve connections; it shares none if they are several
+ * @param cacheBytes the heap for cached records
  */
 public record BalancerOptions(
     Layout cluster,
@@ -43,4 +45,6 @@ public record BalancerOptions(
     @Nullable LocalNodes localNodes,
     @Nullable String grafana,
     MeterBinder process,
-    @Nullable Network network) {}
+    @Nullable Network network,
+    int eventLoops,
+    long cacheBytes) {}

@@ -6,6 +6,8 @@ import dev.flotilla.balancer.access.ClusterAccess;
 import dev.flotilla.balancer.access.JwtKeys;
 import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.access.JwtVerifier;
+import dev.flotilla.balancer.cache.CacheLoops;
+import dev.flotilla.balancer.cache.CacheMetrics;
 import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.server.EtcdServer;
@@ -107,8 +109,8 @@ public final class BalancerServer implements AutoCloseable {
       throws IOException {
     Layout cluster = options.cluster();
     Network network = options.network();
-    if (network == null) {
-      network = new Network(1);
+    if (network == null || options.eventLoops() > 1) {
+      network = new Network(options.eventLoops());
       closers.push(network::close);
     }
     Credentials credentials = options.http().credentials();
@@ -137,6 +139,17 @@ public final class BalancerServer implements AutoCloseable {
     // Transactions end their locks after their answers, and need the connections for that.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
+    CacheLoops loops =
+        new CacheLoops(
+            options.eventLoops(),
+            network,
+            router,
+            connections,
+            environment,
+            options.cacheBytes(),
+            new CacheMetrics(registry));
+    closers.push(loops::close);
+    router.readThrough(loops);
     LayoutMetrics gauges = new LayoutMetrics(registry, cluster, router::breakers);
     router.onChange(layout -> {
       requests.follow(
@@ -229,7 +242,7 @@ public final class BalancerServer implements AutoCloseable {
     if (options.redis() != null) {
       RedisHost host =
           new RedisHost(router, feeds::watch, environment, gate, options.version(), watch::keys);
-      closers.push(RedisPort.start(options.redis(), host, network, registry)::close);
+      closers.push(RedisPort.start(options.redis(), host, loops.all(), registry)::close);
     }
     // Closed before the server, which would otherwise wait for their open streams.
     closers.push(watch::close);

@@ -335,7 +335,9 @@ final class BalancerServerTest {
             null,
             null,
             _ -> {},
-            shared));
+            shared,
+            1,
+            1 << 20));
   }
 
   private void awaitReady(BalancerServer balancer) {

@@ -83,6 +83,10 @@ public final class Network implements AutoCloseable {
   }
 
   private final EventLoopGroup loops;
+
+  /** Null unless this view gives out only one loop. */
+  private final @Nullable EventLoop pinned;
+
   private final Class<? extends Channel> channelType;
   private final ConnectionLimit connectionLimit;
   private final ReplyBudget replies;
@@ -127,9 +131,11 @@ public final class Network implements AutoCloseable {
     partialMessages = new PartialMessages(maxBufferBytes, System::nanoTime, this::disconnect);
     dialed = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     credentials = null;
+    pinned = null;
   }
 
-  private Network(Network shared, Credentials credentials) {
+  private Network(Network shared, @Nullable Credentials credentials, @Nullable EventLoop pinned) {
+    this.pinned = pinned;
     this.loops = shared.loops;
     this.channelType = shared.channelType;
     this.connectionLimit = shared.connectionLimit;
@@ -154,7 +160,12 @@ public final class Network implements AutoCloseable {
       connectionLimit.closeInvalid(identity);
       dialed.forEach(identity::closeIfInvalid);
     });
-    return new Network(this, identity);
+    return new Network(this, identity, pinned);
+  }
+
+  /** A view whose {@link #nextLoop} is always this one of its loops. */
+  public Network on(EventLoop loop) {
+    return new Network(this, credentials, loop);
   }
 
   private static boolean hasEpoll() {
@@ -204,7 +215,7 @@ public final class Network implements AutoCloseable {
   }
 
   public EventLoop nextLoop() {
-    return loops.next();
+    return pinned == null ? loops.next() : pinned;
   }
 
   /** The calling thread's event loop, or {@link #nextLoop} for other threads. */

@@ -77,6 +77,6 @@ class CommandCostTest {
     redis.groups.recording = true;
 
     assertThat(ReplyText.of(cold.connect().run(command))).isEqualTo(expected);
-    assertThat(redis.groups.queries).hasSize(1);
+    assertThat(redis.groups.queries).isEmpty();
   }
 }

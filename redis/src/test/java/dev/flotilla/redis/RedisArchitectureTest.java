@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class RedisArchitectureTest {
   private static final String ROOT = "dev.flotilla.redis";
   private static final String[] MACHINERY =
-      rooms("engine", "session", "lane", "listing", "runtime");
+      rooms("engine", "session", "read", "lane", "listing", "runtime");
 
   /** What the families of commands are written with. */
   private static final String[] FOUNDATIONS = rooms("resp", "syntax", "view", "command", "tree");
@@ -85,7 +85,8 @@ class RedisArchitectureTest {
 
   @Test
   void lanesKnowNoSession() {
-    assertWall(rooms("lane", "listing", "runtime"), rooms("session", "engine"));
+    assertWall(rooms("lane", "listing", "runtime"), rooms("read", "session", "engine"));
+    assertWall(rooms("read"), rooms("session", "engine"));
   }
 
   @Test

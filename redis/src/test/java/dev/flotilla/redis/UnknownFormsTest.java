@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.QueryResult;
@@ -177,8 +178,16 @@ class UnknownFormsTest {
 
   @Test
   void aKeyOfAnUnknownTypeIsListedAndDeletedButNotRead() {
-    redis.run("HSET k f v");
+    redis.addBalancer().connect().run("HSET k f v");
     redis.groups.queryResults = UnknownFormsTest::withHashesAsAnUnknownType;
+    redis.groups.journalPages =
+        page -> {
+          JournalPage.Builder later = page.toBuilder();
+          later.getRecordsBuilderList().stream()
+              .filter(record -> record.getType() == ValueType.VALUE_TYPE_HASH)
+              .forEach(record -> record.setTypeValue(17));
+          return later.build();
+        };
 
     assertRefused(
         "GET k",

@@ -19,13 +19,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * CLIENT and its subcommands, for the connections of this balancer. A user sees and closes its own
@@ -80,20 +79,20 @@ final class ClientCommands {
         "Describes the connection.",
         (client, _) -> Reply.text(describe(client)),
         PLAIN);
-    local.add(
+    local.addWaiting(
         "CLIENT|LIST [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)] [ID client-id [client-id ...]]",
         -2,
         "Describes the connections of this balancer.",
         this::list,
         OF_OTHERS);
-    local.add(
+    local.addWaiting(
         "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
             + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)]",
         -3,
         "Closes connections of this balancer.",
         this::kill,
         OF_OTHERS);
-    local.add(
+    local.addWaiting(
         "CLIENT|UNBLOCK client-id [TIMEOUT | ERROR]",
         -3,
         "Ends the wait of a blocked connection of this balancer.",
@@ -181,7 +180,7 @@ final class ClientCommands {
         .toString();
   }
 
-  private Reply list(RedisClient caller, List<ByteString> words) {
+  private CompletableFuture<Reply> list(RedisClient caller, List<ByteString> words) {
     Predicate<RedisClient> wanted = _ -> true;
     if (words.size() == 4 && Arguments.is(words.get(2), "TYPE")) {
       wanted = ofType(words.get(3));
@@ -194,17 +193,17 @@ final class ClientCommands {
     } else if (words.size() > 2) {
       throw Errors.syntax();
     }
-    return Reply.text(
-        reachable(caller, Level.OBSERVE)
-            .filter(wanted)
-            .map(this::describe)
-            .collect(Collectors.joining()));
+    Predicate<RedisClient> listed = reachableBy(caller, Level.OBSERVE).and(wanted);
+    return clients
+        .<String>ask(client -> listed.test(client) ? describe(client) : null)
+        .thenApply(lines -> Reply.text(String.join("", lines)));
   }
 
-  private Stream<RedisClient> reachable(RedisClient caller, Level forOthers) {
+  /** Other loops ask it, so it keeps nothing of the caller but its name. */
+  private static Predicate<RedisClient> reachableBy(RedisClient caller, Level forOthers) {
     boolean all = caller.identity().has(forOthers);
-    return clients.list().stream()
-        .filter(client -> all || client.identity().isSameUser(caller.identity()));
+    String login = caller.identity().login();
+    return client -> all || Objects.equals(client.identity().login(), login);
   }
 
   private static Predicate<RedisClient> ofType(ByteString type) {
@@ -216,7 +215,7 @@ final class ClientCommands {
     };
   }
 
-  private Reply unblock(RedisClient caller, List<ByteString> words) {
+  private CompletableFuture<Reply> unblock(RedisClient caller, List<ByteString> words) {
     if (words.size() > 4) {
       throw Errors.subcommandSyntax(words);
     }
@@ -225,19 +224,22 @@ final class ClientCommands {
       throw new CommandError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
     }
     long id = Arguments.integer(words.get(2));
-    Optional<RedisClient> found =
-        reachable(caller, Level.OPERATE).filter(client -> client.id == id).findFirst();
-    return Reply.flag(found.isPresent() && found.get().session().unblock(reason.equals("ERROR")));
+    Predicate<RedisClient> reachable = reachableBy(caller, Level.OPERATE);
+    return clients
+        .<Boolean>ask(client ->
+            client.id == id && reachable.test(client)
+                ? client.session().unblock(reason.equals("ERROR"))
+                : null)
+        .thenApply(unblocked -> Reply.flag(unblocked.contains(true)));
   }
 
-  private Reply kill(RedisClient caller, List<ByteString> words) {
+  private CompletableFuture<Reply> kill(RedisClient caller, List<ByteString> words) {
     if (words.size() > 3) {
-      return Reply.integer(kill(caller, filter(caller, words)));
+      return kill(caller, filter(caller, words)).thenApply(Reply::integer);
     }
     String address = words.get(2).toStringUtf8();
-    return kill(caller, client -> client.address().equals(address)) == 0
-        ? Reply.error("ERR No such client")
-        : Reply.OK;
+    return kill(caller, client -> client.address().equals(address))
+        .thenApply(killed -> killed == 0 ? Reply.error("ERR No such client") : Reply.OK);
   }
 
   private static Predicate<RedisClient> filter(RedisClient caller, List<ByteString> words) {
@@ -278,22 +280,29 @@ final class ClientCommands {
     };
   }
 
-  private int kill(RedisClient caller, Predicate<RedisClient> wanted) {
+  private CompletableFuture<Integer> kill(RedisClient caller, Predicate<RedisClient> wanted) {
     Permit permit = caller.identity().permit();
     if (permit.audit().refuses()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
-    List<RedisClient> found = reachable(caller, Level.OPERATE).filter(wanted).toList();
-    for (RedisClient client : found) {
-      if (client == caller) {
-        client.quitAfterReply();
-      } else {
-        client.connection().close();
-      }
-    }
-    if (!found.isEmpty()) {
-      permit.audit().admin(permit.caller(), "redis client kill", "closed " + found.size());
-    }
-    return found.size();
+    Predicate<RedisClient> doomed = reachableBy(caller, Level.OPERATE).and(wanted);
+    return clients
+        .<Boolean>ask(client -> {
+          if (!doomed.test(client)) {
+            return null;
+          }
+          if (client == caller) {
+            client.quitAfterReply();
+          } else {
+            client.connection().close();
+          }
+          return true;
+        })
+        .thenApply(killed -> {
+          if (!killed.isEmpty()) {
+            permit.audit().admin(permit.caller(), "redis client kill", "closed " + killed.size());
+          }
+          return killed.size();
+        });
   }
 }

@@ -131,11 +131,10 @@ final class ClientIdentity {
     return principal == null ? DEFAULT_USER : principal.user();
   }
 
-  /** A connection that has not logged in is not the same as a user who is named like it. */
-  boolean isSameUser(ClientIdentity other) {
-    boolean anonymous = permit().caller().principal() == null;
-    return anonymous == (other.permit().caller().principal() == null)
-        && user().equals(other.user());
+  /** Null if it has not logged in, which is not the same as a user who is named like that. */
+  @Nullable String login() {
+    Principal principal = permit().caller().principal();
+    return principal == null ? null : principal.user();
   }
 
   /** Completes when {@link #logIn} can decide; null = it can now. */

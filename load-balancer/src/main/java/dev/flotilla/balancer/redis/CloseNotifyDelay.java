@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.redis.session.EngineAccess;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -26,12 +27,14 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
   /** Java pads its records. */
   private static final int PADDED_RECORD_BYTES = ALERT_RECORD_BYTES + 16;
 
+  private final EngineAccess access;
   private final BooleanSupplier owesReplies;
 
   /** Not null while it holds a record back. */
   private @Nullable ChannelHandlerContext holding;
 
-  CloseNotifyDelay(BooleanSupplier owesReplies) {
+  CloseNotifyDelay(EngineAccess access, BooleanSupplier owesReplies) {
+    this.access = access;
     this.owesReplies = owesReplies;
   }
 
@@ -45,11 +48,20 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
       int size = HEADER_BYTES + bytes.getUnsignedShort(bytes.readerIndex() + 3);
       boolean mayBeAlert =
           type == ENCRYPTED && (size == ALERT_RECORD_BYTES || size == PADDED_RECORD_BYTES);
-      if (mayBeAlert && size == bytes.readableBytes() && owesReplies.getAsBoolean()) {
+      if (mayBeAlert && size == bytes.readableBytes() && owesReplies()) {
         holding = context;
       } else if (size <= bytes.readableBytes()) {
         records.add(bytes.readRetainedSlice(size));
       }
+    }
+  }
+
+  private boolean owesReplies() {
+    access.enter();
+    try {
+      return owesReplies.getAsBoolean();
+    } finally {
+      access.leave();
     }
   }
 

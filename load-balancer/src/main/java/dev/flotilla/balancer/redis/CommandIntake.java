@@ -131,7 +131,7 @@ final class CommandIntake {
         words.heapBytes() + (isExec ? client.session().keptBytes() : 0),
         now);
     client.used(command, now);
-    client.session().submit(words.words());
+    client.session().submit(command == null ? null : command.spec, words.words());
     return true;
   }
 
@@ -203,7 +203,7 @@ final class CommandIntake {
     if (waits != waitsForRoom) {
       waitsForRoom = waits;
       waitingSinceNanos = now;
-      clients.setWaiting(connection, waits);
+      connection.home().setWaiting(connection, waits);
     }
   }
 }

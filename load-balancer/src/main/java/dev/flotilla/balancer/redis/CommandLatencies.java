@@ -3,22 +3,23 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 
-/** How long the calls of one command took, in buckets that double. It is confined to the loop. */
+/** How long the calls of one command took, in buckets that double. Thread-safe. */
 final class CommandLatencies {
   /** Bucket n counts the calls of up to 2^n microseconds. The last also takes all longer ones. */
-  private final long[] buckets = new long[32];
-
-  private long calls;
+  private final LongAdder[] buckets =
+      Stream.generate(LongAdder::new).limit(32).toArray(LongAdder[]::new);
 
   void record(long nanos) {
     long micros = Math.max(1, Math.ceilDiv(nanos, 1_000));
-    buckets[Math.min(buckets.length - 1, Long.SIZE - Long.numberOfLeadingZeros(micros - 1))]++;
-    calls++;
+    buckets[Math.min(buckets.length - 1, Long.SIZE - Long.numberOfLeadingZeros(micros - 1))]
+        .increment();
   }
 
   boolean isEmpty() {
-    return calls == 0;
+    return Stream.of(buckets).allMatch(bucket -> bucket.sum() == 0);
   }
 
   /** As LATENCY HISTOGRAM has it: the counts are cumulative, and empty buckets are left out. */
@@ -26,8 +27,9 @@ final class CommandLatencies {
     List<Reply> counts = new ArrayList<>();
     long sum = 0;
     for (int i = 0; i < buckets.length; i++) {
-      if (buckets[i] > 0) {
-        sum += buckets[i];
+      long count = buckets[i].sum();
+      if (count > 0) {
+        sum += count;
         counts.add(Reply.integer(1L << i));
         counts.add(Reply.integer(sum));
       }
@@ -35,7 +37,7 @@ final class CommandLatencies {
     return Reply.map(
         List.of(
             Reply.bulk("calls"),
-            Reply.integer(calls),
+            Reply.integer(sum),
             Reply.bulk("histogram_usec"),
             Reply.map(counts)));
   }

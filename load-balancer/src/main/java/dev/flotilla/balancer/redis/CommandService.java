@@ -5,16 +5,18 @@ import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.RedisEngine;
+import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.Workers;
+import dev.flotilla.redis.session.EngineAccess;
 import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.view.Channels;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** What runs the commands of all connections of a port. */
@@ -22,9 +24,10 @@ final class CommandService {
   private final RedisHost host;
   private final CommandTable table;
   private final RedisEngine engine;
+  private final Map<ConnectionLoop, ReadPath> readPaths = new IdentityHashMap<>();
   private final Map<CommandSpec, PortCommand> commands = new IdentityHashMap<>();
 
-  CommandService(RedisHost host, RedisClients clients, Executor loop, Workers workers, int port) {
+  CommandService(RedisHost host, RedisClients clients, Workers workers, int port) {
     this.host = host;
     LocalCommands local = new LocalCommands(RedisCommands.builder());
     ConnectionCommands.register(local);
@@ -38,11 +41,17 @@ final class CommandService {
     engine =
         new RedisEngine(
             host.router(),
+            clients.loops().getFirst().cache(),
             table,
             new EngineEnvironment(
-                host.environment(), System::currentTimeMillis, loop, workers, host.watches()),
+                host.environment(),
+                System::currentTimeMillis,
+                clients.engineLock(),
+                workers,
+                host.watches()),
             host.gate().limits().maxValueBytes(),
             clients.metrics());
+    clients.loops().forEach(loop -> readPaths.put(loop, engine.readPath(loop)));
   }
 
   RedisHost host() {
@@ -57,8 +66,12 @@ final class CommandService {
     return engine.channels();
   }
 
-  RedisSession open(SessionPeer peer) {
-    return engine.open(peer);
+  SessionHome homeOn(ConnectionLoop loop, EngineAccess access, boolean readsStale) {
+    return new SessionHome(Objects.requireNonNull(readPaths.get(loop)), access, readsStale);
+  }
+
+  RedisSession open(SessionHome home, SessionPeer peer) {
+    return engine.open(home, peer);
   }
 
   /** Null for an unknown command. */

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /** What the port knows of a command beyond its row, and how often it has answered it. */
@@ -26,10 +27,10 @@ final class PortCommand {
   final String auditName;
 
   final CommandLatencies latencies = new CommandLatencies();
-  long calls;
-  long failedCalls;
-  long rejectedCalls;
-  long nanos;
+  final LongAdder calls = new LongAdder();
+  final LongAdder failedCalls = new LongAdder();
+  final LongAdder rejectedCalls = new LongAdder();
+  final LongAdder nanos = new LongAdder();
 
   PortCommand(CommandSpec spec, LocalCommands.@Nullable Waiting local) {
     this.spec = spec;

@@ -10,6 +10,7 @@ import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.view.CommandError;
@@ -25,12 +26,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One client as the engine and the connection's commands see it. Confined to the loop. */
+/**
+ * One client as the engine and the connection's commands see it. Used only in its connection's
+ * turn.
+ */
 final class RedisClient implements SessionPeer {
   private static final Logger log = LoggerFactory.getLogger(RedisClient.class);
 
   final long id;
   final long connectedNanos;
+  final boolean readsStale;
 
   // What the client has said of itself; empty = nothing.
   String name = "";
@@ -55,6 +60,7 @@ final class RedisClient implements SessionPeer {
       long id,
       RedisConnection connection,
       CommandService service,
+      SessionHome home,
       ClientIdentity identity,
       long nowNanos) {
     this.id = id;
@@ -64,7 +70,8 @@ final class RedisClient implements SessionPeer {
     this.connectedNanos = nowNanos;
     this.usedNanos = nowNanos;
     this.records = new CommandRecords(service.host().gate().recorder(), this, nowNanos);
-    this.session = service.open(this);
+    this.session = service.open(home, this);
+    this.readsStale = home.readsStale();
   }
 
   CommandRecords records() {

@@ -1,31 +1,31 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.proto.level.Levels;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connections of a port, and whose turn it is. Confined to the loop. */
+/** The connections of a balancer's Redis ports, on all its loops. Thread-safe. */
 final class RedisClients {
   private static final Logger log = LoggerFactory.getLogger(RedisClients.class);
-
-  /** Other protocols release the gate's room too, and tell nobody. */
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private static final byte[] TOO_MANY =
       "-ERR max number of clients reached\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -38,30 +38,23 @@ final class RedisClients {
 
   private final RedisOptions options;
   private final RedisHost host;
-  private final EventLoop loop;
+  private final List<ConnectionLoop> loops;
+  private final EngineLock engineLock;
   private final RedisMetrics metrics;
   private final SpareMemory spare;
   private final long startNanos;
-  private final Set<RedisConnection> all = new LinkedHashSet<>();
+  private final AtomicLong lastId = new AtomicLong();
+  private final AtomicInteger closedSinceCheck = new AtomicInteger();
+  private volatile boolean stopping;
+
+  /** Guarded by itself. */
   private final Map<String, Integer> countByAddress = new HashMap<>();
 
-  /** Those that wait for room in the gate, the oldest first. */
-  private final Set<RedisConnection> waiting = new LinkedHashSet<>();
-
-  /**
-   * Those with work for the end of this turn of the loop, so that one write carries many replies.
-   */
-  private List<RedisConnection> due = new ArrayList<>();
-
-  private boolean polling;
-  private boolean stopping;
-  private long lastId;
-  private int closedSinceCheck;
-
-  RedisClients(RedisOptions options, RedisHost host, EventLoop loop, RedisMetrics metrics) {
+  RedisClients(RedisOptions options, RedisHost host, List<CacheLoop> caches, RedisMetrics metrics) {
     this.options = options;
     this.host = host;
-    this.loop = loop;
+    this.loops = caches.stream().map(ConnectionLoop::new).toList();
+    this.engineLock = new EngineLock(loops.getFirst().loop());
     this.metrics = metrics;
     this.spare = new SpareMemory(host.gate().limits());
     this.startNanos = host.nanoTime();
@@ -69,6 +62,15 @@ final class RedisClients {
 
   RedisHost host() {
     return host;
+  }
+
+  /** The engine runs on the first. */
+  List<ConnectionLoop> loops() {
+    return loops;
+  }
+
+  EngineLock engineLock() {
+    return engineLock;
   }
 
   RedisMetrics metrics() {
@@ -106,11 +108,7 @@ final class RedisClients {
   /** Counts a new connection until it closes, or refuses it if there are too many. */
   boolean admit(Channel channel) {
     String address = hostOf(channel);
-    int share = Math.max(1, maxConnections() / GateLimits.CALLER_SHARE);
-    boolean overShare =
-        countByAddress.getOrDefault(address, 0) >= share
-            && !options.listen().proxies().contains(address);
-    if (overShare || metrics.connections.get() >= maxConnections()) {
+    if (!tryCount(address)) {
       noteClosed(CloseReason.TOO_MANY_CONNECTIONS, address);
       channel
           .writeAndFlush(Unpooled.wrappedBuffer(TOO_MANY))
@@ -118,21 +116,36 @@ final class RedisClients {
       return false;
     }
     metrics.accepted.increment();
-    metrics.connections.incrementAndGet();
-    countByAddress.merge(address, 1, Integer::sum);
-    channel
-        .closeFuture()
-        .addListener(_ -> {
-          metrics.connections.decrementAndGet();
-          countByAddress.computeIfPresent(address, (_, open) -> open == 1 ? null : open - 1);
-        });
+    channel.closeFuture().addListener(_ -> uncount(address));
     return true;
+  }
+
+  private boolean tryCount(String address) {
+    int share = Math.max(1, maxConnections() / GateLimits.CALLER_SHARE);
+    synchronized (countByAddress) {
+      boolean overShare =
+          countByAddress.getOrDefault(address, 0) >= share
+              && !options.listen().proxies().contains(address);
+      if (overShare || metrics.connections.get() >= maxConnections()) {
+        return false;
+      }
+      metrics.connections.incrementAndGet();
+      countByAddress.merge(address, 1, Integer::sum);
+      return true;
+    }
+  }
+
+  private void uncount(String address) {
+    synchronized (countByAddress) {
+      metrics.connections.decrementAndGet();
+      countByAddress.computeIfPresent(address, (_, open) -> open == 1 ? null : open - 1);
+    }
   }
 
   /** Counts and logs a connection that the port closes. */
   void noteClosed(CloseReason reason, String remote) {
     metrics.dropped(reason.kind).increment();
-    if (++closedSinceCheck <= MAX_LOG_LINES_PER_CHECK) {
+    if (closedSinceCheck.incrementAndGet() <= MAX_LOG_LINES_PER_CHECK) {
       log.warn(
           "event=redis-connection-closed reason={} remote={} {}",
           reason.kind.name().toLowerCase(Locale.ROOT),
@@ -141,89 +154,56 @@ final class RedisClients {
     }
   }
 
-  /** Returns the connection's id. */
-  long add(RedisConnection connection) {
-    all.add(connection);
-    return ++lastId;
+  long nextId() {
+    return lastId.incrementAndGet();
   }
 
-  void remove(RedisConnection connection) {
-    all.remove(connection);
-    waiting.remove(connection);
+  /**
+   * Asks each client on its own loop. The answers that are not null come in the order of the ids.
+   */
+  <T> CompletableFuture<List<T>> ask(Function<RedisClient, @Nullable T> question) {
+    Map<Long, T> answers = new ConcurrentSkipListMap<>();
+    return forEach(
+            connection -> {
+              T answer = question.apply(connection.client());
+              if (answer != null) {
+                answers.put(connection.client().id, answer);
+              }
+            })
+        .thenApply(_ -> List.copyOf(answers.values()));
   }
 
-  /** A copy, the oldest first. */
-  List<RedisClient> list() {
-    return all.stream().map(RedisConnection::client).toList();
-  }
-
-  /** Calls {@link RedisConnection#work} after the tasks that the loop has now. */
-  void workSoon(RedisConnection connection) {
-    if (due.isEmpty() && !loop.isShuttingDown()) {
-      loop.execute(this::workDue);
-    }
-    due.add(connection);
-  }
-
-  private void workDue() {
-    List<RedisConnection> now = due;
-    due = new ArrayList<>();
-    now.forEach(connection -> guarded(connection, RedisConnection::work));
-  }
-
-  void setWaiting(RedisConnection connection, boolean waits) {
-    if (!waits) {
-      waiting.remove(connection);
-    } else if (waiting.add(connection)) {
-      pollSoon();
-    }
-  }
-
-  private void pollSoon() {
-    if (!polling && !waiting.isEmpty() && !loop.isShuttingDown()) {
-      polling = true;
-      var _ = loop.schedule(this::poll, POLL_NANOS, TimeUnit.NANOSECONDS);
-    }
-  }
-
-  private void poll() {
-    List.copyOf(waiting).forEach(connection -> guarded(connection, RedisConnection::retry));
-    polling = false;
-    pollSoon();
+  private CompletableFuture<Void> forEach(Consumer<RedisConnection> action) {
+    return CompletableFuture.allOf(
+        loops.stream().map(loop -> loop.forEach(action)).toArray(CompletableFuture[]::new));
   }
 
   /** Closes the connections that have taken too long. */
-  void check() {
-    if (closedSinceCheck > MAX_LOG_LINES_PER_CHECK) {
-      log.warn("event=redis-connection-closed more={}", closedSinceCheck - MAX_LOG_LINES_PER_CHECK);
+  CompletableFuture<Void> check() {
+    int unlogged = closedSinceCheck.getAndSet(0) - MAX_LOG_LINES_PER_CHECK;
+    if (unlogged > 0) {
+      log.warn("event=redis-connection-closed more={}", unlogged);
     }
-    closedSinceCheck = 0;
-    List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::check));
+    return forEach(RedisConnection::check);
   }
 
   boolean isStopping() {
     return stopping;
   }
 
+  /** Call it on the first loop. */
   void stop() {
     stopping = true;
-    List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::retry));
-    Runnable finishAll =
-        () -> List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::finish));
-    var _ = loop.schedule(finishAll, STOP_GRACE_NANOS, TimeUnit.NANOSECONDS);
+    var _ = forEach(RedisConnection::retry);
+    var _ =
+        loops
+            .getFirst()
+            .loop()
+            .schedule(
+                () -> forEach(RedisConnection::finish), STOP_GRACE_NANOS, TimeUnit.NANOSECONDS);
   }
 
-  void closeAll() {
-    List.copyOf(all).forEach(connection -> guarded(connection, RedisConnection::close));
-  }
-
-  /** One connection's failure must not keep the others from their turn. */
-  private static void guarded(RedisConnection connection, Consumer<RedisConnection> action) {
-    try {
-      action.accept(connection);
-    } catch (RuntimeException e) {
-      log.error("a Redis connection failed unexpectedly", e);
-      connection.close();
-    }
+  CompletableFuture<Void> closeAll() {
+    return forEach(RedisConnection::close);
   }
 }

@@ -3,22 +3,16 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.session.EngineAccess;
 import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.tls.TlsDetector;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
-import io.netty.handler.codec.DecoderException;
-import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
-import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The life of one connection: it reads commands, sends their replies in order, and ends. {@link
@@ -30,8 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>After its input has ended, the commands that have arrived still run, also if nobody listens.
  * One that would block is dropped with all behind it, so a client that has gone takes no element.
  */
-final class RedisConnection extends ChannelInboundHandlerAdapter {
-  private static final Logger log = LoggerFactory.getLogger(RedisConnection.class);
+final class RedisConnection {
 
   /** A client that reads nothing for so long is gone, or soon fills the memory. */
   private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -76,7 +69,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     INTERRUPTED
   }
 
+  /** Whoever uses the connection on its own loop enters this first. */
+  final EngineAccess access;
+
   private final Channel channel;
+  private final ConnectionLoop home;
   private final RedisClients clients;
   private final GateShare share;
   private final RedisClient client;
@@ -103,29 +100,52 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   /** When it was last seen authenticated, or began to linger. */
   private long graceSinceNanos;
 
-  RedisConnection(Channel channel, RedisClients clients, CommandService service, boolean tls) {
+  RedisConnection(
+      Channel channel,
+      RedisClients clients,
+      ConnectionLoop home,
+      CommandService service,
+      boolean tls,
+      boolean readsStale) {
+    this.home = home;
+    this.access = clients.engineLock().forConnection(() -> client().session().isAlone());
     Gate gate = clients.host().gate();
     this.channel = channel;
     this.clients = clients;
     this.share = new GateShare(gate, RedisClients.hostOf(channel));
-    this.writer = new ReplyWriter(channel, clients, this::workSoon);
-    this.refused = new RefusedPipeline(channel.eventLoop(), reader, this::workSoon);
-    this.closeNotify = tls ? new CloseNotifyDelay(this::owesReplies) : null;
+    this.writer = new ReplyWriter(channel, clients, access, this::workSoon);
+    this.refused = new RefusedPipeline(channel.eventLoop(), access, reader, this::workSoon);
+    this.closeNotify = tls ? new CloseNotifyDelay(access, this::owesReplies) : null;
     if (closeNotify != null) {
       channel.pipeline().addFirst(closeNotify);
     }
     this.graceSinceNanos = now();
     this.client =
         new RedisClient(
-            clients.add(this), this, service, new ClientIdentity(gate, share, tls), now());
+            clients.nextId(),
+            this,
+            service,
+            service.homeOn(home, access, readsStale),
+            new ClientIdentity(gate, share, tls),
+            now());
     this.memory =
         new ConnectionMemory(
             share,
             clients.spare(),
             () -> reader.commandBytes() + unanswered.heapBytes(),
             () -> reader.backlogBytes() + client.session().keptBytes() + writer.heapBytes(),
-            () -> drop(CloseReason.OVERDRAFT));
+            () -> act(self -> self.drop(CloseReason.OVERDRAFT)));
     this.intake = new CommandIntake(this, clients, service, share, memory, reader, unanswered);
+    home.add(this);
+  }
+
+  ConnectionLoop home() {
+    return home;
+  }
+
+  /** Acts on it in a turn of its own. Any thread may call it. */
+  void act(Consumer<RedisConnection> action) {
+    home.act(this, action);
   }
 
   RedisClient client() {
@@ -164,10 +184,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
 
   // ---- reading ----
 
-  @Override
-  public void channelRead(ChannelHandlerContext context, Object message) {
-    ByteBuf bytes = (ByteBuf) message;
-    clients.metrics().receivedBytes += bytes.readableBytes();
+  void received(ByteBuf bytes) {
+    clients.metrics().receivedBytes.add(bytes.readableBytes());
     if (state != State.OPEN) {
       cutOff();
       discardedBytes += bytes.readableBytes();
@@ -189,15 +207,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     advance(false);
   }
 
-  @Override
-  public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof ChannelInputShutdownEvent || event instanceof SslCloseCompletionEvent) {
-      endInput();
-    }
-  }
-
-  @Override
-  public void channelInactive(ChannelHandlerContext context) {
+  void channelClosed() {
     if (input == Input.ENDED || writer.isDiscarding()) {
       writer.discard();
       endInput();
@@ -206,19 +216,12 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  @Override
-  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    if (cause instanceof IOException || cause instanceof DecoderException) {
-      log.debug("a Redis connection broke", cause);
-      writer.discard();
-      channel.close();
-    } else {
-      log.error("a Redis connection failed unexpectedly", cause);
-      close();
-    }
+  void broke() {
+    writer.discard();
+    channel.close();
   }
 
-  private void endInput() {
+  void endInput() {
     input = Input.ENDED;
     client.session().endInput();
     if (state == State.LINGERING) {
@@ -355,7 +358,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
     if (!share.countAs(RequestKind.WAITING)) {
       return false;
     }
-    clients.metrics().blocked++;
+    clients.metrics().blocked.incrementAndGet();
     wait = Wait.BLOCKED;
     workSoon();
     return true;
@@ -363,7 +366,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
 
   void endWaiting() {
     if (isBlocked()) {
-      clients.metrics().blocked--;
+      clients.metrics().blocked.decrementAndGet();
       wait = Wait.NONE;
     }
   }
@@ -375,7 +378,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
   private void workSoon() {
     if (!workIsDue) {
       workIsDue = true;
-      clients.workSoon(this);
+      home.workSoon(this);
     }
   }
 
@@ -529,7 +532,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     state = State.CLOSED;
-    clients.remove(this);
+    home.remove(this);
     forgetUnanswered();
     intake.stop();
     writer.discard();

@@ -15,9 +15,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
@@ -52,14 +53,13 @@ final class RedisMetrics implements EngineEvents {
   final Counter conflicts;
   final Counter batches;
 
-  /** For INFO, and confined to the loop. */
-  final SortedMap<String, Long> errors = new TreeMap<>();
-
-  int blocked;
-  long answered;
-  long failed;
-  long receivedBytes;
-  long sentBytes;
+  // For INFO.
+  final SortedMap<String, Long> errors = new ConcurrentSkipListMap<>();
+  final AtomicInteger blocked = new AtomicInteger();
+  final LongAdder answered = new LongAdder();
+  final LongAdder failed = new LongAdder();
+  final LongAdder receivedBytes = new LongAdder();
+  final LongAdder sentBytes = new LongAdder();
 
   private final MeterRegistry registry;
   private final Map<CommandGroup, Outcomes> families = new EnumMap<>(CommandGroup.class);
@@ -122,7 +122,7 @@ final class RedisMetrics implements EngineEvents {
   void answered(@Nullable PortCommand command, Reply reply, boolean rejected, long nanos) {
     Outcomes outcomes =
         command == null ? unknown : families.getOrDefault(command.spec.group(), unknown);
-    answered++;
+    answered.increment();
     if (reply instanceof Reply.Failure failure) {
       outcomes.error.increment();
       countError(failure.text());
@@ -130,12 +130,14 @@ final class RedisMetrics implements EngineEvents {
       outcomes.ok.increment();
     }
     if (command != null && rejected) {
-      command.rejectedCalls++;
+      command.rejectedCalls.increment();
     } else if (command != null) {
-      command.calls++;
-      command.failedCalls += reply instanceof Reply.Failure ? 1 : 0;
+      command.calls.increment();
+      if (reply instanceof Reply.Failure) {
+        command.failedCalls.increment();
+      }
       if (!command.spec.has(CommandFlag.BLOCKING)) {
-        command.nanos += nanos;
+        command.nanos.add(nanos);
         command.latencies.record(nanos);
         durations.record(nanos, TimeUnit.NANOSECONDS);
       }
@@ -143,7 +145,7 @@ final class RedisMetrics implements EngineEvents {
   }
 
   private void countError(ByteString text) {
-    failed++;
+    failed.increment();
     int end = 0;
     while (end < Math.min(text.size(), MAX_CODE_LENGTH) && isCapital(text.byteAt(end))) {
       end++;

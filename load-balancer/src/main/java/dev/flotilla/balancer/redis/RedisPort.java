@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.PeriodicTask;
@@ -27,7 +28,9 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -57,46 +60,60 @@ public final class RedisPort implements AutoCloseable {
   private final WorkerThreads workers = WorkerThreads.start();
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final PeriodicTask checks = Tasks.PROCESS.named("redis-connections");
-  private final Channel listener;
+  private final List<Channel> listeners = new CopyOnWriteArrayList<>();
+
   private final ScheduledFuture<?> checking;
 
-  /** Null until the first connection. Confined to the loop. */
-  private @Nullable CommandService service;
+  /** Null until the first connection. */
+  private volatile @Nullable CommandService service;
 
-  private RedisPort(RedisOptions options, RedisHost host, EventLoop loop, MeterRegistry registry)
+  /** Confined to the first loop. */
+  private @Nullable CompletableFuture<CommandService> loading;
+
+  private RedisPort(
+      RedisOptions options, RedisHost host, List<CacheLoop> loops, MeterRegistry registry)
       throws IOException {
     this.options = options;
     this.host = host;
-    this.loop = loop;
-    this.clients = new RedisClients(options, host, loop, new RedisMetrics(registry));
+    this.loop = loops.getFirst().loop();
+    this.clients = new RedisClients(options, host, loops, new RedisMetrics(registry));
     Credentials credentials = options.listen().credentials();
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
-    this.listener = bind();
+    try {
+      listeners.add(bind(options.listen(), false));
+      if (options.stale() != null) {
+        listeners.add(bind(options.stale(), true));
+      }
+    } catch (IOException e) {
+      listeners.forEach(Channel::close);
+      workers.close();
+      throw e;
+    }
     if (credentials != null) {
       credentials.onCheck(() -> channels.forEach(credentials::closeIfInvalid));
     }
     long pause = CHECK_PAUSE.toNanos();
     this.checking =
         loop.scheduleWithFixedDelay(
-            () -> checks.run(clients::check), pause, pause, TimeUnit.NANOSECONDS);
+            () -> checks.start(clients::check), pause, pause, TimeUnit.NANOSECONDS);
   }
 
   /**
    * Binds and serves.
    *
+   * @param loops share the connections; the first also accepts them, and runs the engine
    * @throws IOException when the address cannot be bound; the message names it
    */
   public static RedisPort start(
-      RedisOptions options, RedisHost host, Network network, MeterRegistry registry)
+      RedisOptions options, RedisHost host, List<CacheLoop> loops, MeterRegistry registry)
       throws IOException {
-    return new RedisPort(options, host, network.nextLoop(), registry);
+    return new RedisPort(options, host, loops, registry);
   }
 
-  private Channel bind() throws IOException {
-    HttpOptions listen = options.listen();
+  private Channel bind(HttpOptions listen, boolean readsStale) throws IOException {
     ChannelFuture bound =
         new ServerBootstrap()
-            .group(loop)
+            .group(loop, clients.loops().size() == 1 ? loop : loop.parent())
             .channel(
                 Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
@@ -114,7 +131,7 @@ public final class RedisPort implements AutoCloseable {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    accept(channel);
+                    accept(channel, readsStale);
                   }
                 })
             .bind(new InetSocketAddress(listen.host(), listen.port()))
@@ -131,7 +148,6 @@ public final class RedisPort implements AutoCloseable {
    * because other ports and nodes may share the loop.
    */
   private final class AwaitCommands extends ChannelInboundHandlerAdapter {
-    private @Nullable CompletableFuture<CommandService> loading;
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
@@ -141,10 +157,10 @@ public final class RedisPort implements AutoCloseable {
       }
       context.channel().config().setAutoRead(false);
       if (loading == null) {
-        int port = ((InetSocketAddress) context.channel().localAddress()).getPort();
+        int port = options.listen().port() != 0 ? options.listen().port() : port();
         loading =
             CompletableFuture.supplyAsync(
-                () -> new CommandService(host, clients, loop, workers, port), workers.brief());
+                () -> new CommandService(host, clients, workers, port), workers.brief());
       }
       var _ =
           loading.whenCompleteAsync(
@@ -168,7 +184,7 @@ public final class RedisPort implements AutoCloseable {
     }
   }
 
-  private void accept(Channel channel) {
+  private void accept(Channel channel, boolean readsStale) {
     CommandService loaded = service;
     if (loaded == null || clients.isStopping()) {
       channel.close();
@@ -178,12 +194,23 @@ public final class RedisPort implements AutoCloseable {
       if (tls != null) {
         channel.pipeline().addLast(new TlsDetector(tls));
       }
-      channel.pipeline().addLast(new RedisConnection(channel, clients, loaded, tls != null));
+      ConnectionLoop home =
+          clients.loops().stream().filter(ConnectionLoop::isCurrent).findFirst().orElseThrow();
+      channel
+          .pipeline()
+          .addLast(
+              new ConnectionEvents(
+                  new RedisConnection(channel, clients, home, loaded, tls != null, readsStale)));
     }
   }
 
   public int port() {
-    return ((InetSocketAddress) listener.localAddress()).getPort();
+    return ((InetSocketAddress) listeners.getFirst().localAddress()).getPort();
+  }
+
+  /** That for stale reads, if it is open. */
+  int lastPort() {
+    return ((InetSocketAddress) listeners.getLast().localAddress()).getPort();
   }
 
   RedisClients clients() {
@@ -192,21 +219,19 @@ public final class RedisPort implements AutoCloseable {
 
   /** Applies the limits on time now, and waits until it has. */
   void check() {
-    loop.submit(clients::check).syncUninterruptibly();
+    clients.check().join();
   }
 
   /** Takes no more commands, answers those that it has taken, and closes the connections. */
   @Override
   public void close() {
-    listener.close().awaitUninterruptibly();
+    listeners.forEach(listener -> listener.close().awaitUninterruptibly());
     var _ = Network.execute(loop, clients::stop);
     channels
         .newCloseFuture()
         .awaitUninterruptibly(options.listen().drain().toNanos(), TimeUnit.NANOSECONDS);
     // A connection may outlive its channel, to run the commands of a client that has gone.
-    if (!loop.isShuttingDown()) {
-      loop.submit(clients::closeAll).awaitUninterruptibly(1, TimeUnit.SECONDS);
-    }
+    clients.closeAll().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     channels.close();
     checking.cancel(false);
     checks.close();

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.redis.session.EngineAccess;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.TimeUnit;
 
@@ -18,6 +19,7 @@ final class RefusedPipeline {
   private static final int MAX_HELD_TICKS = 10;
 
   private final EventLoop loop;
+  private final EngineAccess access;
   private final CommandReader reader;
   private final Runnable whenReleased;
   private boolean open;
@@ -27,7 +29,9 @@ final class RefusedPipeline {
   /**
    * @param whenReleased runs when replies may leave again
    */
-  RefusedPipeline(EventLoop loop, CommandReader reader, Runnable whenReleased) {
+  RefusedPipeline(
+      EventLoop loop, EngineAccess access, CommandReader reader, Runnable whenReleased) {
+    this.access = access;
     this.loop = loop;
     this.reader = reader;
     this.whenReleased = whenReleased;
@@ -52,7 +56,16 @@ final class RefusedPipeline {
   private void awaitTick() {
     bytesAtLastTick = reader.receivedBytes();
     if (!loop.isShuttingDown()) {
-      var _ = loop.schedule(this::tick, TICK_NANOS, TimeUnit.NANOSECONDS);
+      var _ = loop.schedule(this::tickInTurn, TICK_NANOS, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void tickInTurn() {
+    access.enter();
+    try {
+      tick();
+    } finally {
+      access.leave();
     }
   }
 

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.session.EngineAccess;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -18,6 +19,7 @@ final class ReplyWriter implements ChannelFutureListener {
 
   private final Channel channel;
   private final RedisClients clients;
+  private final EngineAccess access;
   private final Runnable whenReady;
   private final RespEncoder encoder = new RespEncoder();
 
@@ -31,7 +33,8 @@ final class ReplyWriter implements ChannelFutureListener {
   /**
    * @param whenReady asks for another {@link #write}
    */
-  ReplyWriter(Channel channel, RedisClients clients, Runnable whenReady) {
+  ReplyWriter(Channel channel, RedisClients clients, EngineAccess access, Runnable whenReady) {
+    this.access = access;
     this.channel = channel;
     this.clients = clients;
     this.whenReady = whenReady;
@@ -82,7 +85,7 @@ final class ReplyWriter implements ChannelFutureListener {
       ByteBuffer view = chunk.internalNioBuffer(0, size);
       encoder.fill(view);
       sendingBytes = size - view.remaining();
-      clients.metrics().sentBytes += sendingBytes;
+      clients.metrics().sentBytes.add(sendingBytes);
       channel.writeAndFlush(chunk.writerIndex(sendingBytes)).addListener(this);
     }
     writing = false;
@@ -97,6 +100,15 @@ final class ReplyWriter implements ChannelFutureListener {
 
   @Override
   public void operationComplete(ChannelFuture sent) {
+    access.enter();
+    try {
+      afterChunk(sent);
+    } finally {
+      access.leave();
+    }
+  }
+
+  private void afterChunk(ChannelFuture sent) {
     sendingBytes = 0;
     if (!sent.isSuccess()) {
       discard();

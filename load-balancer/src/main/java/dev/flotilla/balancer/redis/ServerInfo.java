@@ -8,6 +8,7 @@ import static dev.flotilla.redis.command.CommandFlag.STALE;
 import com.google.protobuf.ByteString;
 import com.sun.management.OperatingSystemMXBean;
 import dev.flotilla.balancer.access.Level;
+import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
@@ -57,7 +58,7 @@ final class ServerInfo {
       ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
   private final List<Section> sections =
       List.of(
-          new Section("Server", true, (_, out) -> server(out)),
+          new Section("Server", true, this::server),
           new Section("Clients", true, (_, out) -> clients(out)),
           new Section("Memory", true, (_, out) -> memory(out)),
           new Section("Persistence", true, (_, out) -> persistence(out)),
@@ -130,7 +131,7 @@ final class ServerInfo {
 
   private List<PortCommand> called() {
     return commands.stream()
-        .filter(command -> command.calls + command.rejectedCalls > 0)
+        .filter(command -> command.calls.sum() + command.rejectedCalls.sum() > 0)
         .sorted(Comparator.comparing(command -> command.spec.name()))
         .toList();
   }
@@ -151,7 +152,7 @@ final class ServerInfo {
     return Reply.text(out.text.toString());
   }
 
-  private void server(Lines out) {
+  private void server(RedisClient client, Lines out) {
     Duration uptime = Duration.ofNanos(clients.uptimeNanos());
     out.add("redis_version", REDIS_VERSION)
         .add("flotilla_version", host.version())
@@ -163,13 +164,15 @@ final class ServerInfo {
         .add("tcp_port", port)
         .add("server_time_usec", System.currentTimeMillis() * 1_000)
         .add("uptime_in_seconds", uptime.toSeconds())
-        .add("uptime_in_days", uptime.toDays());
+        .add("uptime_in_days", uptime.toDays())
+        .add("flotilla_event_loops", clients.loops().size())
+        .add("flotilla_stale_reads_ms", client.readsStale ? RollCalls.STALE_BOUND.toMillis() : 0);
   }
 
   private void clients(Lines out) {
     out.add("connected_clients", metrics.connections.get())
         .add("maxclients", clients.maxConnections())
-        .add("blocked_clients", metrics.blocked);
+        .add("blocked_clients", metrics.blocked.get());
   }
 
   private void memory(Lines out) {
@@ -207,9 +210,9 @@ final class ServerInfo {
 
   private void stats(Lines out) {
     out.add("total_connections_received", (long) metrics.accepted.count())
-        .add("total_commands_processed", metrics.answered)
-        .add("total_net_input_bytes", metrics.receivedBytes)
-        .add("total_net_output_bytes", metrics.sentBytes)
+        .add("total_commands_processed", metrics.answered.sum())
+        .add("total_net_input_bytes", metrics.receivedBytes.sum())
+        .add("total_net_output_bytes", metrics.sentBytes.sum())
         .add("rejected_connections", (long) metrics.dropped(RedisMetrics.Dropped.TOO_MANY).count())
         .add("evicted_keys", 0)
         .add("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count())
@@ -217,7 +220,7 @@ final class ServerInfo {
         .add("keyspace_misses", (long) metrics.misses.count())
         .add("pubsub_channels", channels.get().names().size())
         .add("pubsub_patterns", channels.get().patterns())
-        .add("total_error_replies", metrics.failed)
+        .add("total_error_replies", metrics.failed.sum())
         .add("flotilla_batches", (long) metrics.batches.count())
         .add("flotilla_conflicts", (long) metrics.conflicts.count());
   }
@@ -234,11 +237,11 @@ final class ServerInfo {
                 String.format(
                     Locale.ROOT,
                     "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
-                    command.calls,
-                    command.nanos / 1_000,
-                    command.nanos / 1e3 / Math.max(1, command.calls),
-                    command.rejectedCalls,
-                    command.failedCalls)));
+                    command.calls.sum(),
+                    command.nanos.sum() / 1_000,
+                    command.nanos.sum() / 1e3 / Math.max(1, command.calls.sum()),
+                    command.rejectedCalls.sum(),
+                    command.failedCalls.sum())));
   }
 
   private void errorStats(Lines out) {

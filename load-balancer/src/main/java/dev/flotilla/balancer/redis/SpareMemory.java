@@ -1,15 +1,18 @@
 package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.gate.GateLimits;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory that connections use beyond what the gate has granted them. Confined to the
- * loop. There are two such uses:
+ * Limits the memory that connections use beyond what the gate has granted them. Thread-safe. There
+ * are two such uses:
  *
  * <ul>
  *   <li>A reply has arrived. Beyond the limit, that of a read becomes an error. Any other cannot be
@@ -25,7 +28,7 @@ final class SpareMemory {
   private final long maxBytes;
   private final Map<ConnectionMemory, Long> overdrafts = new LinkedHashMap<>();
   private long usedBytes;
-  private @Nullable ConnectionMemory borrower;
+  private final AtomicReference<@Nullable ConnectionMemory> borrower = new AtomicReference<>();
 
   SpareMemory(GateLimits limits) {
     this.maxBytes = Math.max(MIN_BYTES, limits.maxMemoryBytes() / 2);
@@ -35,37 +38,42 @@ final class SpareMemory {
     return maxBytes;
   }
 
-  boolean hasRoom(long bytes) {
+  synchronized boolean hasRoom(long bytes) {
     return usedBytes + bytes <= maxBytes;
   }
 
   /** Records what a connection uses beyond its reservation. This may close it, or others. */
   void setOverdraft(ConnectionMemory connection, long bytes) {
+    // Outside the monitor, because closing may need the engine's lock.
+    record(connection, bytes).forEach(ConnectionMemory::evict);
+  }
+
+  /** Returns the connections that must be closed. */
+  private synchronized List<ConnectionMemory> record(ConnectionMemory connection, long bytes) {
+    List<ConnectionMemory> evicted = new ArrayList<>();
     Long before = bytes > 0 ? overdrafts.put(connection, bytes) : overdrafts.remove(connection);
     usedBytes += bytes - (before == null ? 0 : before);
     while (usedBytes > maxBytes) {
       ConnectionMemory largest =
           Collections.max(overdrafts.entrySet(), Map.Entry.comparingByValue()).getKey();
       usedBytes -= Objects.requireNonNull(overdrafts.remove(largest));
-      largest.evict();
+      evicted.add(largest);
     }
+    return evicted;
   }
 
   /** Makes this the connection that may finish its command, unless another one is. */
   boolean tryBorrow(ConnectionMemory connection) {
-    if (borrower == null) {
-      borrower = connection;
-    }
-    return isBorrower(connection);
+    return borrower.compareAndSet(null, connection) || isBorrower(connection);
   }
 
   boolean isBorrower(ConnectionMemory connection) {
-    return borrower == connection;
+    return borrower.get() == connection;
   }
 
   void stopBorrowing(ConnectionMemory connection) {
     if (isBorrower(connection)) {
-      borrower = null;
+      borrower.set(null);
     }
   }
 }

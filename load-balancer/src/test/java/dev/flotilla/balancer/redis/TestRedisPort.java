@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
@@ -10,12 +11,17 @@ import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.watch.FixedLayout;
 import dev.flotilla.balancer.watch.KeyFeeds;
+import dev.flotilla.client.connection.GrpcConnections;
+import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.cache.CacheEvents;
+import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.net.Network;
@@ -26,12 +32,15 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.testing.RespSocket;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -56,6 +65,7 @@ final class TestRedisPort implements AutoCloseable {
   // Settings, which count until the first connection.
   AccessControl access = new AccessControl(AccessSource.OPEN, null);
   AuditTrail.Options auditing = AuditTrail.Options.DEFAULT;
+  int eventLoops = 1;
   int maxOperations = 64;
   int maxConnections = 400;
   Set<String> proxies = Set.of();
@@ -66,7 +76,7 @@ final class TestRedisPort implements AutoCloseable {
   volatile int level = Levels.NEWEST;
 
   private final AtomicLong nanos = new AtomicLong();
-  private final Network network = new Network(1);
+  private Network network;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private Gate gate;
   private RedisHost host;
@@ -125,6 +135,7 @@ final class TestRedisPort implements AutoCloseable {
 
   RedisPort port() throws IOException {
     if (port == null) {
+      network = new Network(eventLoops);
       AuditTrail trail = new AuditTrail(auditing, audit::add, registry);
       ThreadTimer timer = new ThreadTimer("test-timer");
       open.push(trail);
@@ -144,7 +155,26 @@ final class TestRedisPort implements AutoCloseable {
       HttpOptions listen =
           new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), null);
       host = new RedisHost(cluster, feeds::watch, environment, gate, "test", () -> 42);
-      port = RedisPort.start(new RedisOptions(listen, maxConnections), host, network, registry);
+      List<CacheLoop> loops = new ArrayList<>();
+      for (int i = 0; i < eventLoops; i++) {
+        EventLoop loop = network.nextLoop();
+        RouterEnvironment confined = CacheLoop.confine(environment, loop);
+        // It knows no leader, so every read goes on to the lanes.
+        NodeConnections none =
+            new GrpcConnections(Map.of(), NodeClient.Options.of("test"), network);
+        loops.add(
+            new CacheLoop(
+                loop,
+                new RollCalls(
+                    new FixedLayout(cluster.layout()),
+                    _ -> null,
+                    none,
+                    confined,
+                    1 << 20,
+                    CacheEvents.NONE)));
+      }
+      port =
+          RedisPort.start(new RedisOptions(listen, listen, maxConnections), host, loops, registry);
       open.push(port);
     }
     return port;
@@ -153,7 +183,7 @@ final class TestRedisPort implements AutoCloseable {
   CommandTable commands() throws IOException {
     RedisClients clients = port().clients();
     try (WorkerThreads workers = WorkerThreads.start()) {
-      return new CommandService(host, clients, Runnable::run, workers, port.port()).table();
+      return new CommandService(host, clients, workers, port.port()).table();
     }
   }
 
@@ -181,10 +211,8 @@ final class TestRedisPort implements AutoCloseable {
 
   /** Acts on the oldest connection, as the engine would. */
   void onConnection(Consumer<RedisConnection> action) {
-    network
-        .nextLoop()
-        .submit(() -> action.accept(port.clients().list().getFirst().connection()))
-        .syncUninterruptibly();
+    RedisConnection oldest = port.clients().ask(RedisClient::connection).join().getFirst();
+    oldest.home().loop().submit(() -> oldest.act(action)).syncUninterruptibly();
   }
 
   /** How many writes of keys have reached the cluster. */
@@ -219,6 +247,8 @@ final class TestRedisPort implements AutoCloseable {
     for (AutoCloseable each : open) {
       each.close();
     }
-    network.close();
+    if (network != null) {
+      network.close();
+    }
   }
 }

@@ -31,7 +31,7 @@ public enum CommandFlag implements CommandTrait {
   MAY_WRITE,
   /** It replaces its keys without looking at them. */
   BLIND_WRITE,
-  /** It returns the string of its only key, so one plain read of a group can answer it. */
+  /** It returns the string of its only key, so a cached record answers it without its handler. */
   PLAIN_GET,
   /**
    * It needs the content of the strings that it names, so the first read fetches large ones too.

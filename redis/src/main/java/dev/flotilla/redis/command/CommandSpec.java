@@ -92,6 +92,17 @@ public record CommandSpec(
     return has(CommandFlag.WRITE) || has(CommandFlag.MAY_WRITE);
   }
 
+  /** Whether it only reads the keys that it names, and neither waits nor changes its connection. */
+  public boolean suitsCache() {
+    return has(CommandFlag.READONLY)
+        && handler != null
+        && action == SessionAction.NONE
+        && !has(CommandFlag.BARRIER)
+        && !has(CommandFlag.RUNS_SCRIPT)
+        && !mayWrite()
+        && (has(CommandFlag.PLAIN_GET) || !keyPositions.equals(KeyPositions.NONE));
+  }
+
   /** Whether one of the names, in either case, is its own or that of its container. */
   public boolean isAmong(List<ByteString> names) {
     String container = name.split("\\|", 2)[0];

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.engine;
 
 import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.lane.LaneContext;
@@ -8,10 +9,13 @@ import dev.flotilla.redis.lane.Lanes;
 import dev.flotilla.redis.lane.ReadMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
+import dev.flotilla.redis.read.ReadLoop;
+import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionContext;
+import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
@@ -20,16 +24,21 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs the Redis commands of one balancer. Only the environment's loop may use it and its sessions.
+ * Runs the Redis commands of one balancer. Only the environment's loop may use it, or a session
+ * that has {@linkplain EngineAccess joined} it.
  */
 public final class RedisEngine {
   private final SessionContext parts;
+  private final LaneContext laneContext;
+  private final EngineEvents events;
 
   /**
+   * @param cache that of the environment's loop
    * @param maxValueBytes the groups' limit of a value
    */
   public RedisEngine(
       KvService router,
+      RollCalls cache,
       CommandTable table,
       EngineEnvironment environment,
       int maxValueBytes,
@@ -39,26 +48,37 @@ public final class RedisEngine {
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
     Waiters waiters = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
     Broker broker = new Broker(router, environment.watches(), tasks, RedisKeys.ALL_DATABASES);
-    Lanes lanes =
-        new Lanes(
-            new LaneContext(
-                router,
-                table,
-                maxValueBytes,
-                environment,
-                events,
-                listing,
-                waiters,
-                broker.channels(),
-                random));
+    this.events = events;
+    laneContext =
+        new LaneContext(
+            router,
+            cache,
+            table,
+            maxValueBytes,
+            environment,
+            events,
+            listing,
+            waiters,
+            broker.channels(),
+            random);
+    Lanes lanes = new Lanes(laneContext);
     parts =
         new SessionContext(
             table, maxValueBytes, environment, lanes, listing, waiters, broker, random);
   }
 
-  /** A session for a new connection. */
-  public RedisSession open(SessionPeer peer) {
-    return new RedisSession(parts, peer);
+  /** The way of the reads of one event loop's sessions. */
+  public ReadPath readPath(ReadLoop loop) {
+    return new ReadPath(
+        loop,
+        laneContext,
+        events,
+        new SplittableRandom(parts.environment().router().random().nextLong()));
+  }
+
+  /** A session for a new connection. Any loop may call it. */
+  public RedisSession open(SessionHome home, SessionPeer peer) {
+    return new RedisSession(parts, home, peer);
   }
 
   public Channels channels() {

@@ -1,7 +1,9 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +50,14 @@ final class BatchKey {
 
   long changeRevision;
 
+  /**
+   * Whether it was not really read, so that nothing may depend on it without the commit's check.
+   */
+  boolean guessed;
+
+  /** False only if the stored key certainly has none. */
+  boolean mayHaveParts = true;
+
   /** The parts that were read; empty = absent. */
   Map<Long, ByteString> parts = Map.of();
 
@@ -75,6 +85,25 @@ final class BatchKey {
 
   boolean isRead() {
     return request > 0;
+  }
+
+  /** Takes a record of the cache in place of a read. */
+  void take(CachedRecord record, int number) {
+    request = number;
+    changeRevision = record.changeRevision();
+    mayHaveParts = record.mayHaveParts();
+    stored =
+        record.isPresent()
+            ? new Item(KeyType.of(record.type()), record.value(), record.expiresAtMillis())
+            : null;
+  }
+
+  /** Whether it may have parts after the run's writes. */
+  boolean mayKeepParts() {
+    return version == null
+        ? mayHaveParts
+        : (mayHaveParts && !version.partsDropped)
+            || (version.edits != null && !version.edits.isEmpty());
   }
 
   @Nullable Item current() {

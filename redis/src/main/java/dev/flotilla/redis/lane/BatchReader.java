@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -65,6 +66,8 @@ final class BatchReader {
   private long deadlineNanos;
   private int rounds;
   private boolean wantsSnapshot;
+  private boolean mayGuess;
+  private boolean usesCache;
 
   BatchReader(LaneContext context, LaneBatch batch) {
     this.context = context;
@@ -73,6 +76,7 @@ final class BatchReader {
     this.reads = new BatchReads(context.cache);
     this.orderedReads = hasOrderedReads(batch.jobs());
     this.wantsSnapshot = orderedReads;
+    this.usesCache = batch.jobs().stream().noneMatch(job -> job.missedCache);
     batch.jobs().forEach(this::wantNamedKeys);
   }
 
@@ -114,6 +118,11 @@ final class BatchReader {
     wantsSnapshot = true;
   }
 
+  /** Lets guesses stand in for reads. The commit must then check them. */
+  void allowGuesses() {
+    mayGuess = true;
+  }
+
   /** Counts a run that has lacked something, and returns how many there were. */
   int countRound() {
     return ++rounds;
@@ -122,14 +131,10 @@ final class BatchReader {
   /** Reads all that is wanted for a run on a worker, which waits meanwhile. */
   Outcome readFromWorker() {
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-    context
-        .environment
-        .loop()
-        .execute(() ->
-            batch.guarded(() -> {
-              deadlineNanos += NANOS_PER_WAIT;
-              read(outcome::complete);
-            }));
+    batch.later(() -> {
+      deadlineNanos += NANOS_PER_WAIT;
+      read(outcome::complete);
+    });
     context.environment.workers().await(outcome);
     return outcome.resultNow();
   }
@@ -169,6 +174,52 @@ final class BatchReader {
   }
 
   private void readKeys(Consumer<Outcome> next) {
+    if (mayGuess && reads.guess(context.guesses, context.nanoTime())) {
+      wantsSnapshot = false;
+      read(next);
+      return;
+    }
+    List<BatchKey> keys = usesCache && !batch.claimsKeys() ? reads.wantedRecords() : null;
+    if (keys == null || !context.records.read(new FromCache(keys, next))) {
+      readAtLeaders(next);
+    }
+  }
+
+  /** A roll call costs less than a read, and waits for no fsync. */
+  private final class FromCache extends Lookup {
+    private final List<BatchKey> keys;
+    private final Consumer<Outcome> next;
+
+    FromCache(List<BatchKey> keys, Consumer<Outcome> next) {
+      super(keys.stream().map(key -> key.name).toList(), wantsSnapshot);
+      this.keys = keys;
+      this.next = next;
+    }
+
+    @Override
+    protected boolean needsRecord(int index) {
+      return !keys.get(index).isRead();
+    }
+
+    @Override
+    protected void found() {
+      batch.later(() -> {
+        reads.accept(keys, this, wantsSnapshot);
+        wantsSnapshot = false;
+        read(next);
+      });
+    }
+
+    @Override
+    protected void missed() {
+      batch.later(() -> {
+        usesCache = false;
+        readAtLeaders(next);
+      });
+    }
+  }
+
+  private void readAtLeaders(Consumer<Outcome> next) {
     List<Command> ops = reads.nextRequest(context.router.layout().level());
     Claim claim = batch.claim(ops);
     boolean snapshot = wantsSnapshot;

@@ -1,6 +1,8 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.CachedRecord;
+import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Read;
@@ -52,6 +54,7 @@ final class BatchReads {
   private boolean firstIsSnapshot;
   private boolean guessed;
   private long clockMillis;
+  private long guessedMillis;
   private long bytes;
 
   BatchReads(PageCache cache) {
@@ -70,6 +73,11 @@ final class BatchReads {
   /** The latest time that a group has reported; 0 = none has. */
   long clockMillis() {
     return clockMillis;
+  }
+
+  /** The same, or else a guess that is rather too late. */
+  long roughMillis() {
+    return clockMillis != 0 ? clockMillis : guessedMillis;
   }
 
   long bytes() {
@@ -140,21 +148,58 @@ final class BatchReads {
     }
   }
 
-  /** Takes guesses in place of the first request, if there is one for each wanted key. */
-  void guess(RecentKeys recent, long nowNanos) {
-    if (wanted.isEmpty()
-        || wanted.stream().anyMatch(key -> recent.guess(key.name, nowNanos) == null)) {
-      return;
+  /** Takes guesses in place of the next request, if there is one for all that is wanted. */
+  boolean guess(Guesses guesses, long nowNanos) {
+    List<CachedRecord> records = new ArrayList<>(wanted.size());
+    for (BatchKey key : wanted) {
+      CachedRecord record =
+          key.isRead() || !needsOnlyRecord(key) ? null : guesses.of(key.name, nowNanos);
+      if (record == null) {
+        return false;
+      }
+      records.add(record);
     }
     guessed = true;
+    guessedMillis = guesses.latestMillis(wanted.getFirst().name);
     requests++;
-    for (BatchKey key : wanted) {
-      RecentKeys.State state = Objects.requireNonNull(recent.guess(key.name, nowNanos));
-      key.request = requests;
-      key.stored = state.item();
-      key.changeRevision = state.changeRevision();
+    for (int i = 0; i < records.size(); i++) {
+      wanted.get(i).guessed = true;
+      take(wanted.get(i), records.get(i));
+    }
+    wanted.clear();
+    return true;
+  }
+
+  private static boolean needsOnlyRecord(BatchKey key) {
+    return key.leftOutBytes == 0 && Objects.requireNonNull(key.wantedParts).isEmpty();
+  }
+
+  private void take(BatchKey key, CachedRecord record) {
+    key.take(record, requests);
+    key.wantedParts = null;
+    bytes += record.value().size();
+  }
+
+  /**
+   * The wanted keys, if a cache can answer for all. Of one that is read, only the time is wanted.
+   */
+  @Nullable List<BatchKey> wantedRecords() {
+    return wanted.size() <= Lookup.MAX_KEYS && wanted.stream().allMatch(BatchReads::needsOnlyRecord)
+        ? List.copyOf(wanted)
+        : null;
+  }
+
+  /** Takes the cache's answer for these keys, which are all that are wanted. */
+  void accept(List<BatchKey> named, Lookup lookup, boolean snapshot) {
+    requests++;
+    firstIsSnapshot |= snapshot && requests == 1;
+    clockMillis = Math.max(clockMillis, lookup.groupMillis());
+    for (int i = 0; i < named.size(); i++) {
+      BatchKey key = named.get(i);
+      if (!key.isRead()) {
+        take(key, lookup.record(i));
+      }
       key.wantedParts = null;
-      bytes += key.stored == null ? 0 : key.stored.value().size();
     }
     wanted.clear();
   }

@@ -1,7 +1,6 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Check;
@@ -20,7 +19,6 @@ import dev.flotilla.redis.tree.PageDiff;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.waiting.Waiters;
-import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -140,26 +138,40 @@ final class CommitPlan {
     }
   }
 
-  /** Other groups than the anchor's give their keys a revision only after the answer. */
-  void remember(RecentKeys recent, KvAnswer.Committed answer, SlotTable slots, long nowNanos) {
+  /**
+   * A key that is still locked has its new revision too: the next commit travels behind its end.
+   */
+  void remember(Guesses guesses, KvAnswer.Committed answer) {
     for (int i = 0; i < ops.size(); i++) {
       Command op = ops.get(i);
-      ByteString name = CommandOperation.of(op).key(op);
-      BatchKey key = reads.key(name);
-      if (!key.checked || key.lacksValue() || op.hasTouch() || op.getPut().getTtlMillis() != 0) {
-        recent.forget(name);
-      } else if (!op.hasPut()) {
-        long revision = op.hasCheck() ? key.changeRevision : 0;
-        recent.remember(name, new RecentKeys.State(key.current(), revision), nowNanos);
-      } else if (answer.results().isEmpty()
-          || answer.results().get(i).getRevision() == 0
-          || slots.groupOf(Slots.of(name)) != answer.group()) {
-        recent.forget(name);
+      BatchKey key = reads.key(CommandOperation.of(op).key(op));
+      long revision =
+          op.hasPut() && !answer.results().isEmpty() ? answer.results().get(i).getRevision() : 0;
+      if (!key.checked
+          || key.lacksValue()
+          || op.hasTouch()
+          || op.getPut().getTtlMillis() != 0
+          || (op.hasPut() && revision == 0)) {
+        guesses.forget(key.name);
       } else {
-        long revision = answer.results().get(i).getRevision();
-        recent.remember(name, new RecentKeys.State(key.current(), revision), nowNanos);
+        guesses.remember(key, op.hasCheck() ? key.changeRevision : revision);
       }
     }
+  }
+
+  /** The same as one plain write, if it changes one key that has no parts; otherwise null. */
+  @Nullable Command asWrite() {
+    Command op = ops.size() == 1 ? ops.getFirst() : null;
+    if (op == null || op.hasCheck() || op.getMakesRoom()) {
+      return null;
+    }
+    if (!op.hasPut() || (!op.getPut().getKeepParts() && op.getPut().getEditsCount() == 0)) {
+      return op;
+    }
+    BatchKey key = reads.key(op.getPut().getKey());
+    return key.checked && !key.mayKeepParts()
+        ? op.toBuilder().setPut(op.getPut().toBuilder().setKeepParts(false)).build()
+        : null;
   }
 
   /** Call it before the replies, so that a waiter is ahead of the writer's next command. */

@@ -42,6 +42,9 @@ public final class Job {
   /** Whether it shares no batch, because a group has refused one that it was in. */
   boolean alone;
 
+  /** Whether the cache has just failed to answer it. */
+  boolean missedCache;
+
   JobPace pace;
 
   /** The keys that the audit log has been told of, beyond those that its commands name. */
@@ -104,6 +107,12 @@ public final class Job {
     return next;
   }
 
+  /** The cache has just failed to answer it, so its batch need not ask again. */
+  public Job afterCache() {
+    missedCache = true;
+    return this;
+  }
+
   /** It is not to take effect, unless its transaction has been sent. */
   public void withdraw() {
     withdrawn = true;
@@ -145,11 +154,13 @@ public final class Job {
     return watched == null && !commands.getFirst().writes() && !runsScript();
   }
 
-  /** Whether it is a write, or a MULTI of writes, and depends on no earlier look at its keys. */
-  boolean onlyWrites() {
-    return (watched == null || watched.isEmpty())
-        && commands.stream().allMatch(Invocation::writes)
-        && !runsScript();
+  boolean mayWrite() {
+    for (Invocation command : commands) {
+      if (command.spec().mayWrite()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   boolean runsScript() {

@@ -502,6 +502,11 @@ final class JobContext implements CommandContext {
   }
 
   @Override
+  public long roughNow() {
+    return run.reads.roughMillis() != 0 ? run.reads.roughMillis() : now();
+  }
+
+  @Override
   public long now() {
     return view.now();
   }

@@ -99,6 +99,11 @@ final class LaneBatch {
                 })));
   }
 
+  /** Goes on in a later turn of the loop. Any thread may call it. */
+  void later(Runnable step) {
+    context.environment.loop().execute(() -> guarded(step));
+  }
+
   /** Even after a bug, the jobs get a reply and the lane goes on. */
   void guarded(Runnable step) {
     try {
@@ -131,9 +136,8 @@ final class LaneBatch {
       reader.beginWithSnapshot();
     }
     claims();
-    long now = context.nanoTime();
-    if (runs == 0 && !jobs.lane().claims(now) && jobs.list().stream().allMatch(Job::onlyWrites)) {
-      reader.reads.guess(context.recent, now);
+    if (runs == 0 && !claimsKeys() && jobs.list().stream().anyMatch(Job::mayWrite)) {
+      reader.allowGuesses();
     }
     read(reader);
   }
@@ -163,9 +167,13 @@ final class LaneBatch {
     return fits;
   }
 
-  /** Claims the keys of these reads if the lane has had a conflict lately. */
+  /** Whether its reads claim their keys, because the lane has had a conflict lately. */
+  boolean claimsKeys() {
+    return jobs.lane().claims(context.nanoTime());
+  }
+
   @Nullable Claim claim(List<Command> reads) {
-    return jobs.lane().claims(context.nanoTime()) ? claims().take(reads) : null;
+    return claimsKeys() ? claims().take(reads) : null;
   }
 
   private BatchClaims claims() {
@@ -188,7 +196,8 @@ final class LaneBatch {
 
   private void run(BatchReader reader) {
     runs++;
-    LaneRun run = new LaneRun(context, reader, jobs.list(), context.random.nextLong());
+    LaneRun run =
+        new LaneRun(context, reader.reads, reader, jobs.list(), context.random.nextLong());
     if (run.pace == JobPace.LOOP) {
       run.run();
       afterRun(reader, run);
@@ -302,7 +311,10 @@ final class LaneBatch {
       return;
     }
     state = plan.writes() ? State.COMMITTING : State.PREPARING;
-    await(context.router.execute(request, callOptions()), answer -> onCommit(run, plan, answer));
+    Consumer<KvAnswer> onAnswer = answer -> onCommit(run, plan, answer);
+    if (claimsKeys() || !context.lone.commit(this, plan, onAnswer)) {
+      await(context.router.execute(request, callOptions()), onAnswer);
+    }
   }
 
   /** False if there is no such attempt to make. */
@@ -322,7 +334,7 @@ final class LaneBatch {
         claims().committed(plan.ops());
         plan.fill(context.cache);
         if (state != State.IN_DOUBT) { // otherwise later batches may have overtaken it
-          plan.remember(context.recent, committed, context.router.slots(), context.nanoTime());
+          plan.remember(context.guesses, committed);
         }
         plan.wake(context.waiters);
       }
@@ -366,7 +378,7 @@ final class LaneBatch {
         || !deadline.mayAwaitOutcome(context.nanoTime())) {
       return false;
     }
-    context.environment.loop().execute(() -> guarded(this::leaveLaneInDoubt));
+    later(this::leaveLaneInDoubt);
     return true;
   }
 
@@ -416,7 +428,7 @@ final class LaneBatch {
   private void onConflict() {
     long now = context.nanoTime();
     if (lastReads != null) {
-      lastReads.keys().forEach(key -> context.recent.distrust(key.name, now));
+      lastReads.keys().forEach(key -> context.guesses.distrust(key.name, now));
     }
     context.events.conflict();
     jobs.lane().noteConflict(now);

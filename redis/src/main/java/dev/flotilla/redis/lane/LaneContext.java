@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.listing.DatabaseListing;
@@ -24,11 +25,14 @@ public final class LaneContext {
   final Channels channels;
   final RandomGenerator random;
   final PageCache cache = new PageCache(CACHE_BYTES);
-  final RecentKeys recent = new RecentKeys();
+  final RollCalls records;
+  final Guesses guesses;
+  final LoneWrites lone;
   final ReadMemory memory = new ReadMemory();
 
   public LaneContext(
       KvService router,
+      RollCalls records,
       CommandTable table,
       int maxValueBytes,
       EngineEnvironment environment,
@@ -46,6 +50,9 @@ public final class LaneContext {
     this.waiters = waiters;
     this.channels = channels;
     this.random = random;
+    this.records = records;
+    this.guesses = new Guesses(records);
+    this.lone = new LoneWrites(router, records, environment);
   }
 
   long nanoTime() {

@@ -13,6 +13,7 @@ import dev.flotilla.redis.view.StaleRead;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -60,7 +61,9 @@ final class LaneRun {
   int misses;
 
   private final List<Job> jobs;
-  private final BatchReader reader;
+
+  /** Null if it may use only what is read already. */
+  private final @Nullable BatchReader reader;
 
   /** The keys that the running plain read has looked at. */
   private final List<BatchKey> plainKeys = new ArrayList<>();
@@ -70,13 +73,19 @@ final class LaneRun {
 
   private boolean plain;
   private boolean sawWrite;
+  private boolean sawGuess;
   private int usedKeys;
   private int internalKeys;
 
-  LaneRun(LaneContext context, BatchReader reader, List<Job> jobs, long seed) {
+  LaneRun(
+      LaneContext context,
+      BatchReads reads,
+      @Nullable BatchReader reader,
+      List<Job> jobs,
+      long seed) {
     this.context = context;
     this.reader = reader;
-    this.reads = reader.reads;
+    this.reads = reads;
     this.jobs = jobs;
     this.pace = JobPace.of(jobs);
     this.stamps = new SplittableRandom(seed);
@@ -109,6 +118,7 @@ final class LaneRun {
     plain = next.isPlainRead();
     plainKeys.clear();
     sawWrite = false;
+    sawGuess = false;
     JobResult result = new JobResult(next.database);
     next.result = result;
 
@@ -144,17 +154,18 @@ final class LaneRun {
   }
 
   /**
-   * A plain read takes effect when its keys were read. But one that has seen a write of this batch,
-   * or keys of different instants, takes effect at the commit, which must check all its keys.
+   * A plain read takes effect when its keys were read. But one that has seen a guess, a write of
+   * this batch, or keys of different instants, takes effect at the commit, which must check all its
+   * keys.
    *
    * @return whether it is independent of the commit
    */
   private boolean placePlainRead(JobSource connection) {
-    boolean needsCheck = sawWrite || (!atCommit.isEmpty() && atCommit.contains(connection));
-    if (reader.orderedReads || plainKeys.size() > 1) {
-      for (BatchKey key : plainKeys) {
-        needsCheck |= !reads.isOfSnapshot(key);
-      }
+    boolean needsCheck =
+        sawWrite || sawGuess || (!atCommit.isEmpty() && atCommit.contains(connection));
+    boolean needsOneInstant = (reader != null && reader.orderedReads) || plainKeys.size() > 1;
+    for (BatchKey key : plainKeys) {
+      needsCheck |= needsOneInstant && !reads.isOfSnapshot(key);
     }
     if (needsCheck) {
       atCommit.add(connection);
@@ -178,7 +189,7 @@ final class LaneRun {
    * @throws NotReadYet if that cannot be read
    */
   void awaitReads() {
-    BatchReader.Outcome outcome = reader.readFromWorker();
+    BatchReader.Outcome outcome = Objects.requireNonNull(reader).readFromWorker();
     if (outcome != BatchReader.Progress.COMPLETE) {
       interruption = outcome;
       throw NotReadYet.INSTANCE;
@@ -227,6 +238,8 @@ final class LaneRun {
 
   /** Has the key read, unless it is. */
   void need(BatchKey key) {
+    key.checked |= key.guessed;
+    sawGuess |= key.guessed;
     if (!key.isRead()) {
       reads.want(key);
       miss();

@@ -44,14 +44,13 @@ public final class Lanes {
   private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final LaneContext context;
-  private final LoneCommands lone;
+
   private final Map<ByteString, Seat> keys = new HashMap<>();
   private final Deque<Lane> ready = new ArrayDeque<>();
   private boolean scheduled;
 
   public Lanes(LaneContext context) {
     this.context = context;
-    this.lone = new LoneCommands(context);
   }
 
   public void add(Job job) {
@@ -129,12 +128,12 @@ public final class Lanes {
       Lane lane = ready.remove().current();
       if (lane.isReady()) {
         LaneBatch batch = new LaneBatch(context, new BatchJobs(this, lane, lane.take()));
-        if (batch.dropGivenUp() && !lone.start(batch)) {
+        if (batch.dropGivenUp() && !context.lone.set(batch)) {
           batch.start();
         }
       }
     }
-    lone.sendWrites();
+    context.lone.send();
   }
 
   public ReadMemory memory() {

@@ -5,7 +5,7 @@
  * lane. A batch of that lane then makes <i>attempts</i>:
  *
  * <ol>
- *   <li>{@code BatchReader} reads the keys that the jobs name.
+ *   <li>{@code BatchReader} reads the keys that the jobs name, or takes {@code Guesses} for them.
  *   <li>{@code LaneRun} runs the jobs on those records, and buffers their writes. If a job needed a
  *       record that was not read, that is read, and the jobs run again.
  *   <li>{@code CommitPlan} makes one transaction of the writes, which checks that nothing that was

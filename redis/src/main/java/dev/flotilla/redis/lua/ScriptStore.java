@@ -96,7 +96,7 @@ final class ScriptStore {
 
   private boolean isTrusted(CommandContext context, ScriptCache.Entry entry) {
     long until = entry.trustedUntil.getOrDefault(context.user(), 0L);
-    return until > distrustUntil + TRUST_MILLIS && context.now() < until;
+    return until > distrustUntil + TRUST_MILLIS && context.roughNow() < until;
   }
 
   private ScriptCache.Entry compiled(String sha, ByteString source) {

@@ -6,6 +6,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.session.SessionPeer.Fate;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -60,6 +61,14 @@ final class Answers {
     }
     Fate own = result.outcome() == JobResult.Outcome.REJECTED ? Fate.REJECTED : Fate.RAN;
     answer(slot, reply, isOwn ? own : unlessPassing(reply, Fate.RAN));
+  }
+
+  void answerFromCache(List<ReplyQueue.Slot> slots, List<Reply> replies) {
+    pipeline.noteUseOfKeys();
+    for (int i = 0; i < slots.size(); i++) {
+      started.fillFromCache(slots.get(i), replies.get(i));
+    }
+    whenAnswered.run();
   }
 
   void noteUseOfKeys() {

@@ -20,13 +20,16 @@ import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Does for a command whose turn has come what its row says: most become jobs of a lane. */
 final class CommandStarter {
   private final SessionContext context;
+  private final SessionHome home;
   private final SessionPeer peer;
   private final JobSource caller;
   private final ReplyQueue started;
@@ -34,11 +37,17 @@ final class CommandStarter {
   private final MultiState multi;
   private final SessionSubscriptions subscriptions;
   private @Nullable BlockingJob blocking;
+  private @Nullable GatheredReads gathered;
+
+  /** When it last got a reply that may have seen more than the cache has. */
+  private long staleAfterNanos;
+
   private int database;
   private boolean closed;
 
   CommandStarter(
       SessionContext context,
+      SessionHome home,
       SessionPeer peer,
       JobSource caller,
       ReplyQueue started,
@@ -46,6 +55,8 @@ final class CommandStarter {
       MultiState multi,
       SessionSubscriptions subscriptions) {
     this.context = context;
+    this.home = home;
+    this.staleAfterNanos = context.environment().nanoTime() - TimeUnit.MINUTES.toNanos(1);
     this.peer = peer;
     this.caller = caller;
     this.started = started;
@@ -120,6 +131,63 @@ final class CommandStarter {
     }
   }
 
+  // ---- reads from the cache ----
+
+  boolean isGathering() {
+    return gathered != null;
+  }
+
+  /** Adds a read to those that {@link #sendGathered} begins together. */
+  void gather(CommandSpec spec, List<ByteString> command, int behind) {
+    try {
+      Invocation read = invocation(spec, command);
+      if (gathered == null) {
+        gathered = new GatheredReads(this, answers, home.access(), Math.min(1 + behind, 64));
+      }
+      gathered.add(read, started.add(false));
+    } catch (CommandError e) {
+      answers.answerNow(e.reply(), Fate.REJECTED);
+    }
+  }
+
+  /** False if there are none. */
+  boolean sendGathered() {
+    GatheredReads reads = gathered;
+    if (reads == null) {
+      return false;
+    }
+    gathered = null;
+    started.holdLater();
+    // After WATCH, an old value would pass the check of EXEC, and lose an update.
+    boolean mayBeStale = home.readsStale() && !multi.watchesKeys();
+    home.reads()
+        .start(
+            reads.commands(),
+            database,
+            mayBeStale ? OptionalLong.of(staleAfterNanos) : OptionalLong.empty(),
+            reads);
+    return true;
+  }
+
+  void startAfterCache(ReplyQueue.Slot slot, Invocation read) {
+    if (!closed) {
+      Consumer<JobResult> conclude =
+          result -> answers.conclude(slot, result, result.reply(), false);
+      context
+          .lanes()
+          .add(slot.awaits(newJob(List.of(read), null, listener(slot, conclude)).afterCache()));
+    }
+  }
+
+  /** Its later reads must see all that this reply has. */
+  void noteReply(ReplyQueue.Slot slot) {
+    if (home.readsStale() && !slot.isFromCache()) {
+      staleAfterNanos = context.environment().nanoTime();
+    }
+  }
+
+  // ---- jobs ----
+
   private Invocation invocation(CommandSpec spec, List<ByteString> command) {
     Invocation invocation =
         Invocation.of(spec, command, database(), peer.rights(), context.maxValueBytes());
@@ -190,19 +258,21 @@ final class CommandStarter {
       List<Invocation> commands,
       @Nullable Map<ByteString, Long> watched,
       Consumer<JobResult> whenEnded) {
-    Job.Listener listener =
-        new Job.Listener() {
-          @Override
-          public void ended(JobResult result) {
-            whenEnded.accept(result);
-          }
+    context.lanes().add(slot.awaits(newJob(commands, watched, listener(slot, whenEnded))));
+  }
 
-          @Override
-          public void inDoubt() {
-            started.holdBehind(slot);
-          }
-        };
-    context.lanes().add(slot.awaits(newJob(commands, watched, listener)));
+  private Job.Listener listener(ReplyQueue.Slot slot, Consumer<JobResult> whenEnded) {
+    return new Job.Listener() {
+      @Override
+      public void ended(JobResult result) {
+        whenEnded.accept(result);
+      }
+
+      @Override
+      public void inDoubt() {
+        started.holdBehind(slot);
+      }
+    };
   }
 
   private Job newJob(

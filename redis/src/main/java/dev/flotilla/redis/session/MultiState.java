@@ -40,6 +40,10 @@ final class MultiState {
     return queue == null ? -1 : queue.commands().size();
   }
 
+  boolean watchesKeys() {
+    return !watched.isEmpty();
+  }
+
   long heapBytes() {
     return (queue == null ? 0 : queue.bytes()) + watched.heapBytes();
   }

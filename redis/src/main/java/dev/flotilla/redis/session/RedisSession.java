@@ -3,6 +3,7 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.pubsub.Subscriber;
@@ -13,12 +14,13 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The commands of one connection. They take effect and are answered in their order.
  *
- * <p>Most commands go to a lane at once. A <i>barrier</i> waits for all earlier ones, and the later
- * ones wait for it.
+ * <p>Reads go to the cache, if they are all that the connection has sent. Most other commands go to
+ * a lane at once. A <i>barrier</i> waits for all earlier ones, and the later ones wait for it.
  */
 public final class RedisSession {
   private enum State {
@@ -31,13 +33,17 @@ public final class RedisSession {
   /** A command that has not started. */
   private sealed interface Submitted {}
 
-  private record Words(List<ByteString> command) implements Submitted {}
+  /**
+   * @param spec null if it is unknown, or has the wrong number of arguments
+   */
+  private record Words(@Nullable CommandSpec spec, List<ByteString> command) implements Submitted {}
 
   /** One that the connection has dropped. */
   private record Dropped(Supplier<Reply> reply, Fate fate) implements Submitted {}
 
   private final SessionContext context;
   private final SessionPeer peer;
+  private final EngineAccess access;
   private final JobSource caller;
   private final Deque<Submitted> waiting = new ArrayDeque<>(1);
   private final ReplyQueue started = new ReplyQueue();
@@ -53,7 +59,11 @@ public final class RedisSession {
 
   private long submitted;
 
-  public RedisSession(SessionContext context, SessionPeer peer) {
+  /** The number of the last submitted command that does not suit the cache. */
+  private long lastForLane;
+
+  public RedisSession(SessionContext context, SessionHome home, SessionPeer peer) {
+    this.access = home.access();
     this.context = context;
     this.peer = peer;
     this.caller = new JobSource(peer);
@@ -68,7 +78,7 @@ public final class RedisSession {
             this::unanswered,
             this::advance);
     this.starter =
-        new CommandStarter(context, peer, caller, started, answers, multi, subscriptions);
+        new CommandStarter(context, home, peer, caller, started, answers, multi, subscriptions);
   }
 
   /**
@@ -77,7 +87,14 @@ public final class RedisSession {
    * @param command not empty; its name comes first
    */
   public void submit(List<ByteString> command) {
-    add(new Words(command));
+    submit(context.table().find(command), command);
+  }
+
+  /**
+   * @param spec what the table finds for it
+   */
+  public void submit(@Nullable CommandSpec spec, List<ByteString> command) {
+    add(new Words(spec != null && spec.accepts(command.size()) ? spec : null, command));
   }
 
   /** Takes the place of a command that the connection has dropped. It also spoils a MULTI. */
@@ -96,6 +113,9 @@ public final class RedisSession {
         pipeline.begin();
       }
       submitted++;
+      if (!(command instanceof Words words && words.spec != null && words.spec.suitsCache())) {
+        lastForLane = submitted;
+      }
       waiting.add(command);
     }
   }
@@ -174,6 +194,11 @@ public final class RedisSession {
     return multi.heapBytes();
   }
 
+  /** Whether the engine has nothing of it, and will not call it. See {@link EngineAccess}. */
+  public boolean isAlone() {
+    return state == State.IDLE && unanswered() == 0 && !paused && !subscriptions.isKnownToBroker();
+  }
+
   /** The number of submitted commands without a reply. */
   public int unanswered() {
     return state == State.CLOSED ? 0 : waiting.size() + started.size();
@@ -191,8 +216,9 @@ public final class RedisSession {
         ReplyQueue.Slot answered = started.poll();
         if (answered != null) {
           replied = true;
+          starter.noteReply(answered);
           peer.reply(answered.reply(), answered.fate());
-        } else if (!startNext()) {
+        } else if (!startNext() && !starter.sendGathered()) {
           break;
         }
       }
@@ -211,7 +237,7 @@ public final class RedisSession {
       return false;
     }
     return switch (waiting.element()) {
-      case Words words -> tryToStart(words.command);
+      case Words words -> tryToStart(words.spec, words.command);
       case Dropped dropped -> {
         waiting.remove();
         answers.answerNow(dropped.reply.get(), dropped.fate);
@@ -220,14 +246,31 @@ public final class RedisSession {
     };
   }
 
-  private boolean tryToStart(List<ByteString> command) {
-    CommandSpec spec = context.table().find(command);
-    if (spec == null || !spec.accepts(command.size())) {
+  /**
+   * Whether the next command goes to the cache. Before a write, that would cost a round trip, which
+   * the write's batch saves.
+   */
+  private boolean isForCache() {
+    return lastForLane <= submitted - waiting.size()
+        && !multi.isOpen()
+        && (started.size() == 0 || starter.isGathering());
+  }
+
+  private boolean tryToStart(@Nullable CommandSpec spec, List<ByteString> command) {
+    if (spec == null) {
       waiting.remove();
-      answers.answerNow(multi.reject(spec, context.table().refusal(command)), Fate.REJECTED);
+      CommandTable table = context.table();
+      answers.answerNow(multi.reject(table.find(command), table.refusal(command)), Fate.REJECTED);
       return true;
     }
-    boolean local = peer.isLocal(spec);
+    boolean cached = isForCache();
+    if (!cached) {
+      if (starter.isGathering()) {
+        return false;
+      }
+      access.join();
+    }
+    boolean local = !cached && peer.isLocal(spec);
     boolean queued = multi.isOpen() && !spec.has(CommandFlag.RUNS_IN_MULTI);
     if (!queued && !hasItsTurn(spec, command, local)) {
       return false;
@@ -241,6 +284,8 @@ public final class RedisSession {
     if (instead != null) {
       multi.noteFailureOf(spec);
       answers.answerNow(multi.reject(spec, instead), Answers.fateOf(instead));
+    } else if (cached) {
+      starter.gather(spec, command, waiting.size());
     } else if (queued) {
       starter.enqueue(spec, command, local);
     } else if (local) {

@@ -15,7 +15,8 @@ final class ReplyQueue {
 
   /** The place of one command. */
   static final class Slot {
-    private final boolean isBarrier;
+    private boolean isBarrier;
+    private boolean isFromCache;
     private @Nullable Job job;
     private boolean inDoubt;
 
@@ -41,6 +42,10 @@ final class ReplyQueue {
     Fate fate() {
       return fate;
     }
+
+    boolean isFromCache() {
+      return isFromCache;
+    }
   }
 
   private final Deque<Slot> slots = new ArrayDeque<>(1);
@@ -63,6 +68,16 @@ final class ReplyQueue {
     Slot slot = new Slot(isBarrier);
     slots.add(slot);
     return slot;
+  }
+
+  /** Later commands wait until all that have started are answered. */
+  void holdLater() {
+    slots.getLast().isBarrier = true;
+  }
+
+  void fillFromCache(Slot slot, Reply reply) {
+    slot.reply = reply;
+    slot.isFromCache = true;
   }
 
   void fill(Slot slot, Reply reply, Fate fate) {

@@ -17,10 +17,16 @@ final class SessionSubscriptions {
   private final SessionPeer peer;
   private @Nullable Subscriber subscriber;
   private @Nullable CompletableFuture<?> beforePublish;
+  private boolean isKnownToBroker;
 
   SessionSubscriptions(SessionContext context, SessionPeer peer) {
     this.context = context;
     this.peer = peer;
+  }
+
+  /** It stays so, because the broker may still call a subscriber that has ended. */
+  boolean isKnownToBroker() {
+    return isKnownToBroker;
   }
 
   int channels() {
@@ -43,6 +49,7 @@ final class SessionSubscriptions {
       CommandSpec spec, List<ByteString> command, long number, int behind, Consumer<Reply> answer) {
     if (subscriber == null) {
       subscriber = context.broker().newSubscriber(peer);
+      isKnownToBroker = true;
     }
     subscriber.run(spec, command, number, behind, answer);
   }

@@ -45,6 +45,10 @@ final class WatchedKeys {
     failed = true;
   }
 
+  boolean isEmpty() {
+    return revisions.isEmpty() && !failed;
+  }
+
   boolean hasFailed() {
     return failed;
   }

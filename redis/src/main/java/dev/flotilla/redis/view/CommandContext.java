@@ -48,6 +48,14 @@ public interface CommandContext extends KeyView {
   boolean isDiscarded();
 
   /**
+   * About {@link #now}, or a little later. It spares a batch on guesses its read, but no reply may
+   * show it.
+   */
+  default long roughNow() {
+    return now();
+  }
+
+  /**
    * Runs a command for a script, which may also be SELECT; that lasts until the script ends.
    * Errors, among them an unknown command, a wrong arity and a command that scripts may not use,
    * are returned in Redis's words for scripts. A command that lacks a part returns an error too,

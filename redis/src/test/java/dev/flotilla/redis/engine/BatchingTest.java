@@ -11,12 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.PartEdit;
-import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -55,7 +53,7 @@ class BatchingTest {
   }
 
   @Test
-  void aLoneSetIsOnePutAndALoneGetOneGet() {
+  void aLoneSetIsOnePutAndALoneGetOneRollCall() {
     groups.recording = true;
     assertThat(redis.run("SET a 1 EX 10")).isEqualTo(OK);
     assertThat(redis.run("GET a")).isEqualTo(bulk("1"));
@@ -63,7 +61,8 @@ class BatchingTest {
     assertThat(groups.commands)
         .extracting(it -> it.getPut().getTtlMillis())
         .containsExactly(10_000L);
-    assertThat(groups.queries).hasSize(2).allMatch(Query::hasGet);
+    assertThat(groups.queries).isEmpty();
+    assertThat(groups.rollCalls).hasSize(2);
     assertThat(List.of(balancer.hits, balancer.misses)).containsExactly(1, 1);
   }
 
@@ -115,7 +114,7 @@ class BatchingTest {
     groups.recording = true;
     first.send("INCR " + a);
     second.send("INCRBY " + b + " 5");
-    redis.loop.runUntil(() -> groups.queries.size() == 2);
+    redis.loop.runUntil(() -> groups.rollCalls.size() == 2);
     both.send("MGET " + a + " " + b, "INCR " + b);
     assertThat(both.await()).containsExactly(array(bulk("1"), bulk("5")), integer(6));
     assertThat(balancer.conflicts).isZero();
@@ -218,10 +217,10 @@ class BatchingTest {
   @Test
   void aChangeToALargeCollectionSendsSplicesAndReadsNoCachedPage() {
     redis.run("RPUSH list " + String.join(" ", Collections.nCopies(400, "x".repeat(50))));
-    redis.advance(Duration.ofSeconds(1)); // so that the root is read, and not guessed
+
     groups.recording = true;
     assertThat(redis.run("LSET list 200 y")).isEqualTo(OK);
-    assertThat(groups.queries).hasSize(1);
+    assertThat(groups.queries).isEmpty();
     List<PartEdit> edits =
         commits().getFirst().getCommit().getPart().getOps(0).getPut().getEditsList();
     assertThat(edits).isNotEmpty().allMatch(edit -> CommandOperation.bytesOf(edit) < 200);

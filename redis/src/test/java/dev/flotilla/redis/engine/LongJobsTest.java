@@ -132,7 +132,7 @@ class LongJobsTest {
     Client sameKey = redis.connect();
     client.send(lines);
     redis.advance(Duration.ZERO);
-    sameKey.send("EXISTS big");
+    sameKey.send("PERSIST big");
 
     assertThat(held).hasSize(1);
     assertThat(redis.pipeline("INCR other", "EVAL 'return 7' 0"))

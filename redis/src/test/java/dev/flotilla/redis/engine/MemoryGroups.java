@@ -17,16 +17,20 @@ import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LeaderHint;
+import dev.flotilla.proto.client.v1.Leadership;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Voter;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -63,11 +67,15 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   public final List<Query> queries = new ArrayList<>();
 
+  public final List<ReadJournal> rollCalls = new ArrayList<>();
+
   /** Whether those lists are kept. */
   public boolean recording;
 
   /** Changes the results of queries, to play the nodes of a later release. */
   public UnaryOperator<byte[]> queryResults = UnaryOperator.identity();
+
+  public UnaryOperator<JournalPage> journalPages = UnaryOperator.identity();
 
   /** The size of all answers so far. */
   public long answeredBytes;
@@ -252,7 +260,10 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       Consumer<Reply> onReply) {
     Runnable answer =
         () -> {
-          Reply reply = answer(group, query.toByteArray());
+          Reply reply =
+              consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL
+                  ? callRoll(group, query.toByteArray())
+                  : answer(group, query.toByteArray());
           loop.execute(() -> onReply.accept(reply));
         };
     if (minIndex == 0) {
@@ -296,6 +307,21 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     KvStateMachine machine = machines.get(group - 1);
     byte[] result = queryResults.apply(machine.query(query, loop.millis()));
     return applied(group, result, machine.applied().index());
+  }
+
+  private Reply callRoll(int group, byte[] request) {
+    if (troubles[group] == Trouble.DOWN) {
+      return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_UNAVAILABLE);
+    }
+    if (recording) {
+      rollCalls.add(Messages.parse(ReadJournal.parser(), request));
+    }
+    JournalPage page =
+        Messages.parse(JournalPage.parser(), machines.get(group - 1).rollCall(request));
+    return applied(group, journalPages.apply(page).toByteArray(), 0).toBuilder()
+        .setLeadership(Leadership.newBuilder().addVoters(Voter.newBuilder().setNode(group)))
+        .setGroupMillis(loop.millis())
+        .build();
   }
 
   private Reply applied(int group, byte[] result, long index) {

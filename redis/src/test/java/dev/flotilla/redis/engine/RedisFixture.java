@@ -8,6 +8,8 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.cache.CacheEvents;
+import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.proto.level.Levels;
@@ -16,13 +18,17 @@ import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.read.ReadPath;
+import dev.flotilla.redis.read.SingleLoop;
 import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.Workers;
+import dev.flotilla.redis.session.EngineAccess;
 import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.view.KeyRights;
@@ -48,6 +54,7 @@ public final class RedisFixture {
   public static final int MAX_VALUE_BYTES = 1 << 20;
 
   private static final int HISTORY_BYTES = 8 << 20;
+  private static final int CACHE_BYTES = 4 << 20;
 
   public final TestLoop loop = new TestLoop();
   public final MemoryGroups groups = new MemoryGroups(loop);
@@ -165,6 +172,8 @@ public final class RedisFixture {
   public final class Balancer {
     public final Router router;
     public final RedisEngine engine;
+    public final RollCalls cache;
+    private final ReadPath reads;
     public int batches;
     public int runs;
     public int conflicts;
@@ -197,19 +206,29 @@ public final class RedisFixture {
               new DirectFeeds(router, tasks, CallOptions.DEFAULT),
               tasks,
               CallOptions.DEFAULT);
+      cache =
+          new RollCalls(
+              router, router::leaderOf, groups, environment, CACHE_BYTES, CacheEvents.NONE);
       engine =
           new RedisEngine(
               router,
+              cache,
               table,
               new EngineEnvironment(environment, loop::millis, loop, new Threads(), watches::watch),
               MAX_VALUE_BYTES,
               new Counts());
+      reads = engine.readPath(new SingleLoop(cache, loop));
       router.warmUp();
       loop.advance(Duration.ZERO);
     }
 
     public Client connect() {
-      return new Client(engine);
+      return new Client(this, false);
+    }
+
+    /** A connection of the port whose reads may be a moment old. */
+    public Client connectForStaleReads() {
+      return new Client(this, true);
     }
 
     private final class Threads implements Workers {
@@ -284,8 +303,10 @@ public final class RedisFixture {
     private final List<Reply> unflushed = new ArrayList<>();
     private final List<Reply> received = new ArrayList<>();
 
-    private Client(RedisEngine engine) {
-      session = engine.open(new Peer());
+    private Client(Balancer balancer, boolean readsStale) {
+      session =
+          balancer.engine.open(
+              new SessionHome(balancer.reads, EngineAccess.SAME_LOOP, readsStale), new Peer());
     }
 
     public Reply run(String line) {

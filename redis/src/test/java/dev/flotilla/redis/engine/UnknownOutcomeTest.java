@@ -79,7 +79,7 @@ class UnknownOutcomeTest {
     client.send("EXEC");
     redis.advance(Duration.ofMillis(1));
 
-    assertThat(redis.run("GET " + a)).isEqualTo(bulk("1"));
+    assertThat(redis.run("GETEX " + a)).isEqualTo(bulk("1"));
     assertThat(redis.now() - start).isLessThan(4_000);
     client.send("INCR " + b);
     redis.advance(Duration.ofSeconds(1));

@@ -180,8 +180,13 @@ class HashCommandsTest {
     fillLarge();
     RedisFixture.Balancer cold = redis.addBalancer();
     RedisFixture.Client reader = cold.connect();
-    reader.send("HGET h f1");
+    List<Runnable> held = new ArrayList<>();
+    cold.scripts = held::add;
+    reader.send("EVAL_RO \"return redis.call('HGET', KEYS[1], 'f1')\" 1 h");
+    redis.loop.runUntil(() -> !held.isEmpty());
     expect("HSET h f1 new", integer(0));
+    cold.scripts = redis.loop;
+    held.forEach(redis.loop::execute);
     assertThat(reader.await()).containsExactly(bulk("new"));
     assertThat(cold.conflicts).isPositive();
   }

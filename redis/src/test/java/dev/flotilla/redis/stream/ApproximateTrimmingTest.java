@@ -71,7 +71,7 @@ class ApproximateTrimmingTest {
     redis.groups.recording = true;
 
     assertThat(runCold("XTRIM s MAXLEN ~ 10000")).isEqualTo(":0");
-    assertThat(redis.groups.queries).filteredOn(Query::hasSnapshot).hasSize(1);
+    assertThat(redis.groups.queries).filteredOn(Query::hasSnapshot).isEmpty();
     assertThat(runCold("XTRIM s MAXLEN ~ 9999")).isEqualTo(":72");
   }
 

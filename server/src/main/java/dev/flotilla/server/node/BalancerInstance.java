@@ -3,6 +3,7 @@ package dev.flotilla.server.node;
 import dev.flotilla.balancer.BalancerOptions;
 import dev.flotilla.balancer.BalancerServer;
 import dev.flotilla.balancer.EtcdOptions;
+import dev.flotilla.balancer.cache.CacheLoops;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.operator.LocalNodes;
@@ -31,6 +32,11 @@ public final class BalancerInstance implements AutoCloseable {
 
   /** Shorter than the launcher's stop budget, because nodes need the larger part of it. */
   private static final Duration DRAIN = Duration.ofSeconds(1);
+
+  /** The cache's part of the heap, and that where nodes share the process and have caches too. */
+  private static final int CACHE_PART = 6;
+
+  private static final int SHARED_CACHE_PART = 12;
 
   private final BalancerServer server;
   private final @Nullable AccessFile access;
@@ -103,7 +109,9 @@ public final class BalancerInstance implements AutoCloseable {
           new ProcessMeters().bindTo(registry);
           new SecurityMeters(config, credentials).bindTo(registry);
         },
-        network);
+        network,
+        network == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : 1,
+        ProcessSize.current().heapBytes() / (network == null ? CACHE_PART : SHARED_CACHE_PART));
   }
 
   private static HttpOptions http(
@@ -135,6 +143,7 @@ public final class BalancerInstance implements AutoCloseable {
         ? null
         : new RedisOptions(
             http(config, address.listen(), credentials),
+            null,
             connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections);
   }
 

@@ -5,18 +5,23 @@ import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.cache.CacheEvents;
+import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.read.SingleLoop;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.Workers;
+import dev.flotilla.redis.session.EngineAccess;
 import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.view.KeyRights;
@@ -43,6 +48,7 @@ final class SimulatedPort {
   final RouterProcess process;
   private final World world;
   private final RedisEngine engine;
+  private final SessionHome home;
   private final SplittableRandom clients;
   private final List<Link> waiting = new ArrayList<>();
 
@@ -66,13 +72,18 @@ final class SimulatedPort {
             process,
             new OneThread(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch);
+    RollCalls cache = process.openCache(1 << 20, CacheEvents.NONE);
     this.engine =
         new RedisEngine(
             new ImpatientRouter(router, random.split(), 5 * random.nextInt(3)),
+            cache,
             RedisCommands.builder().build(),
             environment,
             maxValueBytes,
             new Hits());
+    this.home =
+        new SessionHome(
+            engine.readPath(new SingleLoop(cache, process)), EngineAccess.SAME_LOOP, false);
     this.clients = random.split();
   }
 
@@ -94,7 +105,7 @@ final class SimulatedPort {
    * and be followed by the end of the client's input.
    */
   final class Link implements SessionPeer {
-    private final RedisSession session = engine.open(this);
+    private final RedisSession session = engine.open(home, this);
     private List<Reply> replies = new ArrayList<>();
     private Consumer<List<Reply>> done = _ -> {};
     private int expected;

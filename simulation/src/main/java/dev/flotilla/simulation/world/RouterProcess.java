@@ -6,6 +6,8 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.cache.CacheEvents;
+import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.RetryReason;
@@ -16,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The real router of one process, a balancer or a node, with the process's simulated connections
@@ -57,6 +60,7 @@ public final class RouterProcess implements Executor {
   private final Links links = new Links();
   private final RouterEnvironment environment;
   private final Router router;
+  private @Nullable RollCalls cache;
   private boolean ended;
   private long suspendedUntilNanos;
 
@@ -94,6 +98,19 @@ public final class RouterProcess implements Executor {
 
   public RouterEnvironment environment() {
     return environment;
+  }
+
+  /** Gives the process a cache, which the router's reads then use too. */
+  public RollCalls openCache(long maxBytes, CacheEvents events) {
+    RollCalls opened = cache;
+    if (opened == null) {
+      RollCalls created =
+          new RollCalls(router, router::leaderOf, links, environment, maxBytes, events);
+      router.readThrough(task -> execute(() -> task.accept(created)));
+      cache = created;
+      return created;
+    }
+    return opened;
   }
 
   /** The group {@code meta}, which the cluster must have. */

@@ -68,7 +68,9 @@ final class GuardedCluster implements AutoCloseable {
         null,
         null,
         _ -> {},
-        null);
+        null,
+        1,
+        1 << 20);
   }
 
   static AccessTable.Builder table() {

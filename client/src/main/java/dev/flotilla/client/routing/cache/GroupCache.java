@@ -30,6 +30,7 @@ final class GroupCache {
   private long minStamp;
 
   private long groupMillis;
+  private boolean hasClaims;
 
   /** When the roll call left that has told this time. */
   private long askedNanos;
@@ -61,6 +62,10 @@ final class GroupCache {
   /** Whether the last answer is to a roll call that left after this time. */
   boolean wasAskedAfter(long nanos) {
     return leadership != null && askedNanos - nanos > 0;
+  }
+
+  boolean hasClaims() {
+    return hasClaims;
   }
 
   ReadJournal.Builder cursor() {
@@ -95,6 +100,7 @@ final class GroupCache {
     position = page.getPosition();
     groupMillis = reply.getGroupMillis();
     askedNanos = sentNanos;
+    hasClaims = page.getHasClaims();
     return continues;
   }
 

@@ -1,6 +1,5 @@
 package dev.flotilla.client.routing.cache;
 
-import java.io.IOException;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.flotilla.client.routing.GroupView;
@@ -9,6 +8,7 @@ import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Voter;
 import dev.flotilla.proto.kv.v1.JournalPage;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -123,7 +123,10 @@ final class GroupRoll {
     int bytes = 0;
     for (Lookup lookup : lookups) {
       for (int i = 0; i < lookup.groups.length && !lookup.ended && bytes < MAX_WANTED_BYTES; i++) {
-        if (lookup.groups[i] == this && lacks(lookup, i) && wanted.add(lookup.keys.get(i))) {
+        if (lookup.groups[i] == this
+            && lookup.needsRecord(i)
+            && lacks(lookup, i)
+            && wanted.add(lookup.keys.get(i))) {
           bytes += lookup.keys.get(i).size();
         }
       }
@@ -254,7 +257,7 @@ final class GroupRoll {
   private boolean take(Lookup lookup, Round confirmed) {
     lookup.groupMillis = Math.max(lookup.groupMillis, view.groupMillis());
     for (int i = 0; i < lookup.groups.length; i++) {
-      if (lookup.groups[i] != this) {
+      if (lookup.groups[i] != this || !lookup.needsRecord(i)) {
         continue;
       }
       ByteString key = lookup.keys.get(i);

@@ -50,6 +50,11 @@ public abstract class Lookup {
     this.records = new CachedRecord[keys.size()];
   }
 
+  /** False for a key of whose group it needs only the time. It then gets no record. */
+  protected boolean needsRecord(int index) {
+    return true;
+  }
+
   /** All records are there. It is called on the loop. */
   protected abstract void found();
 

@@ -281,6 +281,26 @@ public final class RollCalls {
     return isCurrent && !record.isDue(group.view.latestMillis(now)) ? record : null;
   }
 
+  /** The time of the key's group, or a little more; 0 if no leader has told it. */
+  public long latestMillis(ByteString key) {
+    GroupCache view = ownerOf(key, layout()).view;
+    return view.leadership() == null ? 0 : view.latestMillis(now());
+  }
+
+  /**
+   * Whether the key's group had no claims a moment ago, so that a write need not give way to any.
+   */
+  public boolean isUnclaimed(ByteString key) {
+    Layout layout = layout();
+    if (layout.level() < Levels.V0_5) {
+      return false;
+    }
+    GroupRoll group = ownerOf(key, layout);
+    long now = now();
+    keepWarm(group, GUESS_PAUSE_NANOS, now);
+    return !group.view.hasClaims() && group.view.wasAskedAfter(now - 5 * GUESS_PAUSE_NANOS);
+  }
+
   /** Keeps what an own commit has left of a key as a guess. */
   public void remember(ByteString key, CachedRecord record) {
     GroupRoll group = ownerOf(key, layout());

@@ -1,0 +1,40 @@
+package dev.flotilla.balancer.cache;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.cache.RollCalls;
+import dev.flotilla.proto.task.Tasks;
+import io.netty.channel.EventLoop;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+
+/** An event loop, and the cache that only it may use. */
+public record CacheLoop(EventLoop loop, RollCalls cache) {
+  /** The environment of work that is confined to the loop. What is due after its end never runs. */
+  public static RouterEnvironment confine(RouterEnvironment environment, EventLoop loop) {
+    return new RouterEnvironment(environment.ticker(), new LoopTimer(loop), environment.random());
+  }
+
+  private record LoopTimer(EventLoop loop) implements RouterEnvironment.Timer {
+    private static final RouterEnvironment.Cancellable TOO_LATE = () -> {};
+
+    @Override
+    public RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
+      try {
+        if (delayNanos <= 0) {
+          loop.execute(task);
+          return TOO_LATE;
+        }
+        Future<?> scheduled = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        return () -> scheduled.cancel(false);
+      } catch (RejectedExecutionException ended) {
+        return TOO_LATE;
+      }
+    }
+
+    @Override
+    public Tasks tasks() {
+      return Tasks.PROCESS;
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package dev.flotilla.balancer.cache;
+
+import dev.flotilla.client.routing.cache.CacheEvents;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.concurrent.atomic.LongAdder;
+
+/** The metrics of all caches of a balancer. */
+public final class CacheMetrics implements CacheEvents {
+  private final LongAdder rounds;
+  private final LongAdder reads;
+  private final LongAdder hits;
+  private final LongAdder fetched;
+  private final LongAdder passedOn;
+  private final LongAdder stale;
+  private final LongAdder emptied;
+  private final LongAdder bytes = new LongAdder();
+
+  /** The registry holds its counts weakly, so keep this object. */
+  public CacheMetrics(MeterRegistry registry) {
+    rounds =
+        counter(
+            registry,
+            "flotilla_roll_calls",
+            "Times that a majority confirmed a group's leader to this balancer.");
+    reads =
+        counter(
+            registry,
+            "flotilla_roll_call_reads",
+            "Reads that those roll calls confirmed. A pipeline is one read for each of its groups.");
+    hits = keys(registry, "hit");
+    fetched = keys(registry, "fetched");
+    passedOn = keys(registry, "passed_on");
+    stale = keys(registry, "stale");
+    emptied =
+        counter(
+            registry,
+            "flotilla_cache_emptied",
+            "Times that a cache dropped all records of a group, as after an election or a move.");
+    Gauge.builder("flotilla_cache_bytes", bytes, LongAdder::sum)
+        .description("Heap that the cache of records has taken.")
+        .register(registry);
+  }
+
+  private static LongAdder keys(MeterRegistry registry, String result) {
+    return counter(
+        registry,
+        "flotilla_cache_keys",
+        "Keys that were read from the cache (hit), fetched by a roll call, passed on to an ordinary read, or answered at once at the port for stale reads.",
+        "result",
+        result);
+  }
+
+  private static LongAdder counter(
+      MeterRegistry registry, String name, String description, String... tags) {
+    LongAdder count = new LongAdder();
+    FunctionCounter.builder(name, count, LongAdder::sum)
+        .description(description)
+        .tags(tags)
+        .register(registry);
+    return count;
+  }
+
+  @Override
+  public void confirmed(int count) {
+    rounds.increment();
+    reads.add(count);
+  }
+
+  @Override
+  public void hit(int keys) {
+    hits.add(keys);
+  }
+
+  @Override
+  public void fetched(int keys) {
+    if (keys > 0) {
+      fetched.add(keys);
+    }
+  }
+
+  @Override
+  public void passedOn(int keys) {
+    passedOn.add(keys);
+  }
+
+  @Override
+  public void answeredStale(int keys) {
+    stale.add(keys);
+  }
+
+  @Override
+  public void emptied() {
+    emptied.increment();
+  }
+
+  @Override
+  public void grown(long more) {
+    bytes.add(more);
+  }
+}

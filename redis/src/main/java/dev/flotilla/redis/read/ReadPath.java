@@ -1,0 +1,123 @@
+package dev.flotilla.redis.read;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.Lookup;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.lane.CachedRun;
+import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.lane.LaneContext;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineEvents;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** The way of one event loop's reads. */
+public final class ReadPath {
+  /** Hears what has become of gathered reads, on their loop. */
+  public interface Listener {
+    /** One reply for each command. */
+    void answered(List<Reply> replies);
+
+    /** They have had no effect, and must go to a lane. */
+    void missed();
+  }
+
+  private final ReadLoop loop;
+  private final LaneContext lanes;
+  private final EngineEvents events;
+  private final RandomGenerator random;
+
+  /**
+   * @param random only the loop uses it
+   */
+  public ReadPath(ReadLoop loop, LaneContext lanes, EngineEvents events, RandomGenerator random) {
+    this.loop = loop;
+    this.lanes = lanes;
+    this.events = events;
+    this.random = random;
+  }
+
+  /**
+   * Begins the reads, whose rights are checked. The listener may be called before this returns.
+   *
+   * @param staleAfterNanos if present, the records may be a moment old, but not older than this
+   *     time
+   */
+  public void start(
+      List<Invocation> commands, int database, OptionalLong staleAfterNanos, Listener listener) {
+    if (!loop.isCurrent()) {
+      loop.execute(() -> start(commands, database, staleAfterNanos, listener));
+      return;
+    }
+    Reads reads = new Reads(commands, database, listener);
+    if (staleAfterNanos.isPresent() && loop.cache().readStale(reads, staleAfterNanos.getAsLong())) {
+      reads.found();
+    } else if (!loop.cache().read(reads)) {
+      listener.missed();
+    }
+  }
+
+  private static List<ByteString> keysOf(List<Invocation> commands) {
+    if (commands.size() == 1) {
+      return commands.getFirst().keys();
+    }
+    List<ByteString> keys = new ArrayList<>(commands.size());
+    for (Invocation command : commands) {
+      for (int i = 0; i < command.keys().size(); i++) {
+        keys.add(command.keys().get(i));
+      }
+    }
+    return keys;
+  }
+
+  private final class Reads extends Lookup {
+    private final List<Invocation> commands;
+    private final int database;
+    private final Listener listener;
+
+    Reads(List<Invocation> commands, int database, Listener listener) {
+      super(keysOf(commands), true);
+      this.commands = commands;
+      this.database = database;
+      this.listener = listener;
+    }
+
+    @Override
+    protected void found() {
+      List<Reply> replies = strings();
+      if (replies == null) {
+        replies = CachedRun.replies(lanes, commands, database, this, random);
+      }
+      if (replies == null) {
+        listener.missed();
+      } else {
+        listener.answered(replies);
+      }
+    }
+
+    /** The replies, if all commands are GETs of strings, which need no handler. */
+    private @Nullable List<Reply> strings() {
+      List<Reply> replies = new ArrayList<>(commands.size());
+      int present = 0;
+      for (int i = 0; i < commands.size(); i++) {
+        if (!commands.get(i).spec().has(CommandFlag.PLAIN_GET)
+            || record(i).type() != ValueType.VALUE_TYPE_STRING) {
+          return null;
+        }
+        present += record(i).isPresent() ? 1 : 0;
+        replies.add(record(i).isPresent() ? Reply.bulk(record(i).value()) : Reply.NULL);
+      }
+      events.lookedUp(present, commands.size() - present);
+      return replies;
+    }
+
+    @Override
+    protected void missed() {
+      listener.missed();
+    }
+  }
+}
