@@ -44,6 +44,8 @@ final class GroupRoll {
   private long restsUntilNanos;
   private long usualNanos;
 
+  boolean isActive;
+
   /** When the last round began. */
   long calledNanos;
 

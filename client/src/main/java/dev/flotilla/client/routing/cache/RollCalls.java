@@ -14,13 +14,12 @@ import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.slot.KeyHash;
 import dev.flotilla.slot.Slots;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -62,7 +61,7 @@ public final class RollCalls {
   private final Map<Integer, GroupRoll> groups = new LinkedHashMap<>();
 
   /** Those with reads or a round, and those whose roll is called without being asked. */
-  private final Set<GroupRoll> active = new LinkedHashSet<>();
+  private final List<GroupRoll> active = new ArrayList<>();
 
   /** For each node that has been slow, how many such events there had been by then. */
   private final Map<Integer, Long> slowness = new HashMap<>();
@@ -208,9 +207,7 @@ public final class RollCalls {
     }
     lookup.awaitedGroups = 0;
     for (GroupRoll group : lookup.groups) {
-      if (!group.hasWaiting()) {
-        active.add(group);
-      }
+      activate(group);
       lookup.awaitedGroups += group.add(lookup) ? 1 : 0;
     }
     lookup.needsOlderRecords = lookup.atOneInstant && lookup.awaitedGroups > 1;
@@ -322,6 +319,13 @@ public final class RollCalls {
 
   // ---- rounds ----
 
+  private void activate(GroupRoll group) {
+    if (!group.isActive) {
+      group.isActive = true;
+      active.add(group);
+    }
+  }
+
   void callSoon() {
     if (!callIsDue && holding == 0) {
       callIsDue = true; // the rest of this turn of the loop may bring more reads
@@ -340,6 +344,7 @@ public final class RollCalls {
         holding += group.call(now) ? 1 : 0;
       } else if (!isDue && !isWarm && !group.needsChecks()) {
         active.remove(group);
+        group.isActive = false;
       }
     }
     checkSoon();
@@ -374,7 +379,7 @@ public final class RollCalls {
     group.warmEveryNanos = wasWarm ? Math.min(group.warmEveryNanos, pauseNanos) : pauseNanos;
     group.warmUntilNanos = now + WARM_NANOS;
     if (!wasWarm) {
-      active.add(group);
+      activate(group);
       warmSoon();
     }
   }
