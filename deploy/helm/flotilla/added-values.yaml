@@ -9,7 +9,11 @@ balancer:
   jwt: {}
   audit: ""
   auditRequired: false
-  redis: {enabled: false, service: {type: ClusterIP, port: 6379, annotations: {}}}
+  eventLoops: 0
+  redis:
+    enabled: false
+    service: {type: ClusterIP, port: 6379, annotations: {}}
+    stale: {enabled: false, port: 6380}
 backup:
   enabled: false
   target: ""

@@ -99,6 +99,8 @@ balancer:
   resources:
     requests: {cpu: 250m, memory: 1Gi}
     limits: {memory: 1Gi}
+  # The threads that serve connections. With 0 they follow from the machine's cores, or from a CPU limit.
+  eventLoops: 0
   # How long a terminating pod keeps serving, until Kubernetes stops routing to it.
   drainSeconds: 5
   # Public names under which callers reach the balancers, such as that of an Ingress. The service's own names always work.
@@ -122,6 +124,10 @@ balancer:
       type: ClusterIP
       port: 6379
       annotations: {}
+    # A second port of that Service, whose reads may be 100 ms old: docs/concepts/guarantees.md.
+    stale:
+      enabled: false
+      port: 6380
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""

@@ -83,6 +83,9 @@ spec:
             {{- if .Values.balancer.redis.enabled }}
             - {name: redis, containerPort: 6379}
             {{- end }}
+            {{- if .Values.balancer.redis.stale.enabled }}
+            - {name: redis-stale, containerPort: 6380}
+            {{- end }}
           {{- if .Values.balancer.drainSeconds }}
           lifecycle:
             # Serves requests until Kubernetes has removed the pod from the service.

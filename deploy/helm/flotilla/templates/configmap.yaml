@@ -89,6 +89,14 @@ data:
         listen: {{ include "flotilla.listen" (dict "root" $root "port" 6379) | quote }}
         advertise: "{{ $fullname }}-redis.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ int .Values.balancer.redis.service.port }}"
       {{- end }}
+      {{- if .Values.balancer.redis.stale.enabled }}
+      redis-stale:
+        listen: {{ include "flotilla.listen" (dict "root" $root "port" 6380) | quote }}
+        advertise: "{{ $fullname }}-redis.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ int .Values.balancer.redis.stale.port }}"
+      {{- end }}
+      {{- with .Values.balancer.eventLoops }}
+      event-loops: {{ int . }}
+      {{- end }}
     {{- range $section := list "timings" "limits" "reads" }}
     {{- with index $root.Values $section }}
 

@@ -75,6 +75,9 @@ spec:
         {{- if $redis.enabled }}
         - {protocol: TCP, port: 6379}
         {{- end }}
+        {{- if $redis.stale.enabled }}
+        - {protocol: TCP, port: 6380}
+        {{- end }}
     - from:
         - podSelector:
             matchLabels:

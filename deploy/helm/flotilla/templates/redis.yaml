@@ -1,4 +1,11 @@
 {{- include "flotilla.completeValues" . -}}
+{{- $stale := .Values.balancer.redis.stale }}
+{{- if and $stale.enabled (not .Values.balancer.redis.enabled) }}
+{{- fail "balancer.redis.stale: it is a port of the Service that balancer.redis.enabled makes, so set that too" }}
+{{- end }}
+{{- if and $stale.enabled (eq (int $stale.port) (int .Values.balancer.redis.service.port)) }}
+{{- fail "balancer.redis.stale.port: it must differ from balancer.redis.service.port" }}
+{{- end }}
 {{- if .Values.balancer.redis.enabled }}
 {{- $name := printf "%s-redis" (include "flotilla.fullname" .) }}
 {{- range $set := include "flotilla.sets" . | fromJsonArray }}
@@ -25,4 +32,7 @@ spec:
     app.kubernetes.io/component: balancer
   ports:
     - {name: redis, port: {{ int .Values.balancer.redis.service.port }}, targetPort: redis}
+    {{- if $stale.enabled }}
+    - {name: redis-stale, port: {{ int $stale.port }}, targetPort: redis-stale}
+    {{- end }}
 {{- end }}

@@ -16,6 +16,7 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.redis.RedisHost;
+import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.balancer.redis.RedisPort;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.TrafficMeter;
@@ -207,7 +208,10 @@ public final class BalancerServer implements AutoCloseable {
             options.localNodes(),
             options.version(),
             options.grafana(),
-            options.http().isInsecure());
+            options.http().isInsecure(),
+            options.redis() == null || options.redis().stale() == null
+                ? null
+                : RedisOptions.STALE_MILLIS);
     ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("web").factory());
     closers.push(threads::shutdownNow); // interrupts requests that still wait

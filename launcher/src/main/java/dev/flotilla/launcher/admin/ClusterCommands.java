@@ -131,6 +131,9 @@ public interface ClusterCommands {
       JsonNode age = status.path("restorableAgeMillis");
       lines.addAll(ClusterTable.backupLines(targets, age.isNumber() ? age.asLong() : null));
     }
+    if (status.has("staleReadsMillis")) {
+      lines.add(ClusterTable.staleReadsLine(status.path("staleReadsMillis").asLong()));
+    }
     lines.addAll(ClusterTable.lockLines(listIn(status, "locks", GroupLocks.class)));
     listIn(status, "hotSlots", HotSlot.class)
         .forEach(hot -> lines.add(terminal().yellow(hot.text())));

@@ -86,7 +86,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   private static Set<String> balancerAddresses(ClusterConfig config) {
     List<Endpoint> endpoints = new ArrayList<>(List.of(config.balancer().http()));
     config.etcdPorts().values().forEach(port -> endpoints.add(port.etcd()));
-    Optional.ofNullable(config.balancer().redis()).ifPresent(endpoints::add);
+    endpoints.addAll(config.redisPorts().values());
     Set<String> addresses = addresses(endpoints);
     addresses.addAll(config.balancer().hostNames());
     return addresses;

@@ -45,10 +45,7 @@ public final class Preflight {
   public static Map<String, HostPort> allAddresses(ClusterConfig config) {
     Map<String, HostPort> all = addresses(config);
     config.etcdPorts().forEach((key, port) -> all.put(key, port.etcd().listen()));
-    ClusterConfig.Endpoint redis = config.balancer().redis();
-    if (redis != null) {
-      all.put("balancer.redis", redis.listen());
-    }
+    config.redisPorts().forEach((key, port) -> all.put(key, port.listen()));
     return all;
   }
 

@@ -79,6 +79,7 @@ public record ProcessFile(
    * @param etcdProblem why the etcd port could not be opened; null = no problem
    * @param redis host:port for Redis's clients; null = none
    * @param redisProblem why that port could not be opened; null = no problem
+   * @param redisStale host:port for Redis's clients that accept stale reads; null = none
    */
   public record BalancerEntry(
       long pid,
@@ -86,7 +87,8 @@ public record ProcessFile(
       @Nullable String etcd,
       @Nullable String etcdProblem,
       @Nullable String redis,
-      @Nullable String redisProblem) {
+      @Nullable String redisProblem,
+      @Nullable String redisStale) {
     public BalancerEntry {
       requireAll(http);
     }
@@ -121,6 +123,7 @@ public record ProcessFile(
       boolean starting) {
     ClusterConfig.Endpoint etcd = config.balancer().etcd();
     ClusterConfig.Endpoint redis = config.balancer().redis();
+    ClusterConfig.Endpoint stale = config.balancer().redisStale();
     ClusterConfig.Tls tls = config.security().tls();
     return new ProcessFile(
         config.clusterId(),
@@ -137,7 +140,8 @@ public record ProcessFile(
             etcd == null ? null : etcd.advertise().toString(),
             problems.etcd(),
             redis == null ? null : redis.advertise().toString(),
-            problems.redis()),
+            problems.redis(),
+            stale == null ? null : stale.advertise().toString()),
         childArguments == null ? List.of() : childArguments,
         tls == null ? null : tls.directory().toString(),
         settings,

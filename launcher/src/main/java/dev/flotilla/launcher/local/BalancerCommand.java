@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Inbox;
@@ -104,8 +105,14 @@ public final class BalancerCommand implements Callable<Integer> {
           "balancer of %s serves http on %s, pid %d"
               .formatted(cluster.clusterId(), listen, ProcessHandle.current().pid()));
       LocalRedis.address(cluster)
-          .values()
-          .forEach(address -> terminal.line("It serves Redis's clients on " + address + "."));
+          .forEach((key, address) ->
+              terminal.line(
+                  "It serves Redis's clients on %s%s."
+                      .formatted(
+                          address,
+                          key.equals(LocalRedis.KEY)
+                              ? ""
+                              : ", where " + RedisOptions.STALE_READS)));
       terminal.line(signals.await() + ": the balancer finishes requests in flight and stops.");
     }
     return ExitCode.DONE;

@@ -6,6 +6,7 @@ import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +26,8 @@ record LocalRedis(ClusterConfig config, @Nullable String problem) {
    */
   static LocalRedis choose(ClusterConfig config, Overrides overrides) {
     Optional<Endpoint> usual = LocalLayout.redisBeside(config.balancer().listen().port());
+    requireFree(config);
     if (config.balancer().redis() != null || overrides.sets(KEY) || usual.isEmpty()) {
-      requireFree(config);
       return new LocalRedis(config, null);
     }
     HostPort address = usual.get().listen();
@@ -44,17 +45,20 @@ record LocalRedis(ClusterConfig config, @Nullable String problem) {
                 .formatted(address.port(), holder.get(), KEY));
   }
 
-  /** The address to bind, by its key; empty without a port. */
+  /** The addresses to bind, by their keys; also that for stale reads. */
   static Map<String, HostPort> address(ClusterConfig config) {
-    Endpoint redis = config.balancer().redis();
-    return redis == null ? Map.of() : Map.of(KEY, redis.listen());
+    Map<String, HostPort> addresses = new LinkedHashMap<>();
+    config.redisPorts().forEach((key, port) -> addresses.put(key, port.listen()));
+    return addresses;
   }
 
   static void requireFree(ClusterConfig config) {
     Preflight.requireProtected(config, address(config));
-    Preflight.requireFreePorts(
-        address(config),
-        "Choose another address with --set %s=HOST:PORT, or none with --set %s="
-            .formatted(KEY, KEY));
+    address(config)
+        .forEach((key, address) ->
+            Preflight.requireFreePorts(
+                Map.of(key, address),
+                "Choose another address with --set %s=HOST:PORT, or none with --set %s="
+                    .formatted(key, key)));
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.StartScript;
@@ -53,20 +54,25 @@ final class ReadyScreen {
       terminal.line("etcd:      " + use);
     }
     String redis = file.balancer().redis();
-    String redisUse = redis == null ? file.balancer().redisProblem() : redisCall(redis);
+    String redisUse =
+        redis == null ? file.balancer().redisProblem() : redisCli(redis) + " set greeting hello";
     if (redisUse != null) {
       terminal.line("Redis:     " + redisUse);
     }
+    String stale = file.balancer().redisStale();
+    if (stale != null) {
+      terminal.line(
+          "Stale:     %s get greeting   (%s)".formatted(redisCli(stale), RedisOptions.STALE_READS));
+    }
   }
 
-  private String redisCall(String address) {
+  private String redisCli(String address) {
     HostPort port = HostPort.parse(address).orElseThrow();
     return "redis-cli"
         + (port.host().equals("127.0.0.1") ? "" : " -h " + port.host())
         + " -p "
         + port.port()
-        + (file.adminFiles().isPresent() ? " --tls" + certificates() : "")
-        + " set greeting hello";
+        + (file.adminFiles().isPresent() ? " --tls" + certificates() : "");
   }
 
   /** An example command for the etcd API. Uses curl if etcdctl is not installed. */
@@ -163,6 +169,7 @@ final class ReadyScreen {
         "etcd", file.balancer().etcd(),
         "redis", file.balancer().redis(),
         "redisProblem", file.balancer().redisProblem(),
+        "redisStale", file.balancer().redisStale(),
         "rootToken", file.rootToken().map(Path::toString).orElse(null),
         "dataDirectory", directory.toString(),
         "nodes", file.nodes().stream().map(ReadyScreen::document).toList());

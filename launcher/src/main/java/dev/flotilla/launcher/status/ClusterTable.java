@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.status;
 
+import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView;
@@ -113,10 +114,17 @@ public final class ClusterTable {
                 backupLines(
                     BackupTarget.in(backup),
                     backup.hasRestorableAgeMillis() ? backup.getRestorableAgeMillis() : null)));
+    if (config.balancer().redisStale() != null) {
+      lines.add(staleReadsLine(RedisOptions.STALE_MILLIS));
+    }
     lines.addAll(lockLines(GroupLocks.in(view)));
     HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
+  }
+
+  public static String staleReadsLine(long millis) {
+    return "Reads at the port balancer.redis-stale may be " + millis + " ms old.";
   }
 
   /** Empty while no key is locked. */
@@ -227,6 +235,9 @@ public final class ClusterTable {
     view.backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
+    if (config.balancer().redisStale() != null) {
+      document.put("staleReadsMillis", RedisOptions.STALE_MILLIS);
+    }
     document.put("hotSlots", HotSlot.in(view));
     document.put("locks", GroupLocks.in(view));
     return document;

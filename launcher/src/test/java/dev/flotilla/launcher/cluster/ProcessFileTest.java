@@ -29,7 +29,8 @@ class ProcessFileTest {
         "/d/flotilla.yaml",
         List.of("g1"),
         List.of(new NodeEntry(1, "n1", "g1", pid, "127.0.0.1:7001", "127.0.0.1:8081", "/d/n1")),
-        new BalancerEntry(99, "127.0.0.1:8080", "127.0.0.1:2379", null, "127.0.0.1:6379", null),
+        new BalancerEntry(
+            99, "127.0.0.1:8080", "127.0.0.1:2379", null, "127.0.0.1:6379", null, null),
         List.of("--set", "a=b"),
         null,
         Map.of("nodes.n1.grpc", "127.0.0.1:7001"),

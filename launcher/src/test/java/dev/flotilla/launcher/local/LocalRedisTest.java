@@ -71,4 +71,27 @@ final class LocalRedisTest {
             () -> choose("balancer.redis.listen=0.0.0.0:" + usual, "balancer.redis.advertise=h:1"))
         .hasMessageContaining("in plain text");
   }
+
+  @Test
+  void thePortForStaleReadsOpensBesideTheUsualOneOrAlone() {
+    String stale = "127.0.0.1:" + FreePorts.base();
+    assertThat(addresses(choose("balancer.redis-stale=" + stale)))
+        .containsExactly("127.0.0.1:" + usual, stale);
+    assertThat(addresses(choose("balancer.redis=", "balancer.redis-stale=" + stale)))
+        .containsExactly(stale);
+  }
+
+  @Test
+  void thePortForStaleReadsMustBeFreeProtectedAndItsOwn() throws IOException {
+    String stale = "balancer.redis-stale=127.0.0.1:" + usual;
+    try (ServerSocket _ = new ServerSocket(usual, 1, InetAddress.getLoopbackAddress())) {
+      assertThatThrownBy(() -> choose(stale)).hasMessageContaining("(balancer.redis-stale, ");
+    }
+    assertThat(choose(stale).problem()).contains("used for balancer.redis-stale");
+    assertThatThrownBy(() -> choose(stale, "balancer.redis=127.0.0.1:" + usual))
+        .hasMessageContaining("is also the address of balancer.redis");
+    assertThatThrownBy(() ->
+            choose("balancer.redis-stale.listen=0.0.0.0:1", "balancer.redis-stale.advertise=h:1"))
+        .hasMessageContaining("in plain text");
+  }
 }

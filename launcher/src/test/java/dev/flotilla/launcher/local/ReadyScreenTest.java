@@ -23,7 +23,7 @@ class ReadyScreenTest {
 
   @Test
   void etcdsPortIsShownWithACommandToTry() {
-    assertThat(shown(new BalancerEntry(1, "h:8080", "h:2379", null, null, null)))
+    assertThat(shown(new BalancerEntry(1, "h:8080", "h:2379", null, null, null, null)))
         .containsPattern(
             "etcd: {6}(etcdctl --endpoints h:2379 put|curl -d .* http://h:2379/v3/kv/put)");
   }
@@ -38,20 +38,26 @@ class ReadyScreenTest {
 
   @Test
   void aMissingPortIsExplainedUnlessNobodyWantedIt() {
-    assertThat(shown(new BalancerEntry(1, "h:8080", null, "none, because", null, null)))
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, "none, because", null, null, null)))
         .contains("etcd:      none, because");
-    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, null)))
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, null, null)))
         .doesNotContain("etcd")
         .doesNotContain("Redis");
-    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, "none, because")))
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, "none, because", null)))
         .contains("Redis:     none, because");
   }
 
   @Test
   void theRedisPortIsShownWithACommandToTry() {
-    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, "127.0.0.1:6379", null)))
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, "127.0.0.1:6379", null, null)))
         .contains("Redis:     redis-cli -p 6379 set greeting hello");
-    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, "[::1]:7000", null)))
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, "[::1]:7000", null, null)))
         .contains("redis-cli -h ::1 -p 7000 set");
+  }
+
+  @Test
+  void thePortForStaleReadsIsShownWithItsBound() {
+    assertThat(shown(new BalancerEntry(1, "h:8080", null, null, null, null, "127.0.0.1:6380")))
+        .contains("Stale:     redis-cli -p 6380 get greeting   (reads may be 100 ms old)");
   }
 }

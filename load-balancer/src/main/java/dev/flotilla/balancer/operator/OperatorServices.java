@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param localNodes nodes for fault injection; null = none
  * @param grafana URL of the Grafana dashboards; null = none
  * @param insecure whether the balancer accepts remote connections without TLS
+ * @param staleReadsMillis how old reads may be at its second Redis port; null = it has none
  */
 public record OperatorServices(
     ClusterAdmin admin,
@@ -25,4 +26,5 @@ public record OperatorServices(
     @Nullable LocalNodes localNodes,
     String version,
     @Nullable String grafana,
-    boolean insecure) {}
+    boolean insecure,
+    @Nullable Long staleReadsMillis) {}

@@ -63,6 +63,9 @@ public final class StatusController {
         .backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> json.put("restorableAgeMillis", backup.getRestorableAgeMillis()));
+    if (operator.staleReadsMillis() != null) {
+      json.put("staleReadsMillis", operator.staleReadsMillis());
+    }
     json.set("findings", DashboardJson.findings(cluster.diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {

@@ -125,7 +125,7 @@ final class RedisClients {
     synchronized (countByAddress) {
       boolean overShare =
           countByAddress.getOrDefault(address, 0) >= share
-              && !options.listen().proxies().contains(address);
+              && !options.either().proxies().contains(address);
       if (overShare || metrics.connections.get() >= maxConnections()) {
         return false;
       }

@@ -77,10 +77,12 @@ public final class RedisPort implements AutoCloseable {
     this.host = host;
     this.loop = loops.getFirst().loop();
     this.clients = new RedisClients(options, host, loops, new RedisMetrics(registry));
-    Credentials credentials = options.listen().credentials();
+    Credentials credentials = options.either().credentials();
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
     try {
-      listeners.add(bind(options.listen(), false));
+      if (options.listen() != null) {
+        listeners.add(bind(options.listen(), false));
+      }
       if (options.stale() != null) {
         listeners.add(bind(options.stale(), true));
       }
@@ -157,7 +159,7 @@ public final class RedisPort implements AutoCloseable {
       }
       context.channel().config().setAutoRead(false);
       if (loading == null) {
-        int port = options.listen().port() != 0 ? options.listen().port() : port();
+        int port = options.either().port() != 0 ? options.either().port() : port();
         loading =
             CompletableFuture.supplyAsync(
                 () -> new CommandService(host, clients, workers, port), workers.brief());
@@ -229,7 +231,7 @@ public final class RedisPort implements AutoCloseable {
     var _ = Network.execute(loop, clients::stop);
     channels
         .newCloseFuture()
-        .awaitUninterruptibly(options.listen().drain().toNanos(), TimeUnit.NANOSECONDS);
+        .awaitUninterruptibly(options.either().drain().toNanos(), TimeUnit.NANOSECONDS);
     // A connection may outlive its channel, to run the commands of a client that has gone.
     clients.closeAll().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     channels.close();

@@ -8,7 +8,6 @@ import static dev.flotilla.redis.command.CommandFlag.STALE;
 import com.google.protobuf.ByteString;
 import com.sun.management.OperatingSystemMXBean;
 import dev.flotilla.balancer.access.Level;
-import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
@@ -166,7 +165,7 @@ final class ServerInfo {
         .add("uptime_in_seconds", uptime.toSeconds())
         .add("uptime_in_days", uptime.toDays())
         .add("flotilla_event_loops", clients.loops().size())
-        .add("flotilla_stale_reads_ms", client.readsStale ? RollCalls.STALE_BOUND.toMillis() : 0);
+        .add("flotilla_stale_reads_ms", client.readsStale ? RedisOptions.STALE_MILLIS : 0);
   }
 
   private void clients(Lines out) {

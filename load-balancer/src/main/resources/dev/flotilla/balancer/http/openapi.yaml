@@ -616,6 +616,7 @@ paths:
                   progress: {$ref: "#/components/schemas/Progress"}
                   spareNodes: {type: array, items: {type: string}, description: "Nodes that answer and have no replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
                   restorableAgeMillis: {type: integer, format: int64, description: Of the newest point that the worst backup target can restore; absent without one.}
+                  staleReadsMillis: {type: integer, format: int64, description: How old a read may be at this balancer's port `balancer.redis-stale`; absent if that is closed.}
                   backupTargets:
                     type: array
                     items:

@@ -60,13 +60,13 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
 
   OperatorServices services() {
     return new OperatorServices(
-        this, monitor(), watch, keyspace, operations(), this, "test", null, false);
+        this, monitor(), watch, keyspace, operations(), this, "test", null, false, null);
   }
 
   /** With fault injection disabled. */
   OperatorServices servicesWithoutChaos() {
     return new OperatorServices(
-        this, monitor(), watch, keyspace, operations(), null, "test", null, false);
+        this, monitor(), watch, keyspace, operations(), null, "test", null, false, null);
   }
 
   @Override

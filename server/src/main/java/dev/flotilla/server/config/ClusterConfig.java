@@ -142,6 +142,8 @@ public record ClusterConfig(
    * @param etcd the etcd API port, which serves the {@link #etcdGroup}; null = none
    * @param namespaces additional etcd API ports, for other groups
    * @param redis the port for Redis's clients; null = none
+   * @param redisStale a second such port, whose reads may be a moment old; null = none
+   * @param eventLoops the threads that serve connections; null = by the cores
    * @param hostNames the balancer's public host names; private names are always accepted
    * @param proxies IP addresses of reverse proxies that are trusted to report the client's address
    * @param access file with users and roles; null = they are in the cluster
@@ -154,6 +156,8 @@ public record ClusterConfig(
       @Nullable Endpoint etcd,
       @Setting List<Namespace> namespaces,
       @Nullable Endpoint redis,
+      @Nullable Endpoint redisStale,
+      @Setting(min = "1", max = "64") @Nullable Integer eventLoops,
       @Setting List<String> hostNames,
       @Setting List<String> proxies,
       @Nullable Path access,
@@ -166,7 +170,7 @@ public record ClusterConfig(
 
     public static Balancer of(Endpoint http) {
       return new Balancer(
-          http, null, List.of(), null, List.of(), List.of(), null, null, null, false);
+          http, null, List.of(), null, null, null, List.of(), List.of(), null, null, null, false);
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {
@@ -174,17 +178,22 @@ public record ClusterConfig(
     }
 
     public Balancer withRedis(@Nullable Endpoint address) {
-      return new Balancer(
-          http, etcd, namespaces, address, hostNames, proxies, access, jwt, audit, auditRequired);
+      return at(http, etcd, address);
     }
 
     /** These settings with other addresses. */
     Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd) {
+      return at(newHttp, newEtcd, redis);
+    }
+
+    private Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd, @Nullable Endpoint newRedis) {
       return new Balancer(
           newHttp,
           newEtcd,
           namespaces,
-          redis,
+          newRedis,
+          redisStale,
+          eventLoops,
           hostNames,
           proxies,
           access,
@@ -325,6 +334,18 @@ public record ClusterConfig(
     }
     balancer.namespaces.forEach(
         each -> ports.put("balancer.namespaces." + each.group + ".etcd", each));
+    return ports;
+  }
+
+  /** All ports for Redis's clients, by their keys in the cluster file. */
+  public Map<String, Endpoint> redisPorts() {
+    Map<String, Endpoint> ports = new LinkedHashMap<>();
+    if (balancer.redis != null) {
+      ports.put("balancer.redis", balancer.redis);
+    }
+    if (balancer.redisStale != null) {
+      ports.put("balancer.redis-stale", balancer.redisStale);
+    }
     return ports;
   }
 

@@ -309,10 +309,7 @@ public record ClusterDocument(
     }
     sockets.put("balancer.http", config.balancer().http());
     config.etcdPorts().forEach((path, port) -> sockets.put(path, port.etcd()));
-    Endpoint redis = config.balancer().redis();
-    if (redis != null) {
-      sockets.put("balancer.redis", redis);
-    }
+    sockets.putAll(config.redisPorts());
     Map<HostPort, String> owners = new HashMap<>();
     sockets.forEach((path, socket) -> {
       HostPort address = socket.advertise();

@@ -60,7 +60,7 @@ public final class BalancerInstance implements AutoCloseable {
    * Binds the port and serves; does not wait for nodes.
    *
    * @param operator optional features of the dashboard
-   * @param network event loops to share; null = the balancer's own
+   * @param network event loops to share, unless the balancer has several; null = the balancer's own
    */
   public static BalancerInstance start(
       ClusterConfig config, Operator operator, @Nullable Network network) throws IOException {
@@ -88,6 +88,7 @@ public final class BalancerInstance implements AutoCloseable {
       @Nullable Network network)
       throws IOException {
     Credentials credentials = ProcessCredentials.load(config, ProcessCredentials.BALANCER);
+    Integer eventLoops = config.balancer().eventLoops();
     return new BalancerOptions(
         FileLayout.of(config),
         http(config, config.balancer().listen(), credentials),
@@ -110,7 +111,7 @@ public final class BalancerInstance implements AutoCloseable {
           new SecurityMeters(config, credentials).bindTo(registry);
         },
         network,
-        network == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : 1,
+        eventLoops == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : eventLoops,
         ProcessSize.current().heapBytes() / (network == null ? CACHE_PART : SHARED_CACHE_PART));
   }
 
@@ -138,12 +139,13 @@ public final class BalancerInstance implements AutoCloseable {
   private static @Nullable RedisOptions redis(
       ClusterConfig config, @Nullable Credentials credentials) {
     ClusterConfig.Endpoint address = config.balancer().redis();
+    ClusterConfig.Endpoint stale = config.balancer().redisStale();
     Integer connections = config.tuning().limits().redisConnections();
-    return address == null
+    return config.redisPorts().isEmpty()
         ? null
         : new RedisOptions(
-            http(config, address.listen(), credentials),
-            null,
+            address == null ? null : http(config, address.listen(), credentials),
+            stale == null ? null : http(config, stale.listen(), credentials),
             connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections);
   }
 

@@ -99,6 +99,20 @@ class ComposeFileTest {
   }
 
   @Test
+  void onlyTheThirdFileOpensThePortForStaleReads() throws IOException {
+    assertThat(cluster().balancer().redisStale()).isNull();
+
+    JsonNode added = read(COMPOSE.resolve("compose.redis-stale.yaml")).at("/services/balancer");
+    Overrides variables = Overrides.of(List.of(), Manifests.texts(added.path("environment")));
+    ClusterConfig opened = ClusterYaml.read(COMPOSE.resolve("config/cluster.yaml"), variables);
+    assertThat(variables.unusedVariables()).isEmpty();
+    assertThat(opened.redisPorts()).containsOnlyKeys("balancer.redis-stale");
+    assertThat(opened.balancer().redisStale().listen()).hasToString("0.0.0.0:6380");
+    assertThat(list(added.path("ports")))
+        .containsExactly("${FLOTILLA_PUBLISH:-127.0.0.1}:${FLOTILLA_REDIS_STALE_PORT:-6380}:6380");
+  }
+
+  @Test
   void noServiceMayDoMoreThanItNeeds() throws IOException {
     services()
         .forEach((name, service) -> {

@@ -37,7 +37,8 @@ final class HelmRedisTest {
 
   @Test
   void thePortIsClosedUnlessItIsAskedFor() throws IOException {
-    assertThat(render("{}").all().toString()).doesNotContain("6379", "flotilla-redis");
+    assertThat(render("{}").all().toString())
+        .doesNotContain("6379", "6380", "flotilla-redis", "event-loops");
   }
 
   @Test
@@ -87,5 +88,36 @@ final class HelmRedisTest {
             render(
                 "{groups: [{name: redis, id: 1, founders: 3}], balancer: {redis: {enabled: true}}}"))
         .hasMessageContaining("a group or pool named redis");
+  }
+
+  @Test
+  void thePortForStaleReadsJoinsTheService() throws IOException {
+    Manifests manifests =
+        render(
+            "balancer: {eventLoops: 3, redis: {enabled: true, stale: {enabled: true, port: 7}}}");
+    ClusterConfig.Balancer balancer = cluster(manifests).balancer();
+    assertThat(balancer.eventLoops()).isEqualTo(3);
+    assertThat(balancer.redisStale().listen()).hasToString("0.0.0.0:6380");
+    assertThat(balancer.redisStale().advertise())
+        .hasToString("flotilla-redis.db.svc.cluster.local:7");
+    assertThat(manifests.the("Service", "flotilla-redis").at("/spec/ports/1"))
+        .hasToString("{\"name\":\"redis-stale\",\"port\":7,\"targetPort\":\"redis-stale\"}");
+    assertThat(containerOf(manifests.the("Deployment", "flotilla-balancer")).toString())
+        .contains("{\"name\":\"redis-stale\",\"containerPort\":6380}");
+    assertThat(manifests.the("NetworkPolicy", "flotilla-balancer").at("/spec/ingress/0").toString())
+        .contains("6380");
+  }
+
+  @Test
+  void thePortForStaleReadsNeedsTheService() {
+    assertThatThrownBy(() -> render("balancer: {redis: {stale: {enabled: true}}}"))
+        .hasMessageContaining("balancer.redis.enabled");
+  }
+
+  @Test
+  void thePortForStaleReadsNeedsItsOwnNumber() {
+    assertThatThrownBy(
+            () -> render("balancer: {redis: {enabled: true, stale: {enabled: true, port: 6379}}}"))
+        .hasMessageContaining("must differ");
   }
 }

@@ -32,8 +32,16 @@ final class HaProxy implements AutoCloseable {
    */
   HaProxy(Path directory, List<Integer> redisPorts, List<String> probes) throws IOException {
     assumeTrue(Files.exists(Path.of(PROGRAM)), "HAProxy is missing; .ci/full installs it");
+    String original = Files.readString(Path.of("../deploy/haproxy/haproxy.cfg"));
+    String withStalePort =
+        original
+            .replaceAll("(?m)^#(listen|  bind|  server)", "$1")
+            .replaceAll("(?m)^ *(user|group) .*\n", "");
+    assertThat(withStalePort).contains("\nlisten redis-stale\n");
+    Path both = Files.writeString(directory.resolve("haproxy-stale.cfg"), withStalePort);
+    HostTools.run(PROGRAM, "-c", "-dW", "-f", both.toString());
     String recipe =
-        Files.readString(Path.of("../deploy/haproxy/haproxy.cfg"))
+        original
             .replaceAll("(?m)^ *(#|user |group ).*\n", "")
             .replace("10.0.0.9:6379", "127.0.0.1:" + port);
     for (int i = 0; i < 2; i++) {
