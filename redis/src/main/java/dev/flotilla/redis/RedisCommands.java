@@ -1,17 +1,24 @@
 package dev.flotilla.redis;
 
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.geo.GeoCommands;
 import dev.flotilla.redis.hash.HashCommands;
+import dev.flotilla.redis.hyperloglog.HyperLogLogCommands;
 import dev.flotilla.redis.keys.GenericCommands;
 import dev.flotilla.redis.keys.LifetimeCommands;
 import dev.flotilla.redis.keys.ListingCommands;
+import dev.flotilla.redis.keys.ObjectCommands;
 import dev.flotilla.redis.list.ListCommands;
+import dev.flotilla.redis.lua.FunctionCommands;
 import dev.flotilla.redis.lua.ScriptCommands;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.session.SessionCommands;
 import dev.flotilla.redis.set.SetMemberCommands;
+import dev.flotilla.redis.sort.SortCommands;
 import dev.flotilla.redis.stream.StreamCommands;
 import dev.flotilla.redis.string.BitCommands;
+import dev.flotilla.redis.string.BitOperations;
+import dev.flotilla.redis.string.CommonSubsequence;
 import dev.flotilla.redis.string.StringCommands;
 import dev.flotilla.redis.zset.ZSetCommands;
 
@@ -25,7 +32,11 @@ public final class RedisCommands {
     // Strings and keys
     StringCommands.register(table);
     BitCommands.register(table);
+    BitOperations.register(table);
+    CommonSubsequence.register(table);
+    HyperLogLogCommands.register(table);
     GenericCommands.register(table);
+    ObjectCommands.register(table);
     LifetimeCommands.register(table);
 
     // Collections
@@ -34,9 +45,12 @@ public final class RedisCommands {
     ListCommands.register(table);
     ZSetCommands.register(table);
     StreamCommands.register(table);
+    GeoCommands.register(table);
+    SortCommands.register(table);
 
     // Scripts
     ScriptCommands.register(table);
+    FunctionCommands.register(table);
 
     // Sessions and messages
     PubSubCommands.register(table);

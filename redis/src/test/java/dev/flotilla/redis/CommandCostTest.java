@@ -6,6 +6,7 @@ import com.sun.management.ThreadMXBean;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -49,6 +50,39 @@ class CommandCostTest {
     long copies = (threads.getCurrentThreadAllocatedBytes() - before) / bytes;
     assertThat(copies).isLessThan(count / 2);
     assertThat(run(check)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LCS a b LEN, :2500",
+    "SORT list LIMIT 0 1, [1]",
+    "SORT_RO list BY nosort LIMIT 0 5000 GET x GET x GET x, nil"
+  })
+  void muchWorkOnFewBytesLeavesTheLoop(String command, String expected) {
+    redis.call("MSET", "a", "ab".repeat(2500), "b", "bc".repeat(2500));
+    run("RPUSH list " + "1 ".repeat(10_000));
+    AtomicInteger elsewhere = new AtomicInteger();
+    redis.balancer().scripts =
+        task -> {
+          elsewhere.incrementAndGet();
+          redis.loop.execute(task);
+        };
+
+    assertThat(run(command)).contains(expected);
+    assertThat(elsewhere).hasPositiveValue();
+  }
+
+  @Test
+  void aKeyThatIsNamedOftenIsCombinedOnce() {
+    redis.call("SET", "k", "x".repeat(1_000_000));
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+
+    assertThat(run("BITOP XOR result" + " k".repeat(1001))).isEqualTo(":1000000");
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(200_000_000);
+    assertThat(run("GETRANGE result -2 -1")).isEqualTo("xx");
+    assertThat(run("LCS k k")).contains("at most 134217728");
   }
 
   @Test

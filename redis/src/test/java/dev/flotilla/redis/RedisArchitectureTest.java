@@ -26,7 +26,18 @@ class RedisArchitectureTest {
   private static final String[] FOUNDATIONS = rooms("resp", "syntax", "view", "command", "tree");
 
   private static final String[] FAMILIES =
-      rooms("string", "keys", "hash", "list", "set", "zset", "stream", "lua");
+      rooms(
+          "string",
+          "keys",
+          "hash",
+          "list",
+          "set",
+          "zset",
+          "stream",
+          "geo",
+          "hyperloglog",
+          "sort",
+          "lua");
 
   /** A look at the name of a row, or at the first word of a command, that decides something. */
   private static final Pattern COMPARED_NAME =

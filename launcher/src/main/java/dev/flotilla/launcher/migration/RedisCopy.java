@@ -290,7 +290,7 @@ final class RedisCopy {
     List<ScannedKey> ours = ScannedKey.open(target.in(database), keys);
     List<ByteString> differing = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
-      if (!theirs.get(i).matches(ours.get(i)) || theirs.get(i).caveat() != null) {
+      if (!theirs.get(i).matches(ours.get(i))) {
         differing.add(keys.get(i));
       }
     }

@@ -51,12 +51,6 @@ final class RedisWrites {
     }
     writes.flush();
     writes.withoutGroups.forEach(writes.problems::putIfAbsent);
-    for (ScannedKey key : keys) {
-      String caveat = key.caveat();
-      if (caveat != null) {
-        writes.problems.putIfAbsent(key.name(), caveat);
-      }
-    }
     return writes.problems;
   }
 

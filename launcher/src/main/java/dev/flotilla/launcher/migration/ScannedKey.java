@@ -31,7 +31,6 @@ final class ScannedKey {
   private @Nullable CopiedType type;
   private @Nullable String problem;
   private @Nullable ScannedGroups groups;
-  private boolean isHyperLogLog;
   private long ttlMillis = -1;
   private @Nullable String position = CopiedType.START;
   private int pageSize = FIRST_PAGE;
@@ -121,11 +120,6 @@ final class ScannedKey {
     return problem;
   }
 
-  /** Why a copy will not work as the key does. A string shows that once it is read. */
-  @Nullable String caveat() {
-    return isHyperLogLog ? "its bytes are copied, but there are no HyperLogLogs here" : null;
-  }
-
   boolean isAbsent() {
     return type == null && problem == null;
   }
@@ -173,15 +167,10 @@ final class ScannedKey {
       refused(reply);
       return null;
     }
-    isHyperLogLog = reply instanceof Reply.Bulk string && isHyperLogLog(string.value());
+
     CopiedType.Page page = kind.page(reply, from, pageSize);
     position = page.next();
     return page.elements();
-  }
-
-  /** Its header of 16 bytes begins with a word, one of two encodings, and three zeros. */
-  private static boolean isHyperLogLog(ByteString value) {
-    return value.size() >= 16 && value.substring(0, 8).toStringUtf8().matches("HYLL[\0\1]\0\0\0");
   }
 
   /** The command that gives a stream its last id and its counters. */

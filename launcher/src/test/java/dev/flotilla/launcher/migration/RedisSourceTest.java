@@ -401,12 +401,14 @@ final class RedisSourceTest {
   }
 
   @Test
-  void aHyperLogLogIsNamed() throws IOException {
-    write(source, "PFADD visitors ann bob", "SET word HYLL-is-only-the-start-of-this-text");
+  void aHyperLogLogGoesOnCounting() throws IOException {
+    write(source, "PFADD visitors ann bob");
 
-    assertThat(copy(FAILED, redis.url()).err())
-        .contains("visitors in database 0: its bytes are copied, but")
-        .doesNotContain("word");
+    copy(DONE, redis.url());
+
+    assertThat(target.call("PFADD visitors bob")).isEqualTo(":0");
+    assertThat(target.call("PFADD visitors cleo")).isEqualTo(":1");
+    assertThat(target.call("PFCOUNT visitors")).isEqualTo(":3");
   }
 
   @Test

@@ -18,6 +18,10 @@ final class CommandLatencies {
         .increment();
   }
 
+  void clear() {
+    Stream.of(buckets).forEach(LongAdder::reset);
+  }
+
   boolean isEmpty() {
     return Stream.of(buckets).allMatch(bucket -> bucket.sum() == 0);
   }

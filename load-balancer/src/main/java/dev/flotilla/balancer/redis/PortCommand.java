@@ -40,4 +40,12 @@ final class PortCommand {
     this.runsScript = spec.has(CommandFlag.RUNS_SCRIPT);
     this.auditName = "redis " + spec.name().replace('|', ' ');
   }
+
+  void forgetCalls() {
+    latencies.clear();
+    calls.reset();
+    failedCalls.reset();
+    rejectedCalls.reset();
+    nanos.reset();
+  }
 }

@@ -18,8 +18,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -70,6 +72,9 @@ final class ServerInfo {
           new Section("Cluster", true, (_, out) -> out.add("cluster_enabled", 0)),
           new Section("Keyspace", true, this::keyspace));
 
+  /** The counts at the last CONFIG RESETSTAT. Metrics share them, and never go back. */
+  private Map<String, Long> countsAtReset = Map.of();
+
   /** The most that INFO has seen. */
   private long peakBytes;
 
@@ -94,6 +99,15 @@ final class ServerInfo {
     local.table().group(CommandGroup.SERVER);
     local.add(
         "INFO [section [section ...]]", -1, "Describes this balancer.", this::info, LOADING, STALE);
+    local.add(
+        "CONFIG|RESETSTAT",
+        2,
+        "Starts the counts of this balancer's INFO and LATENCY anew. It needs the privilege `operate`.",
+        (client, _) -> reset(client),
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE);
     local.table().container("LATENCY", "Tells how long commands take.");
     local.add(
         "LATENCY|LATEST",
@@ -113,6 +127,18 @@ final class ServerInfo {
         NOSCRIPT,
         LOADING,
         STALE);
+  }
+
+  private Reply reset(RedisClient client) {
+    if (!client.identity().has(Level.OPERATE)) {
+      return Reply.error(
+          "NOPERM this user has no permissions to run the 'config|resetstat' command");
+    }
+    countsAtReset = counts();
+    peakBytes = 0;
+    metrics.errors.clear();
+    commands.forEach(PortCommand::forgetCalls);
+    return Reply.OK;
   }
 
   private Reply histograms(List<ByteString> names) {
@@ -208,20 +234,28 @@ final class ServerInfo {
   }
 
   private void stats(Lines out) {
-    out.add("total_connections_received", (long) metrics.accepted.count())
-        .add("total_commands_processed", metrics.answered.sum())
-        .add("total_net_input_bytes", metrics.receivedBytes.sum())
-        .add("total_net_output_bytes", metrics.sentBytes.sum())
-        .add("rejected_connections", (long) metrics.dropped(RedisMetrics.Dropped.TOO_MANY).count())
-        .add("evicted_keys", 0)
-        .add("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count())
-        .add("keyspace_hits", (long) metrics.hits.count())
-        .add("keyspace_misses", (long) metrics.misses.count())
-        .add("pubsub_channels", channels.get().names().size())
-        .add("pubsub_patterns", channels.get().patterns())
-        .add("total_error_replies", metrics.failed.sum())
-        .add("flotilla_batches", (long) metrics.batches.count())
-        .add("flotilla_conflicts", (long) metrics.conflicts.count());
+    counts()
+        .forEach((field, count) -> out.add(field, count - countsAtReset.getOrDefault(field, 0L)));
+    out.add("pubsub_channels", channels.get().names().size())
+        .add("pubsub_patterns", channels.get().patterns());
+  }
+
+  private Map<String, Long> counts() {
+    Map<String, Long> counts = new LinkedHashMap<>();
+    counts.put("total_connections_received", (long) metrics.accepted.count());
+    counts.put("total_commands_processed", metrics.answered.sum());
+    counts.put("total_net_input_bytes", metrics.receivedBytes.sum());
+    counts.put("total_net_output_bytes", metrics.sentBytes.sum());
+    counts.put(
+        "rejected_connections", (long) metrics.dropped(RedisMetrics.Dropped.TOO_MANY).count());
+    counts.put("evicted_keys", 0L);
+    counts.put("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count());
+    counts.put("keyspace_hits", (long) metrics.hits.count());
+    counts.put("keyspace_misses", (long) metrics.misses.count());
+    counts.put("total_error_replies", metrics.failed.sum());
+    counts.put("flotilla_batches", (long) metrics.batches.count());
+    counts.put("flotilla_conflicts", (long) metrics.conflicts.count());
+    return counts;
   }
 
   private static void replication(Lines out) {

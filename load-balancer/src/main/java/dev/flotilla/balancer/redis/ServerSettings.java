@@ -9,8 +9,11 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.CommandContext;
@@ -21,7 +24,9 @@ import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** CONFIG and WAIT, which describe in Redis's terms how the cluster keeps its data. */
+/**
+ * CONFIG, WAIT and their relatives, which describe in Redis's terms how the cluster keeps its data.
+ */
 final class ServerSettings {
   private static final String EVENTS = "notify-keyspace-events";
 
@@ -34,6 +39,7 @@ final class ServerSettings {
     settings.put("appendonly", "yes");
     settings.put("cluster-enabled", "no");
     settings.put("databases", Integer.toString(CommandContext.DATABASES));
+    settings.put("hll-sparse-max-bytes", "3000");
     settings.put("maxclients", Integer.toString(clients.maxConnections()));
     settings.put("maxmemory", "0");
     settings.put("maxmemory-policy", "noeviction");
@@ -64,7 +70,34 @@ final class ServerSettings {
         NOSCRIPT,
         LOADING,
         STALE);
+    local.add(
+        "ROLE",
+        1,
+        "Says that this is a master without replicas, because every balancer takes writes.",
+        (_, _) -> Reply.array(Reply.bulk("master"), Reply.ZERO, Reply.EMPTY_ARRAY),
+        NOSCRIPT,
+        LOADING,
+        STALE,
+        CommandFlag.FAST);
+    // The engine runs it, because scripts may call it.
+    local
+        .table()
+        .add(
+            "LASTSAVE",
+            1,
+            KeyPositions.NONE,
+            "Returns the present time, because each answered write is on disk.",
+            (context, _) -> Reply.integer(context.now() / 1_000),
+            LOADING,
+            STALE,
+            CommandFlag.FAST);
     local.table().group(CommandGroup.GENERIC);
+    local.add(
+        "WAITAOF numlocal numreplicas timeout",
+        4,
+        "Returns at once 1 and the result of WAIT, because a majority has each answered write on disk.",
+        (_, words) -> disks(words),
+        NOSCRIPT);
     local.add(
         "WAIT numreplicas timeout",
         3,
@@ -117,12 +150,21 @@ final class ServerSettings {
         && wanted.chars().allMatch(flag -> fixed.indexOf(flag) >= 0);
   }
 
-  /** A write is answered once a majority has it, and nothing is known of the other voters. */
   private Reply replicas(List<ByteString> words) {
     var _ = Arguments.integer(words.get(1));
-    if (Arguments.integer(words.get(2), "ERR timeout is not an integer or out of range") < 0) {
-      throw new CommandError("ERR timeout is negative");
-    }
+    var _ = Pops.timeoutOfMillis(words.get(2));
+    return followers();
+  }
+
+  private Reply disks(List<ByteString> words) {
+    var _ = Arguments.integer(words.get(1), 0, 1);
+    var _ = Arguments.count(words.get(2));
+    var _ = Pops.timeoutOfMillis(words.get(3));
+    return Reply.array(Reply.ONE, followers());
+  }
+
+  /** A write is answered once a majority has it, and nothing is known of the other voters. */
+  private Reply followers() {
     return Reply.integer(
         host.router().groups().stream()
             .filter(group -> group.kind() == GroupKind.KV)

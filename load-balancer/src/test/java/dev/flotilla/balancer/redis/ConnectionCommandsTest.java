@@ -185,6 +185,30 @@ final class ConnectionCommandsTest {
   }
 
   @Test
+  void aResetStartsTheCountsOfInfoAnew() throws IOException {
+    client.call("GET a");
+    client.call("GET");
+
+    assertThat(client.call("CONFIG RESETSTAT")).isEqualTo("+OK");
+
+    assertThat(client.call("INFO all"))
+        .contains("keyspace_misses:0\r\n", "total_error_replies:0\r\n", "cmdstat_config|resetstat")
+        .doesNotContain("errorstat_", "cmdstat_get");
+    client.call("GET a");
+    assertThat(client.call("INFO stats")).contains("keyspace_misses:1\r\n");
+  }
+
+  @Test
+  void librariesNeedLevelSix() throws IOException {
+    port.level = Levels.V0_4;
+    port.pass(5);
+
+    assertThat(client.call("FUNCTION LOAD code")).contains("needs level 6", "upgrade finalize");
+    assertThat(client.call("FUNCTION RESTORE payload")).contains("needs level 6");
+    assertThat(port.requests).isEmpty();
+  }
+
+  @Test
   void belowLevelFiveCommandsSayWhatToDo() throws IOException {
     port.level = Levels.V0_4 - 1;
     port.pass(5); // until then the balancer may yet learn of a higher level

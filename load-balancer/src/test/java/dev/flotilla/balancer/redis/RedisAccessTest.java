@@ -225,6 +225,12 @@ final class RedisAccessTest {
   }
 
   @Test
+  void onlyAnOperatorResetsTheCounts() throws IOException {
+    assertThat(as("observer").call("CONFIG RESETSTAT")).startsWith("-NOPERM");
+    assertThat(as("operator").call("CONFIG RESETSTAT")).isEqualTo("+OK");
+  }
+
+  @Test
   void aUserSeesAndKillsOnlyItsOwnConnections() throws IOException {
     RespSocket anna = as("anna");
     RespSocket observer = as("observer");

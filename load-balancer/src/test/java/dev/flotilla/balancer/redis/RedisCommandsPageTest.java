@@ -63,6 +63,8 @@ final class RedisCommandsPageTest {
       case SET -> "Sets";
       case SORTED_SET -> "Sorted sets";
       case STREAM -> "Streams";
+      case HYPERLOGLOG -> "HyperLogLogs";
+      case GEO -> "Places";
       case TRANSACTIONS -> "Transactions";
       case SCRIPTING -> "Scripts";
       case PUBSUB -> "Messages";

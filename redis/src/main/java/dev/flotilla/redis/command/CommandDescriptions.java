@@ -13,7 +13,8 @@ final class CommandDescriptions {
     KeyPositions.Range range =
         switch (command.keyPositions()) {
           case KeyPositions.Range fixed -> fixed;
-          case KeyPositions.FirstAndCounted _ -> new KeyPositions.Range(1, 1, 1);
+          case KeyPositions.FirstAndCounted _, KeyPositions.FirstAndStored _ ->
+              new KeyPositions.Range(1, 1, 1);
           default -> new KeyPositions.Range(0, 0, 0);
         };
     List<Reply> subcommands =
@@ -78,6 +79,14 @@ final class CommandDescriptions {
       case KeyPositions.Counted counted -> List.of(counted(flags, counted));
       case KeyPositions.FirstAndCounted both ->
           List.of(keySpec(flags, index(1), range(0, 1, 0)), counted(flags, both.sources()));
+      case KeyPositions.FirstAndStored stored -> {
+        List<Reply> specs = new ArrayList<>(List.of(keySpec(flags, index(1), range(0, 1, 0))));
+        for (String option : stored.storing()) {
+          Reply begin = map("keyword", option, "startfrom", stored.firstOption());
+          specs.add(keySpec(flags, search("keyword", begin), range(0, 1, 0)));
+        }
+        yield specs;
+      }
       case KeyPositions.Streams(int earliest) ->
           List.of(
               keySpec(

@@ -25,8 +25,10 @@ public enum CommandFlag implements CommandTrait {
 
   // The rest are not Redis's, so COMMAND leaves them out.
 
-  /** It runs a script. */
+  /** It runs a script, or may read or compile many, so it never runs on the loop. */
   RUNS_SCRIPT,
+  /** It needs the libraries of functions, so the first read fetches their key too. */
+  CALLS_FUNCTION,
   /** It may change the cluster's data although it lacks {@link #WRITE}, as PUBLISH does. */
   MAY_WRITE,
   /** It replaces its keys without looking at them. */

@@ -14,6 +14,8 @@ public enum CommandGroup {
   SET("set"),
   SORTED_SET("sortedset"),
   STREAM("stream"),
+  HYPERLOGLOG("hyperloglog"),
+  GEO("geo"),
   TRANSACTIONS("transaction"),
   SCRIPTING("scripting"),
   PUBSUB("");

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.syntax.Integers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 /** Which of a command's arguments are keys. The command's name has the index 0. */
 public sealed interface KeyPositions {
@@ -85,6 +86,34 @@ public sealed interface KeyPositions {
       List<ByteString> keys = new ArrayList<>(counted);
       keys.addFirst(arguments.get(1));
       return keys;
+    }
+  }
+
+  /**
+   * A source, and perhaps a destination among the options, as in SORT. The last one counts.
+   *
+   * @param firstOption its index
+   * @param storing the options that a destination follows
+   * @param values how many values any other option has
+   */
+  record FirstAndStored(int firstOption, List<String> storing, ToIntFunction<String> values)
+      implements KeyPositions {
+    @Override
+    public List<ByteString> keys(List<ByteString> arguments) {
+      List<ByteString> keys = FIRST.keys(arguments);
+      for (int i = firstOption; i < arguments.size() - 1; i++) {
+        String option = Arguments.keyword(arguments.get(i));
+        if (storing.contains(option)) {
+          keys = List.of(arguments.get(1), arguments.get(++i));
+        } else {
+          i += values.applyAsInt(option);
+        }
+      }
+      return keys;
+    }
+
+    public boolean hasDestination(List<ByteString> arguments) {
+      return keys(arguments).size() > 1;
     }
   }
 

@@ -58,6 +58,17 @@ public final class ListingCommands {
             ListingCommands::keys,
             READONLY,
             BARRIER)
+        .add(
+            "RANDOMKEY",
+            1,
+            KeyPositions.NONE,
+            "Returns a random key of the database.",
+            (context, _) ->
+                Reply.bulk(
+                    new RandomKey(context.keyspace(context.database())::first, context.random())
+                        .pick()),
+            READONLY,
+            BARRIER)
         .group(CommandGroup.SERVER)
         .add(
             "DBSIZE",

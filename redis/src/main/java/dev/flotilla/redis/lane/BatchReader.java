@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.RedisKeys;
@@ -88,6 +89,9 @@ final class BatchReader {
       job.watched.keySet().forEach(key -> reads.want(reads.key(key)));
     }
     for (Invocation command : job.commands) {
+      if (command.spec().has(CommandFlag.CALLS_FUNCTION)) {
+        reads.want(reads.key(RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS)));
+      }
       if (!command.isBlind()) {
         for (ByteString key : command.keys()) {
           if (key.size() <= RedisKeys.MAX_KEY_BYTES) {

@@ -3,6 +3,7 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.view.RedisKeys;
@@ -45,8 +46,11 @@ public record Invocation(
     return new Invocation(spec, arguments, present, keys, local, plainSet);
   }
 
+  /** SORT and its like are reads unless they name a destination. */
   public boolean writes() {
-    return spec.has(CommandFlag.WRITE);
+    return spec.has(CommandFlag.WRITE)
+        && (!(spec.keyPositions() instanceof KeyPositions.FirstAndStored positions)
+            || positions.hasDestination(arguments));
   }
 
   /** Whether it replaces its keys without looking at them. */

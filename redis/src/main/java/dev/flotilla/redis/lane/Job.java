@@ -156,7 +156,7 @@ public final class Job {
 
   boolean mayWrite() {
     for (Invocation command : commands) {
-      if (command.spec().mayWrite()) {
+      if (command.writes() || command.spec().has(CommandFlag.MAY_WRITE)) {
         return true;
       }
     }

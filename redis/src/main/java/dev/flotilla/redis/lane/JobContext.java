@@ -244,6 +244,11 @@ final class JobContext implements CommandContext {
   }
 
   @Override
+  public void requireInternalRead(ByteString key) {
+    require(RedisKeys.ROOT.concat(key), false);
+  }
+
+  @Override
   public String user() {
     return rights.user();
   }
@@ -263,9 +268,14 @@ final class JobContext implements CommandContext {
     return bytesTouched;
   }
 
+  @Override
+  public void charge(long bytes) {
+    touched(bytes);
+  }
+
   // ---- for the views ----
 
-  void touched(int bytes) {
+  void touched(long bytes) {
     bytesTouched += bytes;
     if (bytesTouched > run.pace.maxBytes) {
       throw NeedsMoreTime.INSTANCE;

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.listing.DatabaseListing.Question;
 import dev.flotilla.redis.resp.Reply;
@@ -8,11 +9,13 @@ import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.DatabaseKeys;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The listed keys of one database, corrected by the writes of the current run. */
@@ -32,7 +35,8 @@ final class ListedKeys implements DatabaseKeys {
   @Override
   public Page scan(ByteString pattern, @Nullable ByteString type, long cursor, int limit) {
     Question question =
-        new Question(job.user(), RedisKeys.prefix(database), pattern, type, cursor, limit, false);
+        new Question(
+            job.user(), RedisKeys.prefix(database), pattern, type, cursor, limit, false, null);
     DatabaseListing.Result listed = ask(question, false);
     return new Page(listed.cursor(), names(question, listed));
   }
@@ -41,6 +45,27 @@ final class ListedKeys implements DatabaseKeys {
   public List<ByteString> matching(ByteString pattern) {
     Question question = all(pattern, false);
     return names(question, ask(question, false));
+  }
+
+  @Override
+  public List<ByteString> first(ByteString prefix, ByteString from, int limit) {
+    ByteString base = RedisKeys.prefix(database);
+    KeyInterval rest =
+        KeyInterval.ofPrefix(base.concat(prefix))
+            .intersect(new KeyInterval(base.concat(from), null));
+    List<ByteString> found = new ArrayList<>();
+    // One list is enough, unless this batch has deleted keys of it.
+    for (long asked = limit; found.size() < limit && !rest.isEmpty(); asked *= 2) {
+      Question question = new Question(job.user(), base, ANY, null, 0, asked, false, rest);
+      DatabaseListing.Result listed = ask(question, false);
+      if (run.reads.listing(question) == null) {
+        throw NotReadYet.INSTANCE;
+      }
+      found.addAll(names(question, listed));
+      rest = rest.startingAt(Objects.requireNonNull(listed.end()));
+    }
+    found.sort(ByteString.unsignedLexicographicalComparator());
+    return found.subList(0, Math.min(limit, found.size()));
   }
 
   @Override
@@ -62,7 +87,7 @@ final class ListedKeys implements DatabaseKeys {
 
   private Question all(ByteString pattern, boolean countOnly) {
     return new Question(
-        job.user(), RedisKeys.prefix(database), pattern, null, 0, Long.MAX_VALUE, countOnly);
+        job.user(), RedisKeys.prefix(database), pattern, null, 0, Long.MAX_VALUE, countOnly, null);
   }
 
   private DatabaseListing.Result ask(Question question, boolean write) {

@@ -12,11 +12,13 @@ final class SpaceNeed {
   private boolean shrinks;
   private boolean grows;
   private boolean scriptMayGrow;
+  private boolean commandMakesRoom;
 
   /** Call it before each command. */
   void note(CommandSpec command, boolean inScript) {
     scriptMayGrow &= inScript;
-    if (command.has(CommandFlag.MAKES_ROOM)) {
+    commandMakesRoom = command.has(CommandFlag.MAKES_ROOM);
+    if (commandMakesRoom) {
       shrinks = true;
       scriptMayGrow = inScript;
     } else if (command.has(CommandFlag.WRITE) && !scriptMayGrow) {
@@ -30,9 +32,9 @@ final class SpaceNeed {
     scriptMayGrow = true;
   }
 
-  /** Notes a write that no command has asked for. */
+  /** Notes a write to one of the port's own keys, which adds data unless its command makes room. */
   void grows() {
-    grows = true;
+    grows |= !commandMakesRoom;
   }
 
   boolean makesRoom() {

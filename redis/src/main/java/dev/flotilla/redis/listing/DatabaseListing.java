@@ -42,6 +42,7 @@ public final class DatabaseListing {
    * @param cursor where to begin; 0 = at the first key
    * @param limit how many keys to look at
    * @param countOnly the names are not needed
+   * @param within the only stored keys to look at, in which case no cursor is stored; null = all
    */
   public record Question(
       String user,
@@ -50,7 +51,8 @@ public final class DatabaseListing {
       @Nullable ByteString type,
       long cursor,
       long limit,
-      boolean countOnly) {
+      boolean countOnly,
+      @Nullable KeyInterval within) {
 
     /** The stored keys that begin as every match does. */
     public KeyInterval range() {
@@ -93,6 +95,11 @@ public final class DatabaseListing {
     /** Whether the key is among those that were looked at. */
     public boolean covers(ByteString key) {
       return covered.contains(key);
+    }
+
+    /** Where the keys end that were looked at. */
+    public @Nullable ByteString end() {
+      return covered.end();
     }
 
     /** 0 = there are no further keys. */
@@ -166,7 +173,7 @@ public final class DatabaseListing {
       this.question = question;
       this.mayHold = mayHold;
       this.glob = Glob.of(question.pattern);
-      this.result = new Result(question.range());
+      this.result = new Result(question.within == null ? question.range() : question.within);
     }
 
     void resume(KvAnswer cursor) {
@@ -212,6 +219,9 @@ public final class DatabaseListing {
         done.complete(result);
       } else if (result.examined < question.limit) {
         readPage(result.covered.startingAt(next));
+      } else if (question.within != null) {
+        result.covered = new KeyInterval(result.covered.start(), next);
+        done.complete(result);
       } else {
         result.covered = new KeyInterval(result.covered.start(), next);
         then(

@@ -15,6 +15,7 @@ import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** A script in Lua. LuaJ and the libraries load only when this class is first used. */
 record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledScript {
@@ -38,8 +39,13 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
 
   @Override
   public Reply run(List<ByteString> keys, List<ByteString> values, ScriptHost host) {
+    return withinLimits(sha, host, () -> ScriptRun.run(code, sha, keys, values, host));
+  }
+
+  /** Tells the engine what it means if a script or a function passes a limit. */
+  static Reply withinLimits(String name, ScriptHost host, Supplier<Reply> run) {
     try {
-      return ScriptRun.run(code, sha, keys, values, host);
+      return run.get();
     } catch (ScriptLimitException e) {
       if (host.isDiscarded()) {
         throw NotReadYet.INSTANCE;
@@ -48,7 +54,10 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
         throw NeedsMoreTime.INSTANCE;
       }
       throw new LimitExceeded(
-          "ERR the script passed the limit of " + e.limit() + " and had no effect. script: " + sha);
+          "ERR the script passed the limit of "
+              + e.limit()
+              + " and had no effect. script: "
+              + name);
     }
   }
 

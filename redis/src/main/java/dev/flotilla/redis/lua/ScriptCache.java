@@ -6,10 +6,11 @@ import com.google.protobuf.ByteString;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The compiled scripts of one balancer. Those that were used longest ago make room. */
-final class ScriptCache {
+/** Compiled scripts or libraries by their hashes. Those that were used longest ago make room. */
+final class ScriptCache<T> {
   /** A compiled script, and what this balancer knows of its record. */
   static final class Entry {
     final String sha;
@@ -34,22 +35,24 @@ final class ScriptCache {
   }
 
   private final long maxBytes;
-  private final LinkedHashMap<String, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+  private final ToLongFunction<T> size;
+  private final LinkedHashMap<String, T> entries = new LinkedHashMap<>(16, 0.75f, true);
   private long bytes;
 
-  ScriptCache(long maxBytes) {
+  ScriptCache(long maxBytes, ToLongFunction<T> size) {
+    this.size = size;
     this.maxBytes = maxBytes;
   }
 
-  synchronized @Nullable Entry get(String sha) {
+  synchronized @Nullable T get(String sha) {
     return entries.get(sha);
   }
 
-  synchronized void put(Entry entry) {
-    Entry replaced = entries.put(entry.sha, entry);
-    bytes += entry.bytes() - (replaced == null ? 0 : replaced.bytes());
+  synchronized void put(String sha, T entry) {
+    T replaced = entries.put(sha, entry);
+    bytes += size.applyAsLong(entry) - (replaced == null ? 0 : size.applyAsLong(replaced));
     while (bytes > maxBytes) {
-      bytes -= requireNonNull(entries.pollFirstEntry()).getValue().bytes();
+      bytes -= size.applyAsLong(requireNonNull(entries.pollFirstEntry()).getValue());
     }
   }
 }

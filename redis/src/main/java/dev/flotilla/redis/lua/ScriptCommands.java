@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
@@ -25,11 +26,15 @@ import org.jspecify.annotations.Nullable;
 public final class ScriptCommands {
   private static final long CACHE_BYTES = 32 << 20;
   private static final int SHA_LENGTH = 40;
-  private static final String KEYS_AND_VALUES = " numkeys [key [key ...]] [arg [arg ...]]";
+  static final String KEYS_AND_VALUES = " numkeys [key [key ...]] [arg [arg ...]]";
+  static final Reply NOT_BUSY = Reply.error("NOTBUSY No scripts in execution right now.");
+  static final Reply DECLARES_WRITES =
+      Reply.error("ERR Can not execute a script with write flag using *_ro command.");
   private static final Reply NO_SCRIPT =
       Reply.error("NOSCRIPT No matching script. Please use EVAL.");
 
-  private final ScriptStore store = new ScriptStore(new ScriptCache(CACHE_BYTES));
+  private final ScriptStore store =
+      new ScriptStore(new ScriptCache<>(CACHE_BYTES, ScriptCache.Entry::bytes));
 
   private ScriptCommands() {}
 
@@ -110,12 +115,12 @@ public final class ScriptCommands {
             2,
             KeyPositions.NONE,
             "Answers NOTBUSY, because a long script ends at a limit and holds up nobody.",
-            (_, _) -> Reply.error("NOTBUSY No scripts in execution right now."),
+            (_, _) -> NOT_BUSY,
             NOSCRIPT);
   }
 
   private Reply eval(CommandContext context, List<ByteString> arguments, boolean readOnly) {
-    int keys = keyCount(arguments);
+    int keys = keyCount(arguments, Errors.NOT_AN_INTEGER);
     return run(store.evaluate(context, arguments.get(1)), context, arguments, keys, readOnly);
   }
 
@@ -123,7 +128,7 @@ public final class ScriptCommands {
     if (arguments.get(1).size() != SHA_LENGTH) {
       return NO_SCRIPT;
     }
-    int keys = keyCount(arguments);
+    int keys = keyCount(arguments, Errors.NOT_AN_INTEGER);
     String sha = sha(arguments.get(1));
     CompiledScript script = sha == null ? null : store.find(context, sha);
     return script == null ? NO_SCRIPT : run(script, context, arguments, keys, readOnly);
@@ -136,7 +141,7 @@ public final class ScriptCommands {
       int keys,
       boolean readOnly) {
     if (readOnly && script.shebang().declaresWrites()) {
-      return Reply.error("ERR Can not execute a script with write flag using *_ro command.");
+      return DECLARES_WRITES;
     }
     if (script.shebang().allowsOom()) {
       context.allowOnFullDisk();
@@ -147,8 +152,8 @@ public final class ScriptCommands {
         new ContextHost(context, readOnly || script.shebang().noWrites()));
   }
 
-  private static int keyCount(List<ByteString> arguments) {
-    long keys = Arguments.integer(arguments.get(2));
+  static int keyCount(List<ByteString> arguments, String notANumber) {
+    long keys = Arguments.integer(arguments.get(2), notANumber);
     if (keys > arguments.size() - 3) {
       throw new CommandError("ERR Number of keys can't be greater than number of args");
     }

@@ -36,10 +36,10 @@ final class ScriptStore {
 
   private static final ByteString FIRST_GENERATION = generationNamed(0);
 
-  private final ScriptCache cache;
+  private final ScriptCache<ScriptCache.Entry> cache;
   private volatile long distrustUntil;
 
-  ScriptStore(ScriptCache cache) {
+  ScriptStore(ScriptCache<ScriptCache.Entry> cache) {
     this.cache = cache;
   }
 
@@ -106,7 +106,7 @@ final class ScriptStore {
       // The copy lets go of the larger buffer that the source may be a part of.
       ByteString own = ByteString.copyFrom(source.asReadOnlyByteBuffer());
       entry = new ScriptCache.Entry(sha, own, LuaScript.compile(sha, own));
-      cache.put(entry);
+      cache.put(sha, entry);
     }
     return entry;
   }

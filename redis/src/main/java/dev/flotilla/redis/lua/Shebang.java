@@ -2,6 +2,7 @@ package dev.flotilla.redis.lua;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.lua.library.FunctionRegistry;
 import dev.flotilla.redis.lua.library.ScriptText;
 import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.redis.view.CommandError;
@@ -15,8 +16,6 @@ import java.util.List;
  */
 record Shebang(int length, boolean noWrites, boolean allowsOom) {
   private static final ByteString START = ByteString.copyFromUtf8("#!");
-  private static final List<String> FLAGS =
-      List.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
 
   static Shebang of(ByteString source) {
     if (!source.startsWith(START)) {
@@ -42,7 +41,7 @@ record Shebang(int length, boolean noWrites, boolean allowsOom) {
       }
       String flags = option.substring("flags=".length());
       for (String flag : flags.isEmpty() ? new String[0] : flags.split(",", -1)) {
-        if (!FLAGS.contains(flag)) {
+        if (!FunctionRegistry.FLAGS.contains(flag)) {
           throw Errors.quoting(
               "ERR Unexpected flag in script shebang: ", ScriptText.bytes(flag), "");
         }

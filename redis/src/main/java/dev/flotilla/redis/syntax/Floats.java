@@ -27,12 +27,21 @@ public final class Floats {
     if (text.isEmpty()) {
       return OptionalDouble.of(0);
     }
+    FloatLiteral literal = FloatLiteral.parse(withoutLeadingSpaces(text));
+    return literal == null ? OptionalDouble.empty() : OptionalDouble.of(literal.toDouble());
+  }
+
+  /** Reads what SORT compares: like a bound, but the number must fit. */
+  public static OptionalDouble parseWeight(ByteString text) {
+    return text.isEmpty() ? OptionalDouble.of(0) : parse(withoutLeadingSpaces(text));
+  }
+
+  private static ByteString withoutLeadingSpaces(ByteString text) {
     int start = 0;
     while (start < text.size() && isSpace(text.byteAt(start))) {
       start++;
     }
-    FloatLiteral literal = FloatLiteral.parse(text.substring(start));
-    return literal == null ? OptionalDouble.empty() : OptionalDouble.of(literal.toDouble());
+    return text.substring(start);
   }
 
   private static boolean isSpace(byte c) {

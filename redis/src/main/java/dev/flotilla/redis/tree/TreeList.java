@@ -17,6 +17,11 @@ public final class TreeList extends StoredCollection<ByteString> {
     return new TreeList(PageStore.open(view, key, KeyType.LIST, PageSizes.STANDARD));
   }
 
+  /** An empty collection that replaces the key, with its expiry, when it is saved. */
+  public static TreeList replacing(KeyView view, ByteString key) {
+    return new TreeList(PageStore.replacing(view, key, KeyType.LIST));
+  }
+
   public @Nullable ByteString get(long index) {
     return tree.at(index, PagePrefetch.RANGE).read(Page::value);
   }

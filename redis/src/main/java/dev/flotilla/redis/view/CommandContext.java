@@ -76,6 +76,9 @@ public interface CommandContext extends KeyView {
    */
   void requireInternalWrite(ByteString key);
 
+  /** The same for a command that reveals such a key. */
+  void requireInternalRead(ByteString key);
+
   /** See {@link KeyRights#user}. */
   String user();
 
@@ -87,6 +90,12 @@ public interface CommandContext extends KeyView {
 
   /** The bytes of values and parts that were handed out or written, as a measure of work. */
   long bytesTouched();
+
+  /**
+   * Announces work that the bytes of the keys do not show, such as sorting. It counts like so many
+   * bytes, so a long command leaves the threads that short ones share.
+   */
+  void charge(long bytes);
 
   /** Whether a script that needs many steps or much memory must throw {@link NeedsMoreTime}. */
   boolean mustBeBrief();

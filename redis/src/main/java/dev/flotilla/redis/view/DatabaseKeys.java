@@ -23,6 +23,15 @@ public interface DatabaseKeys {
 
   List<ByteString> matching(ByteString pattern);
 
+  /**
+   * The first keys with a prefix, in the order of their bytes. They are fewer than the limit only
+   * if there are no more.
+   *
+   * @param from the least name to list
+   * @throws NotReadYet instead of seeming empty
+   */
+  List<ByteString> first(ByteString prefix, ByteString from, int limit);
+
   long count();
 
   /** Deletes all keys. */

@@ -12,6 +12,9 @@ public final class RedisKeys {
   public static final KeyInterval ALL_DATABASES =
       new KeyInterval(ByteString.copyFromUtf8("redis/0"), ByteString.copyFromUtf8("redis/:"));
 
+  /** The port's own key, below {@link #ROOT}, that has the libraries of functions. */
+  public static final ByteString FUNCTIONS = ByteString.copyFromUtf8("functions");
+
   /** A key with its prefix. */
   public static final int MAX_KEY_BYTES = 4 << 10;
 

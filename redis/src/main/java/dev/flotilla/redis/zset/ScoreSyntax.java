@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Answers or stores members with their scores. */
-final class ScoreSyntax {
+public final class ScoreSyntax {
   private ScoreSyntax() {}
 
   /** A negative zero is stored as zero, as Redis does in small sets. */
@@ -35,7 +35,7 @@ final class ScoreSyntax {
   }
 
   /** Replaces a key of any type with the members, and answers their number. */
-  static Reply store(CommandContext context, ByteString key, List<Scored> members) {
+  public static Reply store(CommandContext context, ByteString key, List<Scored> members) {
     // Each member is in both trees, with its score.
     StoredCollection.requireWritable(
         2 * members.stream().mapToLong(scored -> scored.member().size() + Double.BYTES).sum());

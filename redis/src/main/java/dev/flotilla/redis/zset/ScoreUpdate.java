@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One ZADD or ZINCRBY: its options, and what it has changed so far. */
-final class ScoreUpdate {
+public final class ScoreUpdate {
   private boolean onlyNew;
   private boolean onlyPresent;
   private boolean onlyGreater;
@@ -28,7 +28,7 @@ final class ScoreUpdate {
     this.increments = increments;
   }
 
-  static Reply run(CommandContext context, List<ByteString> arguments, boolean increments) {
+  public static Reply run(CommandContext context, List<ByteString> arguments, boolean increments) {
     ScoreUpdate update = new ScoreUpdate(increments);
     Options options = new Options(arguments, 2);
     update.read(options);

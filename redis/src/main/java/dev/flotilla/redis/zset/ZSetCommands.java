@@ -9,6 +9,7 @@ import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.DoubleText;
 import dev.flotilla.redis.resp.Reply;
@@ -71,16 +72,16 @@ public final class ZSetCommands {
             READONLY,
             FAST)
         .add(
-            "ZRANK key member",
-            3,
+            "ZRANK key member [WITHSCORE]",
+            -3,
             FIRST,
             "Returns a member's position, from the lowest score.",
             (context, arguments) -> rank(context, arguments, false),
             READONLY,
             FAST)
         .add(
-            "ZREVRANK key member",
-            3,
+            "ZREVRANK key member [WITHSCORE]",
+            -3,
             FIRST,
             "Returns a member's position, from the highest score.",
             (context, arguments) -> rank(context, arguments, true),
@@ -133,9 +134,21 @@ public final class ZSetCommands {
   }
 
   private static Reply rank(CommandContext context, List<ByteString> arguments, boolean reverse) {
+    if (arguments.size() > 4) {
+      throw Errors.arity(reverse ? "zrevrank" : "zrank");
+    }
+    Options options = new Options(arguments, 3);
+    boolean withScore = options.take("WITHSCORE");
+    options.end();
     TreeZSet set = TreeZSet.open(context, arguments.get(1));
     long rank = set.rank(arguments.get(2));
-    return rank < 0 ? Reply.NULL : Reply.integer(reverse ? set.size() - 1 - rank : rank);
+    if (rank < 0) {
+      return withScore ? Reply.NULL_ARRAY : Reply.NULL;
+    }
+    Reply position = Reply.integer(reverse ? set.size() - 1 - rank : rank);
+    return withScore
+        ? Reply.array(position, ScoreSyntax.reply(set.score(arguments.get(2))))
+        : position;
   }
 
   private static Reply zrandmember(CommandContext context, List<ByteString> arguments) {

@@ -36,7 +36,12 @@ final class FullDiskTest {
         "XADD stream 2 a 1",
         "XGROUP CREATE stream workers 0",
         "XREADGROUP GROUP workers ann COUNT 1 STREAMS stream >",
-        "SET text 1 EX 100");
+        "SET text 1 EX 100",
+        """
+        FUNCTION LOAD "#!lua name=jobs\\n\
+        redis.register_function('take', function() return redis.call('lpop', 'list') end)\\n\
+        redis.register_function('add', function() return redis.call('rpush', 'list', 'd') end)"\
+        """);
     return redis;
   }
 
@@ -68,6 +73,10 @@ final class FullDiskTest {
         "GETDEL text",
         "RENAME hash other",
         "MOVE text 1",
+        "SORT list ALPHA",
+        "FCALL take 0",
+        "FUNCTION DELETE jobs",
+        "FUNCTION FLUSH",
         "WATCH text;MULTI;LPOP list;HDEL hash a;EXPIRE set 5;PUBLISH news 1;GET text;EXEC",
         "EVAL 'return 1' 0",
         "EVAL \"return redis.call('lpop', 'list')\" 0",
@@ -91,6 +100,8 @@ final class FullDiskTest {
         "LSET list 0 d",
         "COPY list other",
         "XGROUP CREATE stream other 0",
+        "FCALL add 0",
+        "FUNCTION LOAD \"#!lua name=a\\nredis.register_function('a', function() end)\"",
         "PUBLISH news 1",
         "MULTI;LPOP list;RPUSH list d;EXEC",
         "MULTI;EVAL \"redis.call('lpop', 'list')\" 0;SET a 1;EXEC",

@@ -100,6 +100,34 @@ class KeyRightsTest {
   }
 
   @Test
+  void sortNeedsTheRightToEachKeyThatItReadsOrWrites() {
+    redis.pipeline("RPUSH pub-names pub own", "RPUSH own-names pub secret", "HSET secrets a 1");
+
+    assertThat(client.run("SORT pub-names BY * GET *")).isEqualTo(array(bulk("1"), bulk("2")));
+    assertThat(client.run("SORT pub-names ALPHA STORE own-sorted")).isEqualTo(integer(2));
+    assertThat(client.run("GEORADIUS pub-places 0 0 1 km")).isEqualTo(array());
+    for (String line :
+        List.of(
+            "SORT own-names BY *",
+            "SORT_RO own-names BY nosort GET *",
+            "SORT own-names ALPHA GET *s->a",
+            "SORT own-names ALPHA STORE pub",
+            "SORT pub-names ALPHA STORE own-sorted STORE pub",
+            "GEORADIUS own-places 0 0 1 km STORE pub",
+            "BITOP NOT own secret",
+            "PFMERGE own-count secret-count",
+            "RANDOMKEY")) {
+      assertThat(client.run(line)).as(line).isEqualTo(DENIED);
+    }
+  }
+
+  @Test
+  void theCodeOfLibrariesNeedsTheRightToTheirKey() {
+    assertThat(client.pipeline("FUNCTION LIST", "FUNCTION LIST WITHCODE", "FUNCTION DUMP"))
+        .containsExactly(array(), DENIED, DENIED);
+  }
+
+  @Test
   void aForbiddenCommandAbortsItsMulti() {
     List<Reply> replies = client.pipeline("MULTI", "INCR own", "INCR pub", "EXEC", "GET own");
     assertThat(replies.get(2)).isEqualTo(DENIED);

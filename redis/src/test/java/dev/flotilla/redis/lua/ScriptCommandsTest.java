@@ -200,12 +200,13 @@ final class ScriptCommandsTest {
 
   @Test
   void theCacheDropsWhatWasUsedLongestAgo() {
-    ScriptCache cache = new ScriptCache(3 * entry("return 1").bytes());
+    ScriptCache<ScriptCache.Entry> cache =
+        new ScriptCache<>(3 * entry("return 1").bytes(), ScriptCache.Entry::bytes);
     for (String source : new String[] {"return 1", "return 2", "return 3"}) {
-      cache.put(entry(source));
+      cache.put(entry(source).sha, entry(source));
     }
     cache.get(sha("return 1"));
-    cache.put(entry("return 4"));
+    cache.put(entry("return 4").sha, entry("return 4"));
     assertThat(cache.get(sha("return 2"))).isNull();
     assertThat(cache.get(sha("return 1"))).isNotNull();
     assertThat(cache.get(sha("return 3"))).isNotNull();

@@ -30,6 +30,9 @@ final class RandomCommands {
           "return redis.pcall(unpack(ARGV))",
           "redis.setresp(3) return redis.call(unpack(ARGV))");
 
+  /** The section that is not for Redis 7.0. */
+  static final String VALKEY = "valkey";
+
   private record Line(String section, boolean exact, boolean rare, List<String> tokens) {}
 
   private static final List<Line> LINES = readLines();
@@ -50,7 +53,11 @@ final class RandomCommands {
   }
 
   static List<String> sections() {
-    return LINES.stream().map(Line::section).distinct().toList();
+    return LINES.stream()
+        .map(Line::section)
+        .filter(name -> !name.equals(VALKEY))
+        .distinct()
+        .toList();
   }
 
   private static List<Line> readLines() {
@@ -122,11 +129,13 @@ final class RandomCommands {
   }
 
   private List<String> inScriptNowAndThen(Line line, List<String> command) {
-    if (line.section.equals("server") || random.nextInt(8) > 0) {
+    if (line.section.matches("server|function") || random.nextInt(8) > 0) {
       return command;
     }
     List<String> eval = new ArrayList<>(command);
-    String name = random.nextInt(5) == 0 ? "EVAL_RO" : "EVAL";
+    // Redis takes PFCOUNT for a write.
+    boolean readOnly = random.nextInt(5) == 0 && !command.getFirst().equalsIgnoreCase("PFCOUNT");
+    String name = readOnly ? "EVAL_RO" : "EVAL";
     eval.addAll(0, List.of(name, SCRIPTS.get(random.nextInt(SCRIPTS.size())), "0"));
     return eval;
   }
@@ -189,6 +198,10 @@ final class RandomCommands {
       // The fifth word may be the least idle time. XAUTOCLAIM allocates memory for its count.
       return (words.size() < 5 || !words.get(4).matches("[1-9][0-9]{0,4}"))
           && !line.contains("\nCOUNT\n4294967296\n");
+    }
+    if (name.matches("Z(REV)?RANK")) {
+      // Redis 7.0 has no WITHSCORE.
+      return words.size() < 4;
     }
     if (name.equals("SCAN")) {
       // A cursor that the port has not given out is refused.

@@ -3,6 +3,7 @@ package dev.flotilla.system.comparison;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Collectors;
 
 /** The keys, members and numbers of random commands. Their ranges are small, so that they meet. */
 final class RandomOperands {
@@ -101,6 +102,21 @@ final class RandomOperands {
       case "string", "hash", "list", "set", "zset", "stream" -> key(name);
       case "key" -> key(pick(TYPES));
       case "lex" -> large ? "lex0" : "lex" + random.nextInt(2);
+      case "counter", "places", "numbers", "words" -> name + random.nextInt(3);
+      case "elements" ->
+          "e" + random.nextInt(chance(2) ? 20 : 1_000_000) + (chance(4) ? bytes() : "");
+      case "longitude" -> degrees(13, 180);
+      case "latitude" -> degrees(38, 85);
+      case "distance" ->
+          chance(20) ? "0" : "" + Math.scalb(random.nextDouble(), random.nextInt(4, 18));
+      case "unit" -> pick("m", "km", "km", "KM", "ft", "mi");
+      case "letters" ->
+          random
+              .ints(random.nextInt(chance(3) ? 300 : 12), 0, 4)
+              .mapToObj(i -> "acgt".substring(i, i + 1))
+              .collect(Collectors.joining());
+      case "library" -> library();
+      case "function" -> pick("f0", "f1", "F1", "f2");
       case "database" -> pick("0", "1", "15", "16");
       case "odd" -> pick(ODD);
       case "value" -> pick(one("integer"), one("integer"), one("float"), one("member"), bytes());
@@ -145,6 +161,54 @@ final class RandomOperands {
       return type + 0;
     }
     return (chance(16) ? pick(TYPES) : type) + random.nextInt(3);
+  }
+
+  /** Mostly near one place, and else anywhere. */
+  private String degrees(double usual, double max) {
+    return "" + (chance(4) ? random.nextDouble(-max, max) : usual + random.nextDouble(-2, 2));
+  }
+
+  /** It has one function, because Redis lists several in any order. */
+  private String library() {
+    String name = "'f" + random.nextInt(3) + "'";
+    String body = pick(SCRIPTS).replace("'string0'", "'written'");
+    String callback = "function(KEYS, ARGV) " + body + " end";
+    String flags = pick("", "'no-writes'", "'allow-stale', 'NO-WRITES'", "'allow-oom'", "'odd'");
+    String code =
+        switch (random.nextInt(12)) {
+          case 0 ->
+              pick(
+                  "",
+                  "return 1",
+                  "a = 1",
+                  "math.random()",
+                  "redis.call('PING')",
+                  "local",
+                  "error('no')");
+          case 1 ->
+              "redis.register_function("
+                  + pick(
+                      "",
+                      name,
+                      name + ", 1",
+                      "nil, 1",
+                      "'a b', " + callback,
+                      "{}",
+                      "{a=1}",
+                      "{flags=1}")
+                  + ")";
+          case 2, 3, 4, 5 -> "redis.register_function(" + name + ", " + callback + ")";
+          default ->
+              "redis.register_function{function_name=%s, callback=%s, flags={%s}%s}"
+                  .formatted(
+                      name, callback, flags, pick("", ", description='a b c'", ", description=''"));
+        };
+    String start =
+        chance(8)
+            ? pick(
+                "", "#!", "#!lua", "#!js name=a", "#!lua name=", "#!lua name=a name=a", "#!lua x")
+            : pick("#!lua name=lib", "#!LUA NAME=lib") + random.nextInt(3);
+    return start + "\n" + code;
   }
 
   /** So many thousand seconds that two expiries are never near each other. */

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -33,24 +34,31 @@ class RedisComparisonTest {
       Map.of(
           "auth|hello|quit|reset|client\\|reply",
           "They change the connection, and passwords are tokens here.",
-          "info|config(\\|get)?|client\\|(list|info|kill|unblock)",
+          "info|config(\\|(get|resetstat))?|client\\|(list|info|kill|unblock)",
           "They describe or change this server and its clients.",
           "config\\|set",
           "It changes nothing here.",
           "(memory|latency)(\\|(usage|latest|histogram))?",
           "They give this server's own sizes and times.",
-          "script\\|kill",
+          "(script|function)\\|kill",
           "Only a script that runs long can be killed, and here a limit ends it.",
-          "client\\|setinfo",
+          "client\\|setinfo|waitaof",
           "Redis 7.0 does not have it.",
           "command(\\|(count|list|docs))?|.*\\|help",
           "They list the commands that exist.",
           "command\\|info",
           "theTableSaysOfEachCommandWhatRedisSays compares it.",
+          "function\\|restore|object\\|(idletime|freq)|role",
+          "librariesGoBothWays and theAdditionsAnswerAsValkeyDoes compare them.",
           "p?(un)?subscribe",
           "subscribersHearTheSame compares them.");
 
   @TempDir private static Path temp;
+
+  /** The commands that Redis has gained or changed since 7.0. */
+  private static final List<String> NEWER =
+      List.of("client|setinfo", "waitaof", "zrank", "zrevrank");
+
   private static ReferenceRedis redis;
   private static InJvmCluster cluster;
   private static int port;
@@ -140,6 +148,106 @@ class RedisComparisonTest {
         servers.compareKeys("*1*");
         servers.assertAgreed(SEED);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void theAdditionsAnswerAsValkeyDoes(int protocol, @TempDir Path directory) throws IOException {
+    try (ReferenceRedis valkey = ReferenceRedis.valkey(directory);
+        ServerPair servers = new ServerPair(valkey.port(), port, protocol)) {
+      servers.flushAll();
+      RandomCommands commands =
+          new RandomCommands(SEED * 10 + protocol, false, List.of(RandomCommands.VALKEY));
+      for (int i = 0; i < 15 * ROUNDS; i++) {
+        servers.run(commands.pipeline());
+      }
+      servers.assertAgreed(SEED);
+      assertThat(servers.succeeded)
+          .contains("waitaof", "zrank", "zrevrank", "role", "object|encoding");
+    }
+  }
+
+  @Test
+  void librariesGoBothWays() throws IOException {
+    try (ServerPair servers = connect(3)) {
+      servers.run("FUNCTION", "FLUSH");
+      for (String name : List.of("a", "b")) {
+        String code = "#!lua name=%s\nredis.register_function('%s', function() return '%s' end)";
+        servers.run("FUNCTION", "LOAD", code.formatted(name, name, name.repeat(5000)));
+      }
+      for (FrameSocket source : List.of(servers.redis, servers.ours)) {
+        String payload = source.call("FUNCTION", "DUMP").text();
+        servers.run("FUNCTION", "DELETE", "a");
+        for (String policy : List.of("APPEND", "REPLACE", "FLUSH", "OTHER")) {
+          servers.run("FUNCTION", "RESTORE", payload, policy);
+          servers.run("FUNCTION", "LIST", "WITHCODE");
+          servers.run("FCALL", "a", "0");
+        }
+        servers.run("FUNCTION", "RESTORE", payload.substring(1));
+      }
+      servers.run("FUNCTION", "FLUSH");
+      servers.assertAgreed(SEED);
+      assertThat(servers.succeeded).contains("function|restore", "fcall");
+    }
+  }
+
+  /** From a few runs to the dense form. */
+  @Test
+  void hyperLogLogsHaveTheSameBytes() throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED);
+    try (ServerPair servers = connect(2)) {
+      for (int i = 0; i < 120 * ROUNDS; i++) {
+        String key = "h" + i % 2;
+        List<String> add = new ArrayList<>(List.of("PFADD", key));
+        random.longs(i < 100 ? i : 3000).forEach(n -> add.add(Long.toString(n >> (n & 63))));
+        servers.run(
+            List.of(
+                add,
+                List.of("GET", key),
+                List.of("PFCOUNT", key),
+                List.of("PFCOUNT", "h0", "h1"),
+                List.of("DEL", "union"),
+                List.of("PFMERGE", "union", "h0", "h1"),
+                List.of("GET", "union")));
+      }
+      servers.assertAgreed(SEED);
+    }
+  }
+
+  /** The search for the nearest places takes a way of its own when they are many. */
+  @Test
+  void searchesAmongManyPlacesFindTheSame() throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED);
+    double[][] towns = {{13, 38}, {179.9, -17}, {-70, 83}, {0, 0}};
+    Supplier<List<String>> place =
+        () -> {
+          double[] town = towns[random.nextInt(towns.length)];
+          double spread = Math.scalb(2.0, -random.nextInt(10));
+          double longitude = Math.IEEEremainder(town[0] + random.nextDouble(-spread, spread), 360);
+          return List.of("" + longitude, "" + (town[1] + random.nextDouble(-spread, spread)));
+        };
+    try (ServerPair servers = connect(2)) {
+      for (int first = 0; first < RandomOperands.LARGE; first += 2000) {
+        List<String> add = new ArrayList<>(List.of("GEOADD", "places"));
+        for (int i = first; i < first + 2000; i++) {
+          add.addAll(place.get());
+          add.add("p" + i);
+        }
+        servers.run(List.of(add));
+      }
+      for (int i = 0; i < 150 * ROUNDS; i++) {
+        double meters = Math.scalb(1 + random.nextDouble(), random.nextInt(6, 22));
+        String search =
+            "GEOSEARCH places FROMLONLAT %s %s m COUNT %d %s WITHDIST"
+                .formatted(
+                    String.join(" ", place.get()),
+                    i % 2 == 0 ? "BYRADIUS " + meters : "BYBOX " + meters + " " + meters / 3,
+                    1 << random.nextInt(9),
+                    List.of("ASC", "ASC", "ASC", "ANY", "DESC").get(i % 5));
+        servers.run(search.split(" ", -1));
+      }
+      servers.assertAgreed(SEED);
     }
   }
 
@@ -292,7 +400,7 @@ class RedisComparisonTest {
     try (ServerPair servers = connect(3)) {
       for (String name : servers.ours.call("COMMAND", "LIST").texts()) {
         List<String> command = List.of("COMMAND", "INFO", name);
-        if (!name.equals("client|setinfo")) {
+        if (!NEWER.contains(name)) {
           servers.note(
               command,
               ReplyRules.difference(

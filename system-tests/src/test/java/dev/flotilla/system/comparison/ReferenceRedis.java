@@ -13,9 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/**
- * A Redis 7.0 of our own on loopback, which stores nothing. {@code REDIS_SERVER} names its program.
- */
+/** A server of our own on loopback to compare with. */
 final class ReferenceRedis implements AutoCloseable {
   private static final String PROGRAM =
       System.getenv().getOrDefault("REDIS_SERVER", "redis-server");
@@ -23,8 +21,20 @@ final class ReferenceRedis implements AutoCloseable {
   private final Process process;
   private final int port;
 
+  /** A Redis 7.0, which stores nothing. {@code REDIS_SERVER} names its program. */
   ReferenceRedis(Path directory) throws IOException {
-    assumeTrue(isVersion("7.0"), "this is not Redis 7.0: " + PROGRAM);
+    this(directory, PROGRAM, " v=7.0.", "no");
+  }
+
+  /** For what Redis 7.0 lacks. It syncs each write. {@code VALKEY_SERVER} names its program. */
+  static ReferenceRedis valkey(Path directory) throws IOException {
+    String program = System.getenv().getOrDefault("VALKEY_SERVER", "valkey-server");
+    return new ReferenceRedis(directory, program, "Valkey", "yes");
+  }
+
+  private ReferenceRedis(Path directory, String program, String version, String appendOnly)
+      throws IOException {
+    assumeTrue(version(program).contains(version), program + " does not say " + version);
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
     }
@@ -32,7 +42,19 @@ final class ReferenceRedis implements AutoCloseable {
     // Redis looks for timeouts of blocking commands so many times a second.
     process =
         new ProcessBuilder(
-                PROGRAM, "--bind", "127.0.0.1", "--port", "" + port, "--save", "", "--hz", "500")
+                program,
+                "--bind",
+                "127.0.0.1",
+                "--port",
+                "" + port,
+                "--save",
+                "",
+                "--hz",
+                "500",
+                "--appendonly",
+                appendOnly,
+                "--appendfsync",
+                "always")
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
@@ -52,7 +74,7 @@ final class ReferenceRedis implements AutoCloseable {
     try (InputStream out = new ProcessBuilder(program, "--version").start().getInputStream()) {
       return new String(out.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
-      return abort("Redis 7.0 is missing: " + e.getMessage());
+      return abort(program + " is missing: " + e.getMessage());
     }
   }
 

@@ -65,7 +65,22 @@ final class ReplyRules {
     }
     return switch (name) {
       case "KEYS", "HKEYS", "HVALS", "SMEMBERS", "SINTER", "SUNION", "SDIFF" -> sorted(reply, 1);
-      case "HGETALL" -> sorted(reply, 2);
+      case "GET" -> withoutCount(reply);
+      case "GEOPOS",
+          "GEOSEARCH",
+          "GEORADIUS",
+          "GEORADIUS_RO",
+          "GEORADIUSBYMEMBER",
+          "GEORADIUSBYMEMBER_RO" ->
+          withPlainDoubles(reply);
+      case "RANDOMKEY", "LASTSAVE", "ROLE" -> shape(reply);
+      case "FUNCTION" ->
+          switch (command.size() < 2 ? "" : command.get(1).toUpperCase(Locale.ROOT)) {
+            case "LIST" -> sorted(reply, 1);
+            case "DUMP" -> shape(reply);
+            default -> reply;
+          };
+      case "HGETALL", "LCS" -> sorted(reply, 2);
       case "SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "TIME" -> shape(reply);
       case "XADD" -> command.contains("*") ? shape(reply) : reply;
       case "XINFO" -> GroupRules.ofXinfo(command, withoutLayout(reply));
@@ -79,6 +94,18 @@ final class ReplyRules {
               reply.items().stream().map(item -> new Frame(item.type(), "", List.of())).toList());
       default -> reply;
     };
+  }
+
+  /** Redis's PFCOUNT notes its result in a HyperLogLog's header. */
+  private static Frame withoutCount(Frame reply) {
+    return reply.with(reply.text().replaceFirst("(?s)^(HYLL....).{8}", "$1"));
+  }
+
+  /** In RESP3, Redis 7.0 writes a coordinate with more digits than a double has. */
+  private static Frame withPlainDoubles(Frame reply) {
+    return reply.type() == ','
+        ? reply.with("" + Double.parseDouble(reply.text()))
+        : reply.with(reply.items().stream().map(ReplyRules::withPlainDoubles).toList());
   }
 
   /** Two fields count the nodes of Redis's own data structure. */

@@ -20,31 +20,36 @@ final class RedisLibrary {
 
   private RedisLibrary() {}
 
-  static LuaTable create(LuaBudget budget) {
+  /** What there is both while a library is loaded and while a script runs. */
+  static LibraryTable common(LuaBudget budget) {
     return new LibraryTable(budget)
+        .function("log", RedisLibrary::log)
+        .value("LOG_DEBUG", 0.0)
+        .value("LOG_VERBOSE", 1.0)
+        .value("LOG_NOTICE", 2.0)
+        .value("LOG_WARNING", 3.0)
+        .value("REDIS_VERSION", "7.0.15")
+        .value("REDIS_VERSION_NUM", (double) 0x07000f);
+  }
+
+  static LuaTable create(LuaBudget budget) {
+    return common(budget)
         .function("call", a -> call(a, true))
         .function("pcall", a -> call(a, false))
         .function("error_reply", RedisLibrary::errorReply)
         .function("status_reply", RedisLibrary::statusReply)
         .function("sha1hex", RedisLibrary::sha1hex)
-        .function("log", RedisLibrary::log)
         .function("setresp", RedisLibrary::setResp)
         .function("set_repl", RedisLibrary::setRepl)
         .function("acl_check_cmd", RedisLibrary::checkCommand)
         .function("replicate_commands", _ -> true)
         .function("breakpoint", _ -> false)
         .function("debug", _ -> NONE)
-        .value("LOG_DEBUG", 0.0)
-        .value("LOG_VERBOSE", 1.0)
-        .value("LOG_NOTICE", 2.0)
-        .value("LOG_WARNING", 3.0)
         .value("REPL_NONE", 0.0)
         .value("REPL_AOF", 1.0)
         .value("REPL_SLAVE", 2.0)
         .value("REPL_REPLICA", 2.0)
         .value("REPL_ALL", 3.0)
-        .value("REDIS_VERSION", "7.0.15")
-        .value("REDIS_VERSION_NUM", (double) 0x07000f)
         .frozen();
   }
 
@@ -166,7 +171,7 @@ final class RedisLibrary {
     return number == null ? 0 : number.intValue();
   }
 
-  private static LuaError error(LuaArguments arguments, String message) {
+  static LuaError error(LuaArguments arguments, String message) {
     arguments.budget().step(COMMAND_STEPS);
     return new LuaError(ReplyConversion.field(arguments.budget(), "err", "ERR " + message));
   }

@@ -12,7 +12,9 @@ import dev.flotilla.redis.lua.vm.LuaUserdata;
 import dev.flotilla.redis.lua.vm.LuaValues;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.view.CommandError;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One run of a script, with everything that the script can change. */
 public final class ScriptRun extends LuaMachine {
@@ -30,6 +32,9 @@ public final class ScriptRun extends LuaMachine {
 
   private static final LuaTable STRING_METATABLE;
   private static final LuaTable GLOBALS;
+
+  /** All that a library sees while it registers its functions. */
+  private static final LuaTable LOADING_GLOBALS;
 
   /** {@code cjson.null}. */
   static final LuaUserdata NULL;
@@ -54,14 +59,21 @@ public final class ScriptRun extends LuaMachine {
             .value("KEYS", false)
             .value("ARGV", false)
             .open();
-    globals.metatable(new LibraryTable(budget).function("__index", ScriptRun::unknown).frozen());
-    GLOBALS = globals.freeze();
+    GLOBALS = strict(budget, globals);
+    LibraryTable loading =
+        RedisLibrary.common(budget).function("register_function", FunctionRegistry::register);
+    LOADING_GLOBALS =
+        strict(
+            budget, new LibraryTable(budget).value("redis", strict(budget, loading.open())).open());
   }
 
   final ScriptHost host;
   final JsonSettings json = new JsonSettings();
   RespVersion protocol = RespVersion.RESP2;
   private long commandSteps;
+
+  /** Null unless a library is registering its functions. */
+  @Nullable FunctionRegistry registry;
 
   /** The state of {@code math.random}, or -1 before its first use. */
   long random = -1;
@@ -81,17 +93,85 @@ public final class ScriptRun extends LuaMachine {
     LuaBudget budget = new LuaBudget(FIRST_ID);
     LuaTable globals =
         GLOBALS.with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(values, budget));
-    ScriptRun run = new ScriptRun(budget, globals, host);
-    if (host.mustBeBrief()) {
-      budget.leaveAtMost(STEPS_OF_BRIEF_RUN);
-    }
-    run.hurryIfDiscarded();
+    ScriptRun run = begin(budget, globals, host);
     try {
       Object results = run.call(LuaClosure.of(budget, code, globals));
       return ReplyConversion.toReply(run, LuaValues.first(results));
     } catch (LuaError e) {
       return run.failure(e.value(), sha);
     }
+  }
+
+  /**
+   * The functions that a library registers.
+   *
+   * @throws CommandError if its code fails
+   * @throws ScriptLimitException if it passes a limit
+   */
+  public static List<FunctionRegistry.Declaration> declarations(LuaCode library, boolean brief) {
+    ScriptRun run = beginWithoutKeys(new LoadingHost(brief));
+    run.budget().leaveAtMost(FunctionRegistry.MAX_STEPS);
+    try {
+      return run.load(library).declarations();
+    } catch (LuaError e) {
+      throw new CommandError(
+          ScriptText.failure("ERR Error registering functions: " + run.message(e.value())));
+    }
+  }
+
+  /**
+   * Runs a function like a script. Its library registers it anew, so no run leaves anything behind.
+   *
+   * @throws ScriptLimitException if it passes a limit
+   */
+  public static Reply runFunction(
+      LuaCode library,
+      String name,
+      List<ByteString> keys,
+      List<ByteString> values,
+      ScriptHost host) {
+    ScriptRun run = beginWithoutKeys(host);
+    try {
+      Object function = run.load(library).callback(name);
+      Object results = run.call(function, listOf(keys, run.budget()), listOf(values, run.budget()));
+      return ReplyConversion.toReply(run, LuaValues.first(results));
+    } catch (LuaError e) {
+      return run.failure(e.value(), name);
+    }
+  }
+
+  private static ScriptRun beginWithoutKeys(ScriptHost host) {
+    LuaBudget budget = new LuaBudget(FIRST_ID);
+    return begin(
+        budget, GLOBALS.with(budget, "_G", "KEYS", LuaValues.NIL, "ARGV", LuaValues.NIL), host);
+  }
+
+  private static ScriptRun begin(LuaBudget budget, LuaTable globals, ScriptHost host) {
+    ScriptRun run = new ScriptRun(budget, globals, host);
+    if (host.mustBeBrief()) {
+      budget.leaveAtMost(STEPS_OF_BRIEF_RUN);
+    }
+    run.hurryIfDiscarded();
+    return run;
+  }
+
+  /** Runs a library's code. The functions that it makes see the usual globals afterwards. */
+  private FunctionRegistry load(LuaCode library) {
+    LuaTable forwarding = new LibraryTable(budget()).value("__index", LOADING_GLOBALS).open();
+    LuaTable environment = new LuaTable(budget());
+    environment.metatable(forwarding);
+    FunctionRegistry functions = new FunctionRegistry();
+    registry = functions;
+    var _ = call(LuaClosure.of(budget(), library, environment.freeze()));
+    registry = null;
+    forwarding.set("__index", globals());
+    return functions;
+  }
+
+  /** Freezes a table, in which it is an error to look for something that it lacks. */
+  private static LuaTable strict(LuaBudget budget, LuaTable table) {
+    table.metatable(new LibraryTable(budget).function("__index", ScriptRun::unknown).frozen());
+    return table.freeze();
   }
 
   static ScriptRun of(LuaArguments arguments) {
@@ -113,15 +193,18 @@ public final class ScriptRun extends LuaMachine {
     }
   }
 
-  private Reply failure(Object error, String sha) {
+  private Reply failure(Object error, String name) {
+    return ScriptText.failure(message(error) + " script: " + name + ", on " + position() + ".");
+  }
+
+  private String message(Object error) {
     String text;
     if (error instanceof LuaTable table) {
       text = toText(table.get("err"));
     } else {
       text = "ERR " + BaseLibrary.plainText(this, error);
     }
-    String message = text == null ? "ERR unknown error" : ScriptText.terminated(text);
-    return ScriptText.failure(message + " script: " + sha + ", on " + position() + ".");
+    return text == null ? "ERR unknown error" : ScriptText.terminated(text);
   }
 
   private static LuaTable listOf(List<ByteString> items, LuaBudget budget) {

@@ -259,7 +259,8 @@ public final class LuaCompiler {
     } else if (problem.startsWith("no visible label")) {
       problem = "no loop to break";
     }
-    return new LuaError(at + problem + " near '" + near + "'");
+    // Lua takes a zero byte for no token at all.
+    return new LuaError(at + problem + (near.equals("char(0)") ? "" : " near '" + near + "'"));
   }
 
   /** Hands the copy to LuaJ. How far it has read tells the token at which it has failed. */

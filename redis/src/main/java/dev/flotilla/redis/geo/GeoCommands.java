@@ -1,0 +1,175 @@
+package dev.flotilla.redis.geo;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.geo.GeoSearch.Form;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandHandler;
+import dev.flotilla.redis.zset.ScoreUpdate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/** The family of places, and those of its commands that deal with single members. */
+public final class GeoCommands {
+  private static final String UNIT = " (M | KM | FT | MI)";
+  private static final String ORDER = " [ASC | DESC] [COUNT count [ANY]]";
+  private static final String DETAILS = " [WITHCOORD] [WITHDIST] [WITHHASH]";
+  private static final String AROUND_PLACE =
+      " key longitude latitude radius" + UNIT + ORDER + DETAILS;
+  private static final String AROUND_MEMBER = " key member radius" + UNIT + ORDER + DETAILS;
+  private static final String STORE = " [STORE key | STOREDIST key]";
+  private static final String AREA =
+      " (FROMMEMBER member | FROMLONLAT longitude latitude) (BYRADIUS radius | BYBOX width height)"
+          + UNIT
+          + ORDER;
+
+  private GeoCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.GEO)
+        .add(
+            "GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
+            -5,
+            FIRST,
+            "Adds places to a sorted set, or moves them.",
+            GeoCommands::add,
+            WRITE,
+            DENYOOM)
+        .add(
+            "GEOPOS key [member ...]",
+            -2,
+            FIRST,
+            "Returns the coordinates of members.",
+            each(GeoPoint::reply, Reply.NULL_ARRAY),
+            READONLY)
+        .add(
+            "GEOHASH key [member ...]",
+            -2,
+            FIRST,
+            "Returns the geohashes of members.",
+            each(point -> Reply.bulk(GeoCell.text(point)), Reply.NULL),
+            READONLY)
+        .add(
+            "GEODIST key member1 member2 [M | KM | FT | MI]",
+            -4,
+            FIRST,
+            "Returns the distance between two members.",
+            GeoCommands::distance,
+            READONLY)
+        .add(
+            "GEOSEARCH key" + AREA + DETAILS,
+            -7,
+            FIRST,
+            "Returns the members in a circle or a box.",
+            GeoSearch.handler(Form.IN_OPTIONS, false),
+            READONLY)
+        .add(
+            "GEOSEARCHSTORE destination source" + AREA + " [STOREDIST]",
+            -8,
+            KeyPositions.FIRST_TWO,
+            "Stores the members in a circle or a box.",
+            GeoSearch.handler(Form.IN_OPTIONS, true),
+            WRITE,
+            DENYOOM)
+        .add(
+            "GEORADIUS" + AROUND_PLACE + STORE,
+            -6,
+            storingFrom(6),
+            "Returns or stores the members around a place.",
+            GeoSearch.handler(Form.AROUND_PLACE, true),
+            WRITE,
+            DENYOOM)
+        .add(
+            "GEORADIUS_RO" + AROUND_PLACE,
+            -6,
+            FIRST,
+            "Returns the members around a place.",
+            GeoSearch.handler(Form.AROUND_PLACE, false),
+            READONLY)
+        .add(
+            "GEORADIUSBYMEMBER" + AROUND_MEMBER + STORE,
+            -5,
+            storingFrom(5),
+            "Returns or stores the members around a member.",
+            GeoSearch.handler(Form.AROUND_MEMBER, true),
+            WRITE,
+            DENYOOM)
+        .add(
+            "GEORADIUSBYMEMBER_RO" + AROUND_MEMBER,
+            -5,
+            FIRST,
+            "Returns the members around a member.",
+            GeoSearch.handler(Form.AROUND_MEMBER, false),
+            READONLY);
+  }
+
+  private static KeyPositions storingFrom(int firstOption) {
+    return new KeyPositions.FirstAndStored(
+        firstOption, List.of("STORE", "STOREDIST"), option -> option.equals("COUNT") ? 1 : 0);
+  }
+
+  /** It is a ZADD with a score in place of each pair of coordinates. */
+  private static Reply add(CommandContext context, List<ByteString> arguments) {
+    Options options = new Options(arguments, 2);
+    boolean onlyNew = false;
+    boolean onlyPresent = false;
+    while (true) {
+      if (options.take("NX")) {
+        onlyNew = true;
+      } else if (options.take("XX")) {
+        onlyPresent = true;
+      } else if (!options.take("CH")) {
+        break;
+      }
+    }
+    if (options.remaining() % 3 != 0 || (onlyNew && onlyPresent)) {
+      throw Errors.syntax();
+    }
+    List<ByteString> zadd =
+        new ArrayList<>(arguments.subList(0, arguments.size() - options.remaining()));
+    while (options.hasNext()) {
+      zadd.add(Integers.format(GeoPoint.read(options).score()));
+      zadd.add(options.next());
+    }
+    return ScoreUpdate.run(context, zadd, false);
+  }
+
+  private static CommandHandler each(Function<GeoPoint, Reply> describe, Reply absent) {
+    return (context, arguments) -> {
+      TreeZSet set = TreeZSet.open(context, arguments.get(1));
+      List<Reply> replies = new ArrayList<>();
+      for (ByteString member : new Options(arguments, 2).rest()) {
+        Double score = set.score(member);
+        replies.add(score == null ? absent : describe.apply(GeoPoint.ofScore(score)));
+      }
+      return Reply.array(replies);
+    };
+  }
+
+  private static Reply distance(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() > 5) {
+      throw Errors.syntax();
+    }
+    GeoUnit unit = arguments.size() == 5 ? GeoUnit.read(new Options(arguments, 4)) : GeoUnit.M;
+    TreeZSet set = TreeZSet.open(context, arguments.get(1));
+    Double from = set.score(arguments.get(2));
+    Double to = set.score(arguments.get(3));
+    return from == null || to == null
+        ? Reply.NULL
+        : unit.reply(GeoPoint.ofScore(from).metersTo(GeoPoint.ofScore(to)));
+  }
+}

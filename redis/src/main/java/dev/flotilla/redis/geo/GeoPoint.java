@@ -1,0 +1,76 @@
+package dev.flotilla.redis.geo;
+
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.DoubleText;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandError;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+
+/** A place, in degrees. Like Redis, it takes the earth for a sphere. */
+record GeoPoint(double longitude, double latitude) {
+  static final double EARTH_RADIUS_METERS = 6372797.560856;
+  static final double MAX_LONGITUDE = 180;
+
+  /** Where the square map of the Web Mercator projection ends. */
+  static final double MAX_LATITUDE = 85.05112878;
+
+  private static final int REPLY_DECIMALS = 17;
+
+  /** Reads a longitude and a latitude. */
+  static GeoPoint read(Options options) {
+    double longitude = Arguments.real(options.next());
+    double latitude = Arguments.real(options.next());
+    if (Math.abs(longitude) > MAX_LONGITUDE || Math.abs(latitude) > MAX_LATITUDE) {
+      throw new CommandError(
+          "ERR invalid longitude,latitude pair " + inError(longitude) + "," + inError(latitude));
+    }
+    return new GeoPoint(longitude, latitude);
+  }
+
+  private static String inError(double degrees) {
+    return Double.isInfinite(degrees)
+        ? DoubleText.of(degrees)
+        : rounded(degrees, 6).toPlainString();
+  }
+
+  private static BigDecimal rounded(double number, int decimals) {
+    return new BigDecimal(number).setScale(decimals, RoundingMode.HALF_EVEN);
+  }
+
+  static GeoPoint ofScore(double score) {
+    return GeoCell.ofScore(score).center();
+  }
+
+  long score() {
+    return GeoCell.around(this, GeoCell.FINEST).firstScore();
+  }
+
+  /** Along a great circle, by the haversine formula. */
+  double metersTo(GeoPoint other) {
+    double across = Math.sin((Math.toRadians(other.longitude) - Math.toRadians(longitude)) / 2);
+    if (across == 0) {
+      return metersToLatitude(other.latitude);
+    }
+    double from = Math.toRadians(latitude);
+    double to = Math.toRadians(other.latitude);
+    double along = Math.sin((to - from) / 2);
+    double haversine = along * along + Math.cos(from) * Math.cos(to) * across * across;
+    // Rounding may pass 1 for two opposite places.
+    return 2 * EARTH_RADIUS_METERS * Math.asin(Math.min(1, Math.sqrt(haversine)));
+  }
+
+  double metersToLatitude(double other) {
+    return EARTH_RADIUS_METERS * Math.abs(Math.toRadians(other) - Math.toRadians(latitude));
+  }
+
+  Reply reply() {
+    return Reply.array(coordinate(longitude), coordinate(latitude));
+  }
+
+  private static Reply coordinate(double degrees) {
+    String text = rounded(degrees, REPLY_DECIMALS).stripTrailingZeros().toPlainString();
+    return new Reply.Versioned(Reply.bulk(text), Reply.real(Double.parseDouble(text)));
+  }
+}

@@ -1,0 +1,105 @@
+package dev.flotilla.redis.hyperloglog;
+
+import com.google.protobuf.ByteString;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
+/**
+ * The 16,384 registers that estimate how many different elements were added. An element's hash
+ * chooses a register, which remembers the longest run of zeros that such a hash has had.
+ */
+final class HyperLogLog {
+  private static final int INDEX_BITS = 14;
+  static final int REGISTERS = 1 << INDEX_BITS;
+  private static final int RUN_BITS = Long.SIZE - INDEX_BITS;
+
+  /** Redis's seed, without which an imported counter would count its elements again. */
+  private static final long SEED = 0xadc83b19L;
+
+  private static final long MULTIPLIER = 0xc6a4a7935bd1e995L;
+
+  /** 1 / (2 ln 2). */
+  private static final double ALPHA = 0.7213475204444817;
+
+  final byte[] registers = new byte[REGISTERS];
+
+  /** Tells whether a register has changed. */
+  boolean add(ByteString element) {
+    long hash = hash(element);
+    int index = (int) (hash & (REGISTERS - 1));
+    int run = 1 + Math.min(RUN_BITS, Long.numberOfTrailingZeros(hash >>> INDEX_BITS));
+    if (run <= registers[index]) {
+      return false;
+    }
+    registers[index] = (byte) run;
+    return true;
+  }
+
+  void addAll(HyperLogLog other) {
+    for (int i = 0; i < REGISTERS; i++) {
+      registers[i] = (byte) Math.max(registers[i], other.registers[i]);
+    }
+  }
+
+  /** By Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches", 2017. */
+  long estimate() {
+    int[] counts = new int[Long.SIZE];
+    for (byte register : registers) {
+      counts[register]++;
+    }
+    double size = REGISTERS;
+    double sum = size * tau(1 - counts[RUN_BITS + 1] / size);
+    for (int run = RUN_BITS; run > 0; run--) {
+      sum = (sum + counts[run]) / 2;
+    }
+    return Math.round(ALPHA * size * size / (sum + size * sigma(counts[0] / size)));
+  }
+
+  /** Corrects for the share of registers that are empty. */
+  private static double sigma(double share) {
+    if (share == 1) {
+      return Double.POSITIVE_INFINITY;
+    }
+    double sum = share;
+    double weight = 1;
+    for (double power = share * share; power > 0; power *= power) {
+      sum += power * weight;
+      weight *= 2;
+    }
+    return sum;
+  }
+
+  /** Corrects for the registers that are full, given the share of the others. */
+  private static double tau(double share) {
+    if (share == 0) {
+      return 0;
+    }
+    double sum = 1 - share;
+    double root = share;
+    for (double weight = 0.5; weight > 0x1p-64; weight /= 2) {
+      root = Math.sqrt(root);
+      sum -= (1 - root) * (1 - root) * weight;
+    }
+    return sum / 3;
+  }
+
+  /** Austin Appleby's MurmurHash64A. */
+  private static long hash(ByteString element) {
+    ByteBuffer bytes = element.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
+    long hash = SEED ^ (element.size() * MULTIPLIER);
+    while (bytes.remaining() >= Long.BYTES) {
+      hash = (hash ^ (fold(bytes.getLong() * MULTIPLIER) * MULTIPLIER)) * MULTIPLIER;
+    }
+    if (bytes.hasRemaining()) {
+      for (int shift = 0; bytes.hasRemaining(); shift += Byte.SIZE) {
+        hash ^= (bytes.get() & 0xffL) << shift;
+      }
+      hash *= MULTIPLIER;
+    }
+    return fold(fold(hash) * MULTIPLIER);
+  }
+
+  private static long fold(long bits) {
+    return bits ^ (bits >>> 47);
+  }
+}

@@ -1,0 +1,177 @@
+package dev.flotilla.redis.hyperloglog;
+
+import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.StringJoiner;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The commands of HyperLogLogs. Unlike Redis's, PFCOUNT notes no count, so it stays a read. */
+public final class HyperLogLogCommands {
+  /** The work for the registers of even the shortest string, as so many bytes. */
+  private static final int REGISTERS_COST = 4096;
+
+  private HyperLogLogCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.HYPERLOGLOG)
+        .add(
+            "PFADD key [element ...]",
+            -2,
+            KeyPositions.FIRST,
+            "Adds elements, and tells whether the estimate may have changed.",
+            HyperLogLogCommands::add,
+            WRITE,
+            DENYOOM,
+            FAST,
+            READS_STRINGS)
+        .add(
+            "PFCOUNT key [key ...]",
+            -2,
+            KeyPositions.ALL,
+            "Estimates how many different elements were added to any of the keys.",
+            HyperLogLogCommands::count,
+            READONLY,
+            READS_STRINGS)
+        .add(
+            "PFMERGE destination [source ...]",
+            -2,
+            KeyPositions.ALL,
+            "Adds the elements of other HyperLogLogs.",
+            HyperLogLogCommands::merge,
+            WRITE,
+            DENYOOM,
+            READS_STRINGS)
+        .add(
+            "PFDEBUG (GETREG | DECODE | ENCODING | TODENSE) key",
+            3,
+            new KeyPositions.Range(2, 2, 1),
+            "Shows the registers or their form, or makes them dense.",
+            HyperLogLogCommands::debug,
+            WRITE,
+            DENYOOM,
+            ADMIN,
+            READS_STRINGS);
+  }
+
+  private static @Nullable HyperLogLogString find(CommandContext context, ByteString key) {
+    context.charge(REGISTERS_COST);
+    Item item = context.get(key, KeyType.STRING);
+    return item == null ? null : new HyperLogLogString(item.value());
+  }
+
+  private static HyperLogLogString findOrEmpty(CommandContext context, ByteString key) {
+    return Objects.requireNonNullElse(find(context, key), HyperLogLogString.EMPTY);
+  }
+
+  private static Reply add(CommandContext context, List<ByteString> arguments) {
+    HyperLogLogString found = find(context, arguments.get(1));
+    HyperLogLogString old = Objects.requireNonNullElse(found, HyperLogLogString.EMPTY);
+    HyperLogLog counter = old.decode();
+    boolean changed = found == null;
+    for (ByteString element : new Options(arguments, 2).rest()) {
+      context.charge(element.size());
+      changed |= counter.add(element);
+    }
+    if (changed) {
+      context.update(arguments.get(1), KeyType.STRING, old.with(counter, old.isSparse()));
+    }
+    return Reply.flag(changed);
+  }
+
+  private static Reply count(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() == 2) {
+      return Reply.integer(findOrEmpty(context, arguments.get(1)).count());
+    }
+    HyperLogLog union = new HyperLogLog();
+    var _ = addKeys(context, arguments, union);
+    return Reply.integer(union.estimate());
+  }
+
+  private static Reply merge(CommandContext context, List<ByteString> arguments) {
+    HyperLogLog union = new HyperLogLog();
+    boolean allSparse = addKeys(context, arguments, union);
+    ByteString key = arguments.get(1);
+    context.update(key, KeyType.STRING, findOrEmpty(context, key).with(union, allSparse));
+    return Reply.OK;
+  }
+
+  /** Adds all keys that a command names, and tells whether each of them is sparse. */
+  private static boolean addKeys(
+      CommandContext context, List<ByteString> arguments, HyperLogLog union) {
+    boolean allSparse = true;
+    for (ByteString key : new LinkedHashSet<>(new Options(arguments, 1).rest())) {
+      HyperLogLogString source = find(context, key);
+      if (source != null) {
+        union.addAll(source.decode());
+        allSparse &= source.isSparse();
+      }
+    }
+    return allSparse;
+  }
+
+  private static Reply debug(CommandContext context, List<ByteString> arguments) {
+    ByteString key = arguments.get(2);
+    HyperLogLogString found = find(context, key);
+    if (found == null) {
+      throw new CommandError("ERR The specified key does not exist");
+    }
+    return switch (Arguments.keyword(arguments.get(1))) {
+      case "ENCODING" -> Reply.status(found.isSparse() ? "sparse" : "dense");
+      case "DECODE" -> runs(found);
+      case "TODENSE" -> Reply.flag(makeDense(context, key, found));
+      case "GETREG" -> {
+        var _ = makeDense(context, key, found);
+        byte[] registers = found.decode().registers;
+        context.charge((long) registers.length * Long.BYTES);
+        yield Reply.array(
+            IntStream.range(0, registers.length)
+                .mapToObj(i -> Reply.integer(registers[i]))
+                .toList());
+      }
+      default -> throw Errors.quoting("ERR Unknown PFDEBUG subcommand '", arguments.get(1), "'");
+    };
+  }
+
+  private static boolean makeDense(CommandContext context, ByteString key, HyperLogLogString old) {
+    if (old.isSparse()) {
+      context.update(key, KeyType.STRING, old.with(old.decode(), false));
+    }
+    return old.isSparse();
+  }
+
+  private static Reply runs(HyperLogLogString string) {
+    if (!string.isSparse()) {
+      throw new CommandError("ERR HLL encoding is not sparse");
+    }
+    StringJoiner text = new StringJoiner(" ");
+    string.visitRuns((_, length, value) ->
+        text.add(
+            (value > 0
+                    ? "v:" + value + ","
+                    : length > HyperLogLogString.MAX_SHORT_RUN ? "Z:" : "z:")
+                + length));
+    return Reply.bulk(text.toString());
+  }
+}

@@ -1,0 +1,155 @@
+package dev.flotilla.redis.hyperloglog;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandError;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
+/**
+ * A HyperLogLog as Redis stores it.
+ *
+ * <pre>
+ * header   "HYLL" isSparse(1) unused(3) count(8, little-endian; its highest bit: outdated)
+ * dense    six bits for each register, from the lowest bit of each byte on
+ * sparse   00llllll            l + 1 empty registers
+ *          01llllll llllllll   the same
+ *          1vvvvvll            l + 1 registers of v + 1
+ * </pre>
+ */
+record HyperLogLogString(ByteString bytes) {
+  private static final ByteString MAGIC = ByteString.copyFromUtf8("HYLL");
+  private static final int ENCODING_AT = 4;
+  private static final int COUNT_AT = 8;
+  private static final int HEADER_BYTES = 16;
+  private static final int DENSE_BYTES = HEADER_BYTES + HyperLogLog.REGISTERS * 6 / Byte.SIZE;
+
+  /** Redis's default for {@code hll-sparse-max-bytes}. */
+  private static final int MAX_SPARSE_BYTES = 3000;
+
+  private static final int MAX_SPARSE_VALUE = 32;
+  private static final int MAX_VALUE_RUN = 4;
+  static final int MAX_SHORT_RUN = 64;
+
+  static final HyperLogLogString EMPTY =
+      new HyperLogLogString(ByteString.fromHex("48594c4c01000000" + "0000000000000000" + "7fff"));
+
+  /** Gets each run of a sparse string. */
+  @FunctionalInterface
+  interface RunVisitor {
+    void visit(int start, int length, int value);
+  }
+
+  /**
+   * @throws CommandError unless the header fits
+   */
+  HyperLogLogString {
+    int encoding = bytes.size() < HEADER_BYTES ? -1 : bytes.byteAt(ENCODING_AT);
+    if (!bytes.startsWith(MAGIC)
+        || !(encoding == 1 || (encoding == 0 && bytes.size() == DENSE_BYTES))) {
+      throw new CommandError("WRONGTYPE Key is not a valid HyperLogLog string value.");
+    }
+  }
+
+  boolean isSparse() {
+    return bytes.byteAt(ENCODING_AT) == 1;
+  }
+
+  /** The count that a Redis has noted in the header, or else that of the registers. */
+  long count() {
+    ByteBuffer header = ByteBuffer.wrap(bytes.substring(0, HEADER_BYTES).toByteArray());
+    long noted = header.order(ByteOrder.LITTLE_ENDIAN).getLong(COUNT_AT);
+    return noted >= 0 ? noted : decode().estimate();
+  }
+
+  HyperLogLog decode() {
+    HyperLogLog counter = new HyperLogLog();
+    byte[] registers = counter.registers;
+    if (isSparse()) {
+      visitRuns(
+          (start, length, value) -> Arrays.fill(registers, start, start + length, (byte) value));
+      return counter;
+    }
+    byte[] dense = bytes.toByteArray();
+    for (int index = 0, at = HEADER_BYTES; at < DENSE_BYTES; at += 3) {
+      int four = (dense[at] & 0xff) | (dense[at + 1] & 0xff) << 8 | (dense[at + 2] & 0xff) << 16;
+      for (int shift = 0; shift < 24; shift += 6) {
+        registers[index++] = (byte) ((four >> shift) & 0x3f);
+      }
+    }
+    return counter;
+  }
+
+  /**
+   * @throws CommandError unless the runs cover all registers exactly
+   */
+  void visitRuns(RunVisitor visitor) {
+    ByteBuffer runs = bytes.substring(HEADER_BYTES).asReadOnlyByteBuffer();
+    int start = 0;
+    while (runs.hasRemaining()) {
+      int code = runs.get();
+      int length = 1 + (code < 0 ? code & 3 : code & 0x3f);
+      if (code >= 0x40) {
+        if (!runs.hasRemaining()) {
+          throw corrupted();
+        }
+        length = 1 + ((code & 0x3f) << 8 | (runs.get() & 0xff));
+      }
+      if (start + length > HyperLogLog.REGISTERS) {
+        throw corrupted();
+      }
+      visitor.visit(start, length, code < 0 ? 1 + ((code >> 2) & 0x1f) : 0);
+      start += length;
+    }
+    if (start < HyperLogLog.REGISTERS) {
+      throw corrupted();
+    }
+  }
+
+  private static CommandError corrupted() {
+    return new CommandError("INVALIDOBJ Corrupted HLL object detected");
+  }
+
+  /** This header with other registers. They are sparse if they may be, and fit that form. */
+  ByteString with(HyperLogLog counter, boolean mayBeSparse) {
+    ByteBuffer out = ByteBuffer.allocate(DENSE_BYTES);
+    bytes.substring(0, HEADER_BYTES).copyTo(out);
+    boolean sparse = mayBeSparse && writeSparse(counter.registers, out);
+    if (!sparse) {
+      writeDense(counter.registers, out.position(HEADER_BYTES));
+    }
+    out.put(ENCODING_AT, (byte) (sparse ? 1 : 0));
+    out.put(HEADER_BYTES - 1, (byte) (out.get(HEADER_BYTES - 1) | 0x80));
+    return ByteString.copyFrom(out.flip());
+  }
+
+  private static boolean writeSparse(byte[] registers, ByteBuffer out) {
+    for (int start = 0, end = 0; start < registers.length; start = end) {
+      int value = registers[start];
+      int limit = value == 0 ? registers.length : Math.min(registers.length, start + MAX_VALUE_RUN);
+      while (end < limit && registers[end] == value) {
+        end++;
+      }
+      int length = end - start;
+      if (value > 0) {
+        out.put((byte) (0x80 | (value - 1) << 2 | (length - 1)));
+      } else if (length <= MAX_SHORT_RUN) {
+        out.put((byte) (length - 1));
+      } else {
+        out.putShort((short) (0x4000 | (length - 1)));
+      }
+      if (value > MAX_SPARSE_VALUE || out.position() > MAX_SPARSE_BYTES) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static void writeDense(byte[] registers, ByteBuffer out) {
+    for (int i = 0; i < registers.length; i += 4) {
+      int four =
+          registers[i] | registers[i + 1] << 6 | registers[i + 2] << 12 | registers[i + 3] << 18;
+      out.put((byte) four).put((byte) (four >> 8)).put((byte) (four >> 16));
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package dev.flotilla.redis.keys;
+
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.TreeHash;
+import dev.flotilla.redis.tree.TreeList;
+import dev.flotilla.redis.tree.TreeMembers;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandHandler;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ItemSummary;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** OBJECT. No key stores when it was read, because that would make each read a write. */
+public final class ObjectCommands {
+  // Up to these sizes, Redis 7.2 keeps a value in a compact form by default.
+  private static final int MAX_EMBEDDED_BYTES = 44;
+  private static final int MAX_ELEMENT_BYTES = 64;
+  private static final int MAX_LIST_BYTES = 8 << 10;
+  private static final int MAX_MEMBERS = 128;
+  private static final int MAX_FIELDS = 512;
+  private static final int MAX_INTEGERS = 512;
+
+  /** A collection with more bytes has too many elements, or a long one. So it is not read. */
+  private static final int MAX_COMPACT_BYTES = 128 << 10;
+
+  private static final String COMPACT = "listpack";
+
+  private ObjectCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    KeyPositions key = new KeyPositions.Range(2, 2, 1);
+    table
+        .group(CommandGroup.GENERIC)
+        .container("OBJECT", "Describes keys.")
+        .add(
+            "OBJECT|ENCODING key",
+            3,
+            key,
+            "Names the form in which Redis 7.2 would keep such a value.",
+            ObjectCommands::encoding,
+            READONLY)
+        .add(
+            "OBJECT|REFCOUNT key",
+            3,
+            key,
+            "Returns 1 for a present key, because keys share no values.",
+            ifPresent(Reply.ONE),
+            READONLY)
+        .add(
+            "OBJECT|IDLETIME key",
+            3,
+            key,
+            "Is refused for a present key, because the time of its last use is not stored.",
+            ifPresent(Reply.error("ERR idle time not tracked in Flotilla")),
+            READONLY)
+        .add(
+            "OBJECT|FREQ key",
+            3,
+            key,
+            "Is refused for a present key, as in Redis without an LFU policy.",
+            ifPresent(
+                Reply.error(
+                    "ERR An LFU maxmemory policy is not selected, access frequency not tracked.")),
+            READONLY);
+  }
+
+  private static CommandHandler ifPresent(Reply reply) {
+    return (context, arguments) -> context.peek(arguments.get(2)) == null ? Reply.NULL : reply;
+  }
+
+  private static Reply encoding(CommandContext context, List<ByteString> arguments) {
+    ByteString key = arguments.get(2);
+    ItemSummary found = context.peek(key);
+    if (found == null) {
+      return Reply.NULL;
+    }
+    return Reply.bulk(
+        switch (found.type().known()) {
+          case STRING ->
+              found.valueBytes() > MAX_EMBEDDED_BYTES ? "raw" : ofShortString(context.get(key));
+          case LIST ->
+              TreeList.open(context, key).bytes() <= MAX_LIST_BYTES ? COMPACT : "quicklist";
+          case SET -> ofSet(TreeMembers.open(context, key));
+          case HASH ->
+              isSmall(
+                      TreeHash.open(context, key),
+                      MAX_FIELDS,
+                      field -> isShort(field.name()) && isShort(field.value()))
+                  ? COMPACT
+                  : "hashtable";
+          case ZSET ->
+              isSmall(TreeZSet.open(context, key), MAX_MEMBERS, scored -> isShort(scored.member()))
+                  ? COMPACT
+                  : "skiplist";
+          default -> found.type().redisName();
+        });
+  }
+
+  private static String ofShortString(@Nullable Item item) {
+    return item != null && Integers.parse(item.value()).isPresent() ? "int" : "embstr";
+  }
+
+  private static String ofSet(TreeMembers set) {
+    if (isSmall(set, MAX_INTEGERS, member -> Integers.parse(member).isPresent())) {
+      return "intset";
+    }
+    return isSmall(set, MAX_MEMBERS, ObjectCommands::isShort) ? COMPACT : "hashtable";
+  }
+
+  private static <T> boolean isSmall(
+      StoredCollection<T> collection, int maxSize, Predicate<T> fits) {
+    return collection.size() <= maxSize
+        && collection.bytes() <= MAX_COMPACT_BYTES
+        && collection.all().stream().allMatch(fits);
+  }
+
+  private static boolean isShort(ByteString element) {
+    return element.size() <= MAX_ELEMENT_BYTES;
+  }
+}

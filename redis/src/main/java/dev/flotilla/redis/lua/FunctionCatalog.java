@@ -1,0 +1,172 @@
+package dev.flotilla.redis.lua;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.lua.library.FunctionRegistry;
+import dev.flotilla.redis.lua.library.FunctionRegistry.Declaration;
+import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.tree.TreeHash;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyView;
+import dev.flotilla.redis.view.NotReadYet;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The libraries of functions as one command sees them. They are one hash without an expiry, so
+ * changes take turns, a call never sees half of one, and whatever copies keys has them.
+ *
+ * <pre>
+ * library/NAME    the source
+ * function/NAME   SHA-OF-SOURCE LIBRARY NAME FLAG,FLAG[ DESCRIPTION]; the field is in lower case
+ * </pre>
+ */
+final class FunctionCatalog {
+  private static final int MAX_LIBRARIES = 1024;
+
+  /** So that one FUNCTION RESTORE can write them all. */
+  static final int MAX_BYTES = 2 << 20;
+
+  private static final String LIBRARY = "library/";
+  private static final String FUNCTION = "function/";
+
+  /** A function, and the library that has it. */
+  record Entry(String sha, String library, Declaration declaration) {
+    ByteString encode() {
+      String description = declaration.description();
+      return ScriptText.bytes(
+          String.join(" ", sha, library, declaration.name(), String.join(",", declaration.flags()))
+              + (description == null ? "" : " " + description));
+    }
+
+    static Entry decode(ByteString value) {
+      String[] words = ScriptText.of(value).split(" ", 5);
+      if (words.length < 4) {
+        throw CommandError.unreadable();
+      }
+      List<String> flags = words[3].isEmpty() ? List.of() : List.of(words[3].split(",", -1));
+      if (!FunctionRegistry.FLAGS.containsAll(flags)) {
+        throw CommandError.unreadable();
+      }
+      return new Entry(
+          words[0], words[1], new Declaration(words[2], flags, words.length > 4 ? words[4] : null));
+    }
+  }
+
+  record Library(String name, ByteString source, List<Declaration> functions) {}
+
+  private final TreeHash hash;
+
+  private FunctionCatalog(TreeHash hash) {
+    this.hash = hash;
+  }
+
+  static FunctionCatalog open(CommandContext context) {
+    return open(context.internal(), RedisKeys.FUNCTIONS);
+  }
+
+  static FunctionCatalog open(KeyView view, ByteString key) {
+    return new FunctionCatalog(TreeHash.open(view, key));
+  }
+
+  /** The function with this name, in either case. */
+  @Nullable Entry function(String name) {
+    ByteString value = hash.get(functionField(name));
+    requireRead();
+    return value == null ? null : Entry.decode(value);
+  }
+
+  @Nullable ByteString source(String library) {
+    ByteString source = hash.get(libraryField(library));
+    requireRead();
+    return source;
+  }
+
+  /** By name, and so are their functions. It reads all that a change needs. */
+  NavigableMap<String, Library> libraries() {
+    List<TreeHash.Field> fields = hash.all();
+    requireRead();
+    NavigableMap<String, Library> libraries = new TreeMap<>();
+    List<Entry> functions = new ArrayList<>();
+    for (TreeHash.Field field : fields) {
+      String name = ScriptText.of(field.name());
+      if (name.startsWith(LIBRARY)) {
+        String library = name.substring(LIBRARY.length());
+        libraries.put(library, new Library(library, field.value(), new ArrayList<>()));
+      } else if (name.startsWith(FUNCTION)) {
+        functions.add(Entry.decode(field.value()));
+      } else {
+        throw CommandError.unreadable();
+      }
+    }
+    functions.sort(Comparator.comparing(function -> function.declaration.name()));
+    for (Entry function : functions) {
+      Library library = libraries.get(function.library);
+      if (library == null) {
+        throw CommandError.unreadable();
+      }
+      library.functions.add(function.declaration);
+    }
+    return libraries;
+  }
+
+  void remove(Library library) {
+    hash.remove(libraryField(library.name));
+    library.functions.forEach(function -> hash.remove(functionField(function.name())));
+  }
+
+  /**
+   * @throws CommandError if another library has one of its functions, or it has no room
+   */
+  void add(Library library) {
+    put(libraryField(library.name), library.source);
+    String sha = ScriptText.sha1(library.source);
+    for (Declaration function : library.functions) {
+      if (!put(functionField(function.name()), new Entry(sha, library.name, function).encode())) {
+        throw Errors.quoting("ERR Function ", ScriptText.bytes(function.name()), " already exists");
+      }
+    }
+  }
+
+  private boolean put(ByteString field, ByteString value) {
+    boolean isNew = hash.put(field, value);
+    requireRead();
+    requireRoom(0, hash.bytes());
+    return isNew;
+  }
+
+  static void requireRoom(int libraries, long bytes) {
+    if (bytes > MAX_BYTES) {
+      throw new CommandError(
+          "ERR all libraries together may have at most " + (MAX_BYTES >> 20) + " MiB");
+    }
+    if (libraries > MAX_LIBRARIES) {
+      throw new CommandError("ERR there may be at most " + MAX_LIBRARIES + " libraries");
+    }
+  }
+
+  void save() {
+    hash.save();
+  }
+
+  private void requireRead() {
+    if (hash.incomplete()) {
+      throw NotReadYet.INSTANCE;
+    }
+  }
+
+  private static ByteString libraryField(String name) {
+    return ScriptText.bytes(LIBRARY + name);
+  }
+
+  private static ByteString functionField(String name) {
+    return ScriptText.bytes(FUNCTION + name.toLowerCase(Locale.ROOT));
+  }
+}

@@ -1,0 +1,283 @@
+package dev.flotilla.redis.lua;
+
+import static dev.flotilla.redis.command.CommandFlag.CALLS_FUNCTION;
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.MAY_WRITE;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.RUNS_SCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.NONE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.CommandTrait;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.lua.FunctionCatalog.Library;
+import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.rdb.RdbException;
+import dev.flotilla.redis.rdb.RdbInput;
+import dev.flotilla.redis.rdb.RdbPayload;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * FCALL and FUNCTION. A function runs with the rights of its caller, so changing a library takes
+ * the right to the key that has them all.
+ */
+public final class FunctionCommands {
+
+  private static final CommandTrait STORES_LIBRARIES = new CommandTrait.Level(Levels.V0_5);
+
+  private enum Policy {
+    APPEND,
+    REPLACE,
+    FLUSH
+  }
+
+  private final FunctionLibraries libraries = new FunctionLibraries();
+
+  private FunctionCommands() {}
+
+  /** Adds the commands, with a cache of their own. */
+  public static void register(CommandTable.Builder table) {
+    FunctionCommands functions = new FunctionCommands();
+    table
+        .group(CommandGroup.SCRIPTING)
+        .add(
+            "FCALL function" + ScriptCommands.KEYS_AND_VALUES,
+            -3,
+            KeyPositions.counted(2),
+            "Runs a function atomically.",
+            (context, arguments) -> functions.call(context, arguments, false),
+            NOSCRIPT,
+            STALE,
+            RUNS_SCRIPT,
+            CALLS_FUNCTION,
+            MAY_WRITE)
+        .add(
+            "FCALL_RO function" + ScriptCommands.KEYS_AND_VALUES,
+            -3,
+            KeyPositions.counted(2),
+            "Runs a function that has the flag `no-writes`.",
+            (context, arguments) -> functions.call(context, arguments, true),
+            READONLY,
+            NOSCRIPT,
+            STALE,
+            RUNS_SCRIPT,
+            CALLS_FUNCTION)
+        .container("FUNCTION", "Manages the libraries of functions.")
+        .add(
+            "FUNCTION|LOAD [REPLACE] function-code",
+            -3,
+            NONE,
+            "Stores a library for all balancers, and returns its name.",
+            functions::load,
+            WRITE,
+            DENYOOM,
+            NOSCRIPT,
+            RUNS_SCRIPT,
+            STORES_LIBRARIES)
+        .add(
+            "FUNCTION|DELETE library-name",
+            3,
+            NONE,
+            "Deletes a library.",
+            FunctionCommands::delete,
+            WRITE,
+            NOSCRIPT,
+            RUNS_SCRIPT)
+        .add(
+            "FUNCTION|FLUSH [ASYNC | SYNC]",
+            -2,
+            NONE,
+            "Deletes all libraries.",
+            FunctionCommands::flush,
+            WRITE,
+            NOSCRIPT)
+        .add(
+            "FUNCTION|LIST [LIBRARYNAME library-name-pattern] [WITHCODE]",
+            -2,
+            NONE,
+            "Describes the libraries and their functions.",
+            FunctionListing::list,
+            NOSCRIPT,
+            RUNS_SCRIPT)
+        .add(
+            "FUNCTION|DUMP",
+            2,
+            NONE,
+            "Returns all libraries in Redis's format.",
+            (context, _) -> dump(context),
+            NOSCRIPT,
+            RUNS_SCRIPT)
+        .add(
+            "FUNCTION|RESTORE serialized-value [FLUSH | APPEND | REPLACE]",
+            -3,
+            NONE,
+            "Stores the libraries of a FUNCTION DUMP.",
+            functions::restore,
+            WRITE,
+            DENYOOM,
+            NOSCRIPT,
+            RUNS_SCRIPT,
+            STORES_LIBRARIES)
+        .add(
+            "FUNCTION|STATS",
+            2,
+            NONE,
+            "Counts the libraries and their functions.",
+            (context, _) -> FunctionListing.stats(context),
+            NOSCRIPT,
+            RUNS_SCRIPT)
+        .add(
+            "FUNCTION|KILL",
+            2,
+            NONE,
+            "Answers NOTBUSY, as SCRIPT KILL does.",
+            (_, _) -> ScriptCommands.NOT_BUSY,
+            NOSCRIPT);
+  }
+
+  private Reply call(CommandContext context, List<ByteString> arguments, boolean readOnly) {
+    FunctionCatalog catalog = FunctionCatalog.open(context);
+    FunctionCatalog.Entry function = catalog.function(ScriptText.of(arguments.get(1)));
+    if (function == null) {
+      throw new CommandError("ERR Function not found");
+    }
+    int keys = ScriptCommands.keyCount(arguments, "ERR Bad number of keys provided");
+    List<String> flags = function.declaration().flags();
+    boolean writes = !flags.contains("no-writes");
+    if (readOnly && writes) {
+      return ScriptCommands.DECLARES_WRITES;
+    }
+    if (flags.contains("allow-oom")) {
+      context.allowOnFullDisk();
+    }
+    return libraries
+        .of(catalog, function)
+        .call(
+            function.declaration().name(),
+            arguments.subList(3, 3 + keys),
+            arguments.subList(3 + keys, arguments.size()),
+            new ContextHost(context, !writes));
+  }
+
+  private Reply load(CommandContext context, List<ByteString> arguments) {
+    Options options = new Options(arguments, 2);
+    boolean replaces = false;
+    while (options.take("REPLACE", 1)) {
+      replaces = true;
+    }
+    if (options.remaining() > 1) {
+      throw Errors.quoting("ERR Unknown option given: ", options.next(), "");
+    }
+    context.requireInternalWrite(RedisKeys.FUNCTIONS);
+    LibrarySource source = LibrarySource.of(options.next());
+    FunctionCatalog catalog = FunctionCatalog.open(context);
+    if (!replaces && catalog.source(source.name()) != null) {
+      throw exists("'" + source.name() + "'");
+    }
+    libraries.store(catalog, List.of(source), context.mustBeBrief());
+    return Reply.bulk(source.name());
+  }
+
+  private static CommandError exists(String library) {
+    return Errors.quoting("ERR Library ", ScriptText.bytes(library), " already exists");
+  }
+
+  private static Reply dump(CommandContext context) {
+    context.requireInternalRead(RedisKeys.FUNCTIONS);
+    List<ByteString> sources = FunctionLibraries.sources(context.internal(), RedisKeys.FUNCTIONS);
+    return Reply.bulk(
+        RdbPayload.write(
+            out -> sources.forEach(source -> out.u8(RdbPayload.LIBRARY).string(source))));
+  }
+
+  private Reply restore(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() > 4) {
+      throw Errors.subcommandSyntax(arguments);
+    }
+    Options options = new Options(arguments, 3);
+    Policy policy = options.hasNext() ? options.takeOneOf(List.of(Policy.values())) : Policy.APPEND;
+    if (policy == null) {
+      throw new CommandError(
+          "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
+    }
+    context.requireInternalWrite(RedisKeys.FUNCTIONS);
+    Collection<LibrarySource> sources = sourcesIn(arguments.get(2));
+    if (policy == Policy.FLUSH) {
+      context.internal().delete(RedisKeys.FUNCTIONS);
+    }
+    FunctionCatalog catalog = FunctionCatalog.open(context);
+    for (LibrarySource source : sources) {
+      if (policy == Policy.APPEND && catalog.source(source.name()) != null) {
+        throw exists(source.name());
+      }
+    }
+    libraries.store(catalog, sources, context.mustBeBrief());
+    return Reply.OK;
+  }
+
+  private static Collection<LibrarySource> sourcesIn(ByteString payload) {
+    RdbInput in =
+        RdbPayload.check(payload)
+            .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"))
+            .body();
+    Map<String, LibrarySource> sources = new LinkedHashMap<>();
+    int bytes = 0;
+    try {
+      while (!in.isAtEnd()) {
+        if (in.u8() != RdbPayload.LIBRARY) {
+          throw new CommandError("ERR given type is not a function");
+        }
+        ByteString text = in.string(FunctionCatalog.MAX_BYTES - bytes);
+        bytes += text.size();
+        FunctionCatalog.requireRoom(sources.size() + 1, bytes);
+        LibrarySource source = LibrarySource.of(text);
+        if (sources.put(source.name(), source) != null) {
+          throw exists("'" + source.name() + "'");
+        }
+      }
+    } catch (RdbException e) {
+      throw new CommandError("ERR failed loading the given functions payload: " + e.getMessage());
+    }
+    return sources.values();
+  }
+
+  private static Reply delete(CommandContext context, List<ByteString> arguments) {
+    context.requireInternalWrite(RedisKeys.FUNCTIONS);
+    FunctionCatalog catalog = FunctionCatalog.open(context);
+    Library library = catalog.libraries().get(ScriptText.of(arguments.get(2)));
+    if (library == null) {
+      throw new CommandError("ERR Library not found");
+    }
+    catalog.remove(library);
+    catalog.save();
+    return Reply.OK;
+  }
+
+  private static Reply flush(CommandContext context, List<ByteString> arguments) {
+    if (arguments.size() > 3) {
+      throw Errors.subcommandSyntax(arguments);
+    }
+    Options options = new Options(arguments, 2);
+    if (options.hasNext() && !options.take("SYNC") && !options.take("ASYNC")) {
+      throw new CommandError("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+    }
+    context.requireInternalWrite(RedisKeys.FUNCTIONS);
+    context.internal().delete(RedisKeys.FUNCTIONS);
+    return Reply.OK;
+  }
+}

@@ -1,0 +1,53 @@
+package dev.flotilla.redis.lua;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.lua.library.FunctionRegistry;
+import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.resp.InlineCommand;
+import dev.flotilla.redis.view.CommandError;
+import java.util.List;
+
+/** The text of a library of functions, whose first line is like {@code #!lua name=shop}. */
+record LibrarySource(String name, ByteString text) {
+  private static final String NAME = "name=";
+
+  /**
+   * @throws CommandError if the first line is wrong
+   */
+  static LibrarySource of(ByteString text) {
+    String letters = ScriptText.of(text);
+    if (!letters.startsWith("#!")) {
+      throw new CommandError("ERR Missing library metadata");
+    }
+    int end = letters.indexOf('\n');
+    List<ByteString> words = end < 0 ? null : InlineCommand.split(text.substring(0, end));
+    if (words == null || words.isEmpty()) {
+      throw new CommandError("ERR Invalid library metadata");
+    }
+    String name = null;
+    for (ByteString word : words.subList(1, words.size())) {
+      String option = ScriptText.of(word);
+      if (!option.regionMatches(true, 0, NAME, 0, NAME.length())) {
+        throw Errors.quoting("ERR Invalid metadata value given: ", word, "");
+      }
+      if (name != null) {
+        throw new CommandError(
+            "ERR Invalid metadata value, name argument was given multiple times");
+      }
+      name = option.substring(NAME.length());
+    }
+    if (name == null) {
+      throw new CommandError("ERR Library name was not given");
+    }
+    if (!FunctionRegistry.isName(name)) {
+      throw new CommandError("ERR " + FunctionRegistry.BAD_NAME);
+    }
+    ByteString engine = words.getFirst().substring(2);
+    if (!Arguments.is(engine, "LUA")) {
+      throw Errors.quoting("ERR Engine '", engine, "' not found");
+    }
+    return new LibrarySource(name, text);
+  }
+}

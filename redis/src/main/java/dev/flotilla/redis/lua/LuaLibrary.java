@@ -1,0 +1,72 @@
+package dev.flotilla.redis.lua;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.lua.library.FunctionRegistry;
+import dev.flotilla.redis.lua.library.ScriptHost;
+import dev.flotilla.redis.lua.library.ScriptRun;
+import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.lua.vm.LuaBudget;
+import dev.flotilla.redis.lua.vm.LuaCode;
+import dev.flotilla.redis.lua.vm.LuaCompiler;
+import dev.flotilla.redis.lua.vm.LuaError;
+import dev.flotilla.redis.lua.vm.ScriptLimitException;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.NeedsMoreTime;
+import java.util.List;
+
+/** A compiled library of functions. Several threads may run it at once. */
+record LuaLibrary(ByteString source, LuaCode code) {
+  private static final String COMPILE_ERROR = "ERR Error compiling function: ";
+
+  /**
+   * @param source with its first line, which is not Lua
+   * @throws CommandError if it is wrong or too large
+   */
+  static LuaLibrary compile(ByteString source) {
+    String text = ScriptText.of(source);
+    String lua = text.substring(Math.max(0, text.indexOf('\n')));
+    try {
+      // The copy lets go of the larger buffer that the source may be a part of.
+      return new LuaLibrary(
+          ScriptText.bytes(text), LuaCompiler.compile(lua, "@user_function", new LuaBudget(0)));
+    } catch (LuaError e) {
+      throw new CommandError(ScriptText.failure(COMPILE_ERROR + e.value()));
+    } catch (ScriptLimitException e) {
+      throw new CommandError(COMPILE_ERROR + "it passed the limit of " + e.limit());
+    }
+  }
+
+  /**
+   * @param brief whether it must throw {@link NeedsMoreTime} instead of computing for long
+   * @throws CommandError if it registers none, or fails to
+   */
+  List<FunctionRegistry.Declaration> functions(boolean brief) {
+    List<FunctionRegistry.Declaration> functions;
+    try {
+      functions = ScriptRun.declarations(code, brief);
+    } catch (ScriptLimitException e) {
+      if (brief) {
+        throw NeedsMoreTime.INSTANCE;
+      }
+      throw new CommandError(
+          "ERR Error registering functions: FUNCTION LOAD timeout; outside its functions a library may take "
+              + FunctionRegistry.MAX_STEPS
+              + " steps");
+    }
+    if (functions.isEmpty()) {
+      throw new CommandError("ERR No functions registered");
+    }
+    return functions;
+  }
+
+  Reply call(String name, List<ByteString> keys, List<ByteString> values, ScriptHost host) {
+    return LuaScript.withinLimits(
+        name, host, () -> ScriptRun.runFunction(code, name, keys, values, host));
+  }
+
+  /** About how much memory it takes. */
+  long bytes() {
+    return 256 + source.size() + code.bytes();
+  }
+}

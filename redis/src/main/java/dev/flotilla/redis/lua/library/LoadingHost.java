@@ -1,0 +1,33 @@
+package dev.flotilla.redis.lua.library;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import java.util.List;
+
+/** The host of a library that only registers its functions, and can reach no command meanwhile. */
+record LoadingHost(boolean mustBeBrief) implements ScriptHost {
+  @Override
+  public Reply call(List<ByteString> command) {
+    throw new IllegalStateException("a library has called a command while it was loaded");
+  }
+
+  @Override
+  public Boolean permits(List<ByteString> command) {
+    return false;
+  }
+
+  @Override
+  public long commandSteps() {
+    return 0;
+  }
+
+  @Override
+  public long seed() {
+    return 0;
+  }
+
+  @Override
+  public boolean isDiscarded() {
+    return false;
+  }
+}

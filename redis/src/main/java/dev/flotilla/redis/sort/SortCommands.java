@@ -1,0 +1,46 @@
+package dev.flotilla.redis.sort;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.KeyPositions;
+import java.util.List;
+
+/** SORT and SORT_RO. */
+public final class SortCommands {
+  private static final String SYNTAX =
+      " key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA]";
+
+  private SortCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.GENERIC)
+        .add(
+            "SORT" + SYNTAX + " [STORE destination]",
+            -2,
+            new KeyPositions.FirstAndStored(2, List.of("STORE"), SortCommands::values),
+            "Returns or stores the sorted elements of a list, a set or a sorted set.",
+            (context, arguments) -> Sorting.run(context, arguments, true),
+            WRITE,
+            DENYOOM)
+        .add(
+            "SORT_RO" + SYNTAX,
+            -2,
+            new KeyPositions.FirstAndStored(2, List.of(), SortCommands::values),
+            "Returns the sorted elements of a list, a set or a sorted set.",
+            (context, arguments) -> Sorting.run(context, arguments, false),
+            READONLY);
+  }
+
+  private static int values(String option) {
+    return switch (option) {
+      case "BY", "GET" -> 1;
+      case "LIMIT" -> 2;
+      default -> 0;
+    };
+  }
+}

@@ -1,0 +1,191 @@
+package dev.flotilla.redis.sort;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Floats;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.tree.ReplyLimit;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.TreeList;
+import dev.flotilla.redis.tree.TreeMembers;
+import dev.flotilla.redis.tree.TreeZSet;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.NotReadYet;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** One call of SORT. */
+final class Sorting {
+  /** The work for sorting one element or looking up one value, as so many bytes. */
+  private static final int ELEMENT_COST = 64;
+
+  private static final Comparator<ByteString> BYTES =
+      ByteString.unsignedLexicographicalComparator();
+
+  /** An element with what it is sorted by. Equal numbers are sorted by their texts. */
+  private record Weighed(ByteString element, double number, @Nullable ByteString text) {}
+
+  private static final Comparator<Weighed> ASCENDING =
+      Comparator.comparingDouble(Weighed::number)
+          .thenComparing(Weighed::text, Comparator.nullsFirst(BYTES));
+
+  private final CommandContext context;
+  private final List<SortPattern> gets = new ArrayList<>();
+  private SortPattern by = SortPattern.ELEMENT;
+  private @Nullable ByteString destination;
+  private boolean keepsOrder;
+  private boolean descending;
+  private boolean alphabetical;
+  private long offset;
+  private long count = -1;
+
+  private Sorting(CommandContext context) {
+    this.context = context;
+  }
+
+  static Reply run(CommandContext context, List<ByteString> arguments, boolean mayStore) {
+    Sorting sorting = new Sorting(context);
+    sorting.read(new Options(arguments, 2), mayStore);
+    return sorting.answer(sorting.select(arguments.get(1)));
+  }
+
+  private void read(Options options, boolean mayStore) {
+    while (options.hasNext()) {
+      switch (options.keyword()) {
+        case "ASC" -> descending = false;
+        case "DESC" -> descending = true;
+        case "ALPHA" -> alphabetical = true;
+        case "GET" -> gets.add(new SortPattern(options.next()));
+        case "LIMIT" -> {
+          offset = Math.max(0, options.require(2).integer());
+          count = options.integer();
+        }
+        case "BY" -> {
+          by = new SortPattern(options.next());
+          keepsOrder |= !by.namesKeys();
+        }
+        case "STORE" -> {
+          if (!mayStore) {
+            throw Errors.syntax();
+          }
+          destination = options.next();
+        }
+        default -> throw Errors.syntax();
+      }
+    }
+    if (gets.isEmpty()) {
+      gets.add(SortPattern.ELEMENT);
+    }
+  }
+
+  /** The elements within the limit, in their order. */
+  private List<ByteString> select(ByteString key) {
+    Item item = context.get(key);
+    return switch (item == null ? KeyType.LIST : item.knownType()) {
+      case LIST -> select(TreeList.open(context, key), element -> element);
+      case ZSET -> select(TreeZSet.open(context, key), TreeZSet.Scored::member);
+      case SET -> {
+        // A set has no order to keep, so Redis gives it one where the result may be stored.
+        if (keepsOrder && (destination != null || context.inScript())) {
+          keepsOrder = false;
+          alphabetical = true;
+          by = SortPattern.ELEMENT;
+        }
+        yield select(TreeMembers.open(context, key), member -> member);
+      }
+      default -> throw CommandError.wrongType();
+    };
+  }
+
+  private <T> List<ByteString> select(StoredCollection<T> source, Function<T, ByteString> element) {
+    IndexRange all = IndexRange.between(0, source.size());
+    IndexRange range = keepsOrder ? limited(all, descending) : all;
+    ReplyLimit.require(range.length(), 0);
+    context.charge(range.length() * ELEMENT_COST);
+    List<ByteString> elements =
+        source.range(range.from(), range.to()).stream().map(element).toList();
+    if (source.incomplete()) {
+      throw NotReadYet.INSTANCE;
+    }
+    if (keepsOrder) {
+      return descending ? elements.reversed() : elements;
+    }
+    IndexRange wanted = limited(all, false);
+    return sorted(elements).subList((int) wanted.from(), (int) wanted.to()).stream()
+        .map(Weighed::element)
+        .toList();
+  }
+
+  private IndexRange limited(IndexRange all, boolean backwards) {
+    IndexRange rest = all.skip(offset, backwards);
+    return count < 0 ? rest : rest.take(count, backwards);
+  }
+
+  private List<Weighed> sorted(List<ByteString> elements) {
+    List<Weighed> weighed = new ArrayList<>(elements.size());
+    long bytes = 0;
+    for (ByteString element : elements) {
+      ByteString weight = by.valueFor(context, element);
+      bytes += weight == null ? 0 : weight.size();
+      ReplyLimit.require(0, bytes);
+      weighed.add(
+          alphabetical
+              ? new Weighed(element, 0, weight)
+              : new Weighed(element, weight == null ? 0 : number(weight), element));
+    }
+    weighed.sort(descending ? ASCENDING.reversed() : ASCENDING);
+    return weighed;
+  }
+
+  private static double number(ByteString text) {
+    OptionalLong whole = Integers.parse(text);
+    if (whole.isPresent()) {
+      return (double) whole.getAsLong();
+    }
+    // Adding zero makes the two zeros equal.
+    return 0.0
+        + Floats.parseWeight(text)
+            .orElseThrow(
+                () -> new CommandError("ERR One or more scores can't be converted into double"));
+  }
+
+  private Reply answer(List<ByteString> elements) {
+    long size = (long) elements.size() * gets.size();
+    ReplyLimit.require(size, 0);
+    context.charge(size * ELEMENT_COST);
+    List<@Nullable ByteString> values = new ArrayList<>((int) size);
+    long bytes = 0;
+    for (ByteString element : elements) {
+      for (SortPattern get : gets) {
+        ByteString value = get.valueFor(context, element);
+        bytes += value == null ? 0 : value.size();
+        ReplyLimit.require(0, bytes);
+        values.add(value);
+      }
+    }
+    if (destination == null) {
+      List<Reply> replies = new ArrayList<>(values.size());
+      for (ByteString value : values) {
+        replies.add(Reply.bulk(value));
+      }
+      return Reply.array(replies);
+    }
+    StoredCollection.requireWritable(bytes);
+    TreeList list = TreeList.replacing(context, destination);
+    for (ByteString value : values) {
+      list.addLast(value == null ? ByteString.EMPTY : value);
+    }
+    list.save();
+    return Reply.integer(size);
+  }
+}

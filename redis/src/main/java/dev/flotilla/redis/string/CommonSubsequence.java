@@ -1,0 +1,186 @@
+package dev.flotilla.redis.string;
+
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * LCS, by the bit-parallel method of Crochemore, Iliopoulos, Pinzon and Reid. In the usual table of
+ * lengths, two neighbours in a row differ by at most one. So a cell takes one bit, and one addition
+ * computes 64 of them.
+ */
+public final class CommonSubsequence {
+  /** As many as Redis allows by default. */
+  private static final long MAX_CELLS = 1 << 27;
+
+  /** Bytes that are next to each other in both strings, with their start in each. */
+  private record Match(int inFirst, int inSecond, int length) {}
+
+  private final byte[] first;
+  private final byte[] second;
+  private final int rowWords;
+
+  /**
+   * Bit j of row i is clear if byte j of the second string lengthens what that has in common with
+   * the first i bytes of the first.
+   */
+  private final long[] rows;
+
+  private CommonSubsequence(CommandContext context, ByteString first, ByteString second) {
+    if ((first.size() + 1L) * (second.size() + 1L) > MAX_CELLS) {
+      throw new CommandError(
+          "ERR Insufficient memory, the product of the lengths for LCS may be at most "
+              + MAX_CELLS);
+    }
+    this.first = first.toByteArray();
+    this.second = second.toByteArray();
+    this.rowWords = Math.ceilDiv(second.size(), Long.SIZE);
+    int words = (first.size() + 1) * rowWords;
+    context.charge((long) words * Long.BYTES);
+    this.rows = new long[words];
+    fill();
+  }
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.STRING)
+        .add(
+            "LCS key1 key2 [LEN] [IDX] [MINMATCHLEN min-match-len] [WITHMATCHLEN]",
+            -3,
+            KeyPositions.FIRST_TWO,
+            "Finds the longest common subsequence of two strings.",
+            CommonSubsequence::run,
+            READONLY,
+            READS_STRINGS);
+  }
+
+  private static Reply run(CommandContext context, List<ByteString> arguments) {
+    ByteString first = string(context, arguments.get(1));
+    ByteString second = string(context, arguments.get(2));
+    boolean onlyLength = false;
+    boolean indexes = false;
+    boolean withLengths = false;
+    long shortest = 0;
+    Options options = new Options(arguments, 3);
+    while (options.hasNext()) {
+      switch (options.keyword()) {
+        case "LEN" -> onlyLength = true;
+        case "IDX" -> indexes = true;
+        case "WITHMATCHLEN" -> withLengths = true;
+        case "MINMATCHLEN" -> shortest = options.integer();
+        default -> throw Errors.syntax();
+      }
+    }
+    if (onlyLength && indexes) {
+      throw new CommandError("ERR If you want both the length and indexes, please just use IDX.");
+    }
+    List<Match> matches = new CommonSubsequence(context, first, second).matches();
+    Reply length = Reply.integer(matches.stream().mapToLong(Match::length).sum());
+    if (indexes) {
+      Reply places = places(matches, shortest, withLengths);
+      return Reply.map(List.of(Reply.bulk("matches"), places, Reply.bulk("len"), length));
+    }
+    return onlyLength ? length : Reply.bulk(text(first, matches));
+  }
+
+  private static ByteString string(CommandContext context, ByteString key) {
+    Item item = context.get(key);
+    if (item != null && item.knownType() != KeyType.STRING) {
+      throw new CommandError("ERR The specified keys must contain string values");
+    }
+    return item == null ? ByteString.EMPTY : item.value();
+  }
+
+  private static ByteString text(ByteString first, List<Match> matches) {
+    return ByteString.copyFrom(
+        matches.reversed().stream()
+            .map(match -> first.substring(match.inFirst, match.inFirst + match.length))
+            .toList());
+  }
+
+  private static Reply places(List<Match> matches, long shortest, boolean withLengths) {
+    List<Reply> places = new ArrayList<>();
+    for (Match match : matches) {
+      if (match.length >= shortest) {
+        Reply one = span(match.inFirst, match.length);
+        Reply other = span(match.inSecond, match.length);
+        places.add(
+            withLengths
+                ? Reply.array(one, other, Reply.integer(match.length))
+                : Reply.array(one, other));
+      }
+    }
+    return Reply.array(places);
+  }
+
+  private static Reply span(long start, int length) {
+    return Reply.array(Reply.integer(start), Reply.integer(start + length - 1));
+  }
+
+  private void fill() {
+    // Where the second string has each byte, for the bytes that the first has.
+    long[][] places = new long[256][];
+    for (byte value : first) {
+      if (places[value & 0xff] == null) {
+        places[value & 0xff] = new long[rowWords];
+      }
+    }
+    for (int j = 0; j < second.length; j++) {
+      if (places[second[j] & 0xff] != null) {
+        places[second[j] & 0xff][j / Long.SIZE] |= 1L << (j % Long.SIZE);
+      }
+    }
+    Arrays.fill(rows, 0, rowWords, -1);
+    for (int i = 0; i < first.length; i++) {
+      long[] equal = places[first[i] & 0xff];
+      long carry = 0;
+      for (int word = 0; word < rowWords; word++) {
+        long above = rows[i * rowWords + word];
+        long added = above & equal[word];
+        long sum = above + added + carry;
+        carry = (added | (above & ~sum)) >>> (Long.SIZE - 1);
+        rows[(i + 1) * rowWords + word] = sum | (above & ~added);
+      }
+    }
+  }
+
+  /** The last one first. Of several subsequences with the same length it finds Redis's. */
+  private List<Match> matches() {
+    List<Match> matches = new ArrayList<>();
+    int i = first.length;
+    int j = second.length;
+    while (i > 0 && j > 0) {
+      int end = i;
+      while (i > 0 && j > 0 && first[i - 1] == second[j - 1]) {
+        i--;
+        j--;
+      }
+      if (i < end) {
+        matches.add(new Match(i, j, end - i));
+      } else if (lengthens(i, j - 1)) {
+        i--;
+      } else {
+        j--;
+      }
+    }
+    return matches;
+  }
+
+  private boolean lengthens(int row, int column) {
+    return (rows[row * rowWords + column / Long.SIZE] & (1L << (column % Long.SIZE))) == 0;
+  }
+}
