@@ -43,8 +43,8 @@ final class CommandLoads {
   private final RunLog log;
   private final Set<Integer> filled = new HashSet<>();
 
-  CommandLoads(int keys, RunLog log) {
-    this.strings = new Dataset("bench-", keys, Scale.VALUE_BYTES);
+  CommandLoads(String prefix, int keys, RunLog log) {
+    this.strings = new Dataset(prefix, keys, Scale.VALUE_BYTES);
     this.log = log;
   }
 
@@ -67,8 +67,14 @@ final class CommandLoads {
         RedisServers.port(http), new FormProtocol(http), writes ? writes(same) : reads(same));
   }
 
-  CommandLoop pipelines(int port) {
-    Function<SplittableRandom, LoadOperation> single = writes(strings);
+  /** At a port whose keys another port has filled. */
+  CommandLoop getAt(int port) {
+    return loop(port, new RespProtocol(1, false), reads(strings));
+  }
+
+  CommandLoop pipelines(int port, boolean writes) throws IOException, InterruptedException {
+    fillStrings(port);
+    Function<SplittableRandom, LoadOperation> single = writes ? writes(strings) : reads(strings);
     return loop(
         port,
         new RespProtocol(PIPELINE_DEPTH, false),
@@ -92,14 +98,15 @@ final class CommandLoads {
 
   CommandLoop incr(List<Integer> ports) {
     List<byte[]> words = List.of(word("INCR"), word("bench-counter"));
-    return new CommandLoop(ports, new RespProtocol(_ -> words, 1, false), writes(strings), log);
+    return new CommandLoop(
+        ports, Scale.CLIENTS, new RespProtocol(_ -> words, 1, false), writes(strings), log);
   }
 
   CommandLoop lpush(List<Integer> ports) {
     byte[] name = word("LPUSH");
     byte[] key = word("bench-list");
     RespProtocol protocol = new RespProtocol(set -> List.of(name, key, set.value()), 1, false);
-    return new CommandLoop(ports, protocol, writes(strings), log);
+    return new CommandLoop(ports, Scale.CLIENTS, protocol, writes(strings), log);
   }
 
   /** Gives random elements of one collection a new score or value, so its size stays. */
@@ -170,7 +177,7 @@ final class CommandLoads {
 
   private CommandLoop loop(
       int port, Protocol<?> protocol, Function<SplittableRandom, LoadOperation> operations) {
-    return new CommandLoop(List.of(port), protocol, operations, log);
+    return new CommandLoop(List.of(port), Scale.CLIENTS, protocol, operations, log);
   }
 
   private static Function<SplittableRandom, LoadOperation> writes(Dataset data) {

@@ -13,7 +13,6 @@ import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.protocol.Protocol;
 import dev.flotilla.bench.protocol.RespProtocol;
 import dev.flotilla.bench.testbed.RunLog;
-import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,12 +23,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * A closed loop of 64 connections, which are divided among the ports. Each port has a thread.
+ * A closed loop of connections, which are divided among the ports. Each port has a thread.
  *
  * @param operations makes the next one, for any thread
  */
 record CommandLoop(
     List<Integer> ports,
+    int connections,
     Protocol<?> protocol,
     Function<SplittableRandom, LoadOperation> operations,
     RunLog log)
@@ -39,7 +39,8 @@ record CommandLoop(
   @Override
   public Reading run(double leadIn, double seconds) throws IOException, InterruptedException {
     AtomicLong failures = new AtomicLong();
-    LoadResult result = run(ports, protocol, (_, _) -> source(failures), leadIn, seconds);
+    LoadResult result =
+        run(ports, connections, protocol, (_, _) -> source(failures), leadIn, seconds);
     result
         .stats()
         .failures()
@@ -55,6 +56,11 @@ record CommandLoop(
         reading.p99Millis(),
         failures.get(),
         reading.details());
+  }
+
+  /** The same with one connection. */
+  CommandLoop alone() {
+    return new CommandLoop(ports, 1, protocol, operations, log);
   }
 
   private OperationSource source(AtomicLong failures) {
@@ -75,6 +81,7 @@ record CommandLoop(
 
   static LoadResult run(
       List<Integer> ports,
+      int clients,
       Protocol<?> protocol,
       OperationSource.Factory source,
       double leadIn,
@@ -82,15 +89,15 @@ record CommandLoop(
       throws IOException, InterruptedException {
     AtomicInteger opened = new AtomicInteger();
     Driver.Factory drivers =
-        connections -> {
+        count -> {
           int port = ports.get(opened.getAndIncrement());
           InetSocketAddress server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
-          return protocol.drivers(server, SystemDrivers.TIMEOUT).open(connections);
+          return protocol.drivers(server, SystemDrivers.TIMEOUT).open(count);
         };
     LoadPlan plan =
         new LoadPlan(
             drivers,
-            Scale.CLIENTS,
+            clients,
             ports.size(),
             source,
             Pace.CLOSED,

@@ -105,7 +105,13 @@ final class LostWrites {
       double limit = RedisServers.LIMIT.toSeconds();
       Future<?> load =
           thread.submit(() ->
-              CommandLoop.run(List.of(port), new RespProtocol(1, false), (_, _) -> keys, 0, limit));
+              CommandLoop.run(
+                  List.of(port),
+                  Scale.CLIENTS,
+                  new RespProtocol(1, false),
+                  (_, _) -> keys,
+                  0,
+                  limit));
       try {
         Await.until("a write succeeds", RedisServers.LIMIT, () -> keys.successes.get() > 0);
         Thread.sleep(BEFORE);

@@ -28,8 +28,10 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -49,6 +51,10 @@ public final class RedisBenchmark extends Benchmark {
   private static final String VALKEY = "valkey";
   private static final String KVROCKS = "kvrocks";
   private static final int LARGE_TIMES = 10;
+  private static final int STALE_PORT_OFFSET = 290;
+
+  /** A sixth of it holds 100,000 of the benchmark's records. */
+  private static final String SMALL_HEAP = "-Xms144m -Xmx144m";
 
   /** Linux counts processor time in steps of 10 ms, so an idle cluster needs longer turns. */
   private static final int IDLE_TIMES = 5;
@@ -61,7 +67,7 @@ public final class RedisBenchmark extends Benchmark {
       paramLabel = "PART",
       showDefaultValue = CommandLine.Help.Visibility.NEVER,
       description =
-          "These parts only: ${COMPLETION-CANDIDATES}. The last three do not run by default.")
+          "These parts only: ${COMPLETION-CANDIDATES}. The last five do not run by default.")
   private List<RedisPart> only = List.of();
 
   @Option(
@@ -131,6 +137,9 @@ public final class RedisBenchmark extends Benchmark {
     require(
         running == null || !only.contains(RedisPart.FAILOVER),
         "--cluster: the part failover kills nodes, and needs a cluster of its own");
+    require(
+        running == null || !only.contains(RedisPart.GET_STALE),
+        "--cluster: the part get-stale opens a port, and needs a cluster of its own");
     require(running == null || against == null, "--cluster and --against exclude each other");
     return timing.scale();
   }
@@ -181,6 +190,7 @@ public final class RedisBenchmark extends Benchmark {
     private final Turns turns;
     private final RedisTurns loads;
     private final CommandLoads commands;
+    private final CommandLoads manyKeys;
     private final QueueLoads queues;
     private final Deployment cluster;
     private final Path data;
@@ -192,9 +202,16 @@ public final class RedisBenchmark extends Benchmark {
       this.testbed = testbed;
       this.turns = turns;
       this.loads = new RedisTurns(turns, timing, testbed.log);
-      this.commands = new CommandLoads(keys, testbed.log);
+      this.commands = new CommandLoads("bench-", keys, testbed.log);
+      this.manyKeys = new CommandLoads("bench-many-", LARGE_TIMES * keys, testbed.log);
       if (running == null) {
-        cluster = testbed.up("--groups=3", "--nodes=3");
+        cluster =
+            isChosen(RedisPart.GET_STALE)
+                ? testbed.up(
+                    "--groups=3",
+                    "--nodes=3",
+                    "--set=balancer.redis-stale=127.0.0.1:" + stalePort())
+                : testbed.up("--groups=3", "--nodes=3");
         data = cluster.data();
       } else {
         data = running.toAbsolutePath();
@@ -208,6 +225,10 @@ public final class RedisBenchmark extends Benchmark {
       port = RedisServers.port(address.asString());
       nodes = file.path("nodes").valueStream().map(node -> node.path("http").asString()).toList();
       queues = new QueueLoads(port);
+    }
+
+    private int stalePort() {
+      return testbed.environment.basePort() + STALE_PORT_OFFSET;
     }
 
     void measure() throws IOException, InterruptedException {
@@ -236,13 +257,14 @@ public final class RedisBenchmark extends Benchmark {
         case SET -> add(RedisRow.SET, commands.set(port, false));
         case HTTP_SET -> add(RedisRow.HTTP_SET, commands.forms(cluster.address(), port, true));
         case HSET -> add(RedisRow.HSET, commands.hset(port));
-        case PIPELINE -> add(RedisRow.PIPELINE, commands.pipelines(port));
+        case PIPELINE -> add(RedisRow.PIPELINE, commands.pipelines(port, true));
         case INCR -> add(RedisRow.INCR, commands.incr(List.of(port)));
         case LPUSH -> add(RedisRow.LPUSH, commands.lpush(List.of(port)));
         case INCR_TWO -> add(RedisRow.INCR_TWO, commands.incr(bothBalancers()));
         case LPUSH_TWO -> add(RedisRow.LPUSH_TWO, commands.lpush(bothBalancers()));
         case ZADD -> add(RedisRow.ZADD, commands.collection(port, CollectionType.ZSET, members));
-        case GET -> add(RedisRow.GET, commands.get(port));
+        case GET, GET_PIPELINE, GET_ALONE, GET_UNCACHED, GET_STALE ->
+            prepareReads(part, Subject.FLOTILLA);
         case HTTP_GET -> add(RedisRow.HTTP_GET, commands.forms(cluster.address(), port, false));
         case BULLMQ -> add(RedisRow.JOBS, BullJobs.start(testbed, port, false));
         case WAKING -> {
@@ -266,6 +288,44 @@ public final class RedisBenchmark extends Benchmark {
       }
     }
 
+    private void prepareReads(RedisPart part, Subject subject)
+        throws IOException, InterruptedException {
+      boolean isOurs = subject == Subject.FLOTILLA;
+      int at = isOurs ? port : portOf(subject);
+      CommandLoop get = commands.get(at);
+      switch (part) {
+        case GET_PIPELINE ->
+            loads.add(new RedisLoad(RedisRow.GET_PIPELINE, subject, commands.pipelines(at, false)));
+        case GET_ALONE -> loads.add(new RedisLoad(RedisRow.GET_ALONE, subject, get.alone()));
+        case GET_UNCACHED -> {
+          CommandLoop many = manyKeys.get(at);
+          loads.add(
+              new RedisLoad(
+                  RedisRow.GET_UNCACHED, subject, isOurs ? manyKeys.getAt(smallBalancer()) : many));
+        }
+        case GET_STALE -> {
+          CommandLoop stale = isOurs ? commands.getAt(stalePort()) : get;
+          loads.add(new RedisLoad(RedisRow.GET_STALE, subject, stale));
+          loads.add(new RedisLoad(RedisRow.GET_STALE_ALONE, subject, stale.alone()));
+        }
+        default -> loads.add(new RedisLoad(RedisRow.GET, subject, get));
+      }
+    }
+
+    private int smallBalancer() throws IOException, InterruptedException {
+      return anotherBalancer(Kind.SMALL_BALANCER, Map.of("FLOTILLA_JAVA_OPTS", SMALL_HEAP));
+    }
+
+    private int anotherBalancer(Kind kind, Map<String, String> more)
+        throws IOException, InterruptedException {
+      Map<String, String> variables = new TreeMap<>(testbed.variables());
+      variables.putAll(more);
+
+      return portOf(
+          kind,
+          new RedisServers.SecondBalancer(kind, data, variables, isChosen(RedisPart.GET_STALE)));
+    }
+
     private void add(RedisRow row, RedisLoad.Generator generator) {
       loads.add(new RedisLoad(row, generator));
     }
@@ -276,7 +336,7 @@ public final class RedisBenchmark extends Benchmark {
       switch (part) {
         case SET ->
             loads.add(new RedisLoad(RedisRow.SET, rival, commands.set(portOf(rival), waits)));
-        case GET -> loads.add(new RedisLoad(RedisRow.GET, rival, commands.get(portOf(rival))));
+        case GET, GET_PIPELINE, GET_ALONE, GET_UNCACHED, GET_STALE -> prepareReads(part, rival);
         case BULLMQ ->
             loads.add(
                 new RedisLoad(RedisRow.JOBS, rival, BullJobs.start(testbed, portOf(rival), waits)));
@@ -297,8 +357,7 @@ public final class RedisBenchmark extends Benchmark {
     }
 
     private List<Integer> bothBalancers() throws IOException, InterruptedException {
-      Starter second = new RedisServers.SecondBalancer(data, testbed.variables());
-      return List.of(port, portOf(Kind.SECOND_BALANCER, second));
+      return List.of(port, anotherBalancer(Kind.SECOND_BALANCER, Map.of()));
     }
 
     private int portOf(Kind kind, Starter starter) throws IOException, InterruptedException {
@@ -314,9 +373,10 @@ public final class RedisBenchmark extends Benchmark {
     private List<Long> pids(Subject subject) {
       List<Long> pids = new ArrayList<>(subject == Subject.FLOTILLA ? cluster.pids() : List.of());
       Deployment more = others.get(kindOf(subject));
-      if (more != null) {
-        pids.addAll(more.pids());
-      }
+      Deployment small = subject == Subject.FLOTILLA ? others.get(Kind.SMALL_BALANCER) : null;
+      Stream.of(more, small)
+          .filter(Objects::nonNull)
+          .forEach(servers -> pids.addAll(servers.pids()));
       return pids;
     }
 

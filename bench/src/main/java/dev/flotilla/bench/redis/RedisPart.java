@@ -15,13 +15,17 @@ enum RedisPart {
   LPUSH_TWO,
   ZADD,
   GET,
+  GET_PIPELINE,
+  GET_ALONE,
   HTTP_GET,
   BULLMQ,
   WAKING,
   FAILOVER,
   AGING,
   SIZES,
-  BLOCKED;
+  BLOCKED,
+  GET_UNCACHED,
+  GET_STALE;
 
   boolean isDefault() {
     return compareTo(FAILOVER) <= 0;
@@ -36,7 +40,17 @@ enum RedisPart {
       case HTTP_SET, HSET, PIPELINE, INCR, LPUSH, ZADD -> List.of(SET);
       case INCR_TWO -> List.of(SET, INCR);
       case LPUSH_TWO -> List.of(SET, LPUSH);
-      case BULLMQ, WAKING, FAILOVER, AGING, SIZES, BLOCKED -> List.of();
+      case GET_PIPELINE,
+          GET_ALONE,
+          GET_UNCACHED,
+          GET_STALE,
+          BULLMQ,
+          WAKING,
+          FAILOVER,
+          AGING,
+          SIZES,
+          BLOCKED ->
+          List.of();
     };
   }
 

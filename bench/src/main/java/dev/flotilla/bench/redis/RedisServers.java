@@ -86,7 +86,9 @@ final class RedisServers {
   }
 
   /** Another balancer for the cluster in this data directory. */
-  record SecondBalancer(Path data, Map<String, String> variables) implements Starter {
+  record SecondBalancer(
+      Kind kind, Path data, Map<String, String> variables, boolean closesStalePort)
+      implements Starter {
     @Override
     public String version(BenchEnvironment environment) {
       return "";
@@ -95,8 +97,7 @@ final class RedisServers {
     @Override
     public Servers start(BenchEnvironment environment, Processes processes)
         throws IOException, InterruptedException {
-      List<String> addresses =
-          Loopback.addresses(environment.basePort() + Kind.SECOND_BALANCER.portOffset, 2);
+      List<String> addresses = Loopback.addresses(environment.basePort() + kind.portOffset, 2);
       List<String> command =
           environment.flotilla(
               "balancer",
@@ -104,6 +105,9 @@ final class RedisServers {
               "--set=balancer.etcd=",
               "--set=balancer.redis=" + addresses.getFirst(),
               "--set=balancer.http=" + addresses.getLast());
+      if (closesStalePort) {
+        command.add("--set=balancer.redis-stale=");
+      }
       Process balancer = processes.start("balancer", command, variables);
       awaitReady(balancer, "the second balancer", () -> LocalHttp.isReady(addresses.getLast()));
       return new Servers("", addresses, List.of(balancer.pid()));

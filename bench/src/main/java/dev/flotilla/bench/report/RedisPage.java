@@ -40,9 +40,13 @@ public final class RedisPage {
     rate("SET, against Valkey", RedisRow.SET, VALKEY, 0.6);
     rate("SET, against Kvrocks", RedisRow.SET, KVROCKS, 0.8);
     rate("GET, against HTTP's reads", RedisRow.GET, RedisRow.HTTP_GET, 1);
-    rate("GET, against Valkey", RedisRow.GET, VALKEY, 0.5);
+    rate("GET, against Valkey", RedisRow.GET, VALKEY, 0.6);
     rate("GET, against Kvrocks", RedisRow.GET, KVROCKS, 0.5);
-    rate("HSET on random keys, against SET", RedisRow.HSET, RedisRow.SET, 0.6);
+    rate("GET in pipelines of 16, against Valkey", RedisRow.GET_PIPELINE, VALKEY, 0.6);
+    rate("GET of ten times the cached keys, against Valkey", RedisRow.GET_UNCACHED, VALKEY, 0.4);
+    rate("GET at the second port, against Valkey", RedisRow.GET_STALE, VALKEY, 0.9);
+    rate("the same one at a time", RedisRow.GET_STALE_ALONE, VALKEY, 0.9);
+    rate("HSET on random keys, against SET", RedisRow.HSET, RedisRow.SET, 0.85);
     rate("SET in pipelines of 16, against SET", RedisRow.PIPELINE, RedisRow.SET, 3);
     rate("INCR on one key, against SET", RedisRow.INCR, RedisRow.SET, 1.5);
     rate("LPUSH on one key, against SET", RedisRow.LPUSH, RedisRow.SET, 1.5);
@@ -50,7 +54,7 @@ public final class RedisPage {
     rate("INCR through two balancers, against one", RedisRow.INCR_TWO, RedisRow.INCR, 0.5);
     rate("LPUSH through two balancers, against SET", RedisRow.LPUSH_TWO, RedisRow.SET, 0.75);
     rate("LPUSH through two balancers, against one", RedisRow.LPUSH_TWO, RedisRow.LPUSH, 0.5);
-    rate("ZADD in a large sorted set, against SET", RedisRow.ZADD, RedisRow.SET, 0.3);
+    rate("ZADD in a large sorted set, against SET", RedisRow.ZADD, RedisRow.SET, 0.35);
     figure("BullMQ's jobs a second", RedisRow.JOBS, Sample::perSecond, AT_LEAST, 1_000);
     rate("BullMQ's jobs, against Valkey", RedisRow.JOBS, VALKEY, 0.5);
   }

@@ -38,6 +38,7 @@ public final class Testbed implements AutoCloseable {
     VALKEY(250),
     KVROCKS(260),
     SECOND_BALANCER(270),
+    SMALL_BALANCER(280),
     KUBERNETES_ON_FLOTILLA(340),
     KUBERNETES_ON_ETCD(341),
     /** Any system that has the testbed to itself. */
@@ -87,6 +88,7 @@ public final class Testbed implements AutoCloseable {
           VALKEY,
           KVROCKS,
           SECOND_BALANCER,
+          SMALL_BALANCER,
           KUBERNETES_ON_FLOTILLA,
           KUBERNETES_ON_ETCD,
           SERVERS ->
