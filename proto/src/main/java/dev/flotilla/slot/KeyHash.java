@@ -9,11 +9,15 @@ public final class KeyHash {
 
   private KeyHash() {}
 
-  /** FNV-1a of 64 bits, and then MurmurHash3's finalizer, so that every bit can choose a bucket. */
   public static long of(ByteString key) {
+    return of(key.toByteArray(), key.size());
+  }
+
+  /** FNV-1a of 64 bits, and then MurmurHash3's finalizer, so that every bit can choose a bucket. */
+  public static long of(byte[] key, int size) {
     long hash = FNV_OFFSET;
-    for (int i = 0, size = key.size(); i < size; i++) {
-      hash = (hash ^ (key.byteAt(i) & 0xff)) * FNV_PRIME;
+    for (int i = 0; i < size; i++) {
+      hash = (hash ^ (key[i] & 0xff)) * FNV_PRIME;
     }
     hash = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;
     hash = (hash ^ (hash >>> 33)) * 0xc4ceb9fe1a85ec53L;

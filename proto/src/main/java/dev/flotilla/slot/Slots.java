@@ -1,7 +1,6 @@
 package dev.flotilla.slot;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 
 /**
  * Keys to slots: CRC16/XMODEM of the key modulo 16384, as in the Redis Cluster specification, so
@@ -18,34 +17,39 @@ public final class Slots {
 
   /** The slot of a key, 0..16383. */
   public static int of(byte[] key) {
-    return of(UnsafeByteOperations.unsafeWrap(key));
+    return of(key, key.length);
   }
 
-  /** The slot of a key, which is not copied. */
+  /** Copying a key costs less than reading its bytes one by one. */
   public static int of(ByteString key) {
-    int open = indexOf(key, '{', 0);
+    return of(key.toByteArray());
+  }
+
+  /** The slot of the key in the first bytes of an array. */
+  public static int of(byte[] key, int size) {
+    int open = indexOf(key, '{', 0, size);
     if (open >= 0) {
-      int close = indexOf(key, '}', open + 1);
+      int close = indexOf(key, '}', open + 1, size);
       if (close > open + 1) {
         return crc16(key, open + 1, close) % COUNT;
       }
     }
-    return crc16(key, 0, key.size()) % COUNT;
+    return crc16(key, 0, size) % COUNT;
   }
 
-  private static int indexOf(ByteString key, char wanted, int from) {
-    for (int i = from; i < key.size(); i++) {
-      if (key.byteAt(i) == wanted) {
+  private static int indexOf(byte[] key, char wanted, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (key[i] == wanted) {
         return i;
       }
     }
     return -1;
   }
 
-  private static int crc16(ByteString bytes, int from, int to) {
+  private static int crc16(byte[] bytes, int from, int to) {
     int crc = 0;
     for (int i = from; i < to; i++) {
-      crc = ((crc << 8) & 0xFFFF) ^ (TABLE[((crc >>> 8) ^ bytes.byteAt(i)) & 0xFF] & 0xFFFF);
+      crc = ((crc << 8) & 0xFFFF) ^ (TABLE[((crc >>> 8) ^ bytes[i]) & 0xFF] & 0xFFFF);
     }
     return crc;
   }

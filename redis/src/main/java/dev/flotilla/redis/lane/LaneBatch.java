@@ -312,7 +312,11 @@ final class LaneBatch {
     }
     state = plan.writes() ? State.COMMITTING : State.PREPARING;
     Consumer<KvAnswer> onAnswer = answer -> onCommit(run, plan, answer);
-    if (claimsKeys() || !context.lone.commit(this, plan, onAnswer)) {
+    boolean isTaken =
+        !claimsKeys()
+            && (context.lone.commit(this, plan, onAnswer)
+                || (runs == 1 && context.shared.commit(this, request, onAnswer)));
+    if (!isTaken) {
       await(context.router.execute(request, callOptions()), onAnswer);
     }
   }

@@ -28,6 +28,7 @@ public final class LaneContext {
   final RollCalls records;
   final Guesses guesses;
   final LoneWrites lone;
+  final SharedCommits shared;
   final ReadMemory memory = new ReadMemory();
 
   public LaneContext(
@@ -51,6 +52,7 @@ public final class LaneContext {
     this.channels = channels;
     this.random = random;
     this.records = records;
+    this.shared = new SharedCommits(router, environment.loop());
     this.guesses = new Guesses(records);
     this.lone = new LoneWrites(router, records, environment);
   }

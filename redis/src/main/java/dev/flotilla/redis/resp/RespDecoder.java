@@ -68,6 +68,9 @@ public final class RespDecoder {
   private int pieceBytes;
   private int wordLength;
 
+  /** How far {@link #readWhole} has come. */
+  private int scanned;
+
   // The count or length that is arriving.
   private long number;
   private int digits;
@@ -113,7 +116,7 @@ public final class RespDecoder {
    * @return null when it has consumed all of them, and needs more
    */
   public @Nullable Decoded next(ByteBuffer in) {
-    Decoded found = null;
+    Decoded found = state == State.BETWEEN_COMMANDS ? readWhole(in) : null;
     while (found == null && in.hasRemaining()) {
       found =
           switch (state) {
@@ -132,6 +135,54 @@ public final class RespDecoder {
           };
     }
     return found;
+  }
+
+  /**
+   * Takes a small array that has wholly arrived, as nearly all do, without the states. It consumes
+   * nothing of anything else.
+   */
+  private @Nullable Decoded readWhole(ByteBuffer in) {
+    scanned = in.position();
+    int count = scanNumber(in, '*');
+    if (count < 1 || count > MAX_STRANGER_WORDS) {
+      return null;
+    }
+    List<ByteString> all = new ArrayList<>(count);
+    int heapBytes = 0;
+    for (int i = 0; i < count; i++) {
+      int length = scanNumber(in, '$');
+      if (length < 0 || length > MAX_STRANGER_WORD_BYTES || !isLineEnd(in, scanned + length)) {
+        return null;
+      }
+      byte[] word = new byte[length];
+      in.get(scanned, word);
+      all.add(UnsafeByteOperations.unsafeWrap(word));
+      heapBytes += length + WORD_OVERHEAD_BYTES;
+      scanned += length + 2;
+    }
+    in.position(scanned);
+    return endCommand(all, heapBytes);
+  }
+
+  /** Passes a line with this type and a plain number of up to five digits; -1 if there is none. */
+  private int scanNumber(ByteBuffer in, char type) {
+    int end = Math.min(in.limit(), scanned + 6);
+    int first = scanned + 1;
+    if (first >= end || in.get(scanned) != type) {
+      return -1;
+    }
+    int value = 0;
+    int at = first;
+    for (int digit; at < end && (digit = in.get(at) - '0') >= 0 && digit <= 9; at++) {
+      value = 10 * value + digit;
+    }
+    scanned = at + 2;
+    boolean hasLeadingZero = at - first > 1 && in.get(first) == '0';
+    return at > first && !hasLeadingZero && isLineEnd(in, at) ? value : -1;
+  }
+
+  private static boolean isLineEnd(ByteBuffer in, int at) {
+    return at + 1 < in.limit() && in.get(at) == '\r' && in.get(at + 1) == '\n';
   }
 
   private @Nullable Decoded enter(State next) {

@@ -97,6 +97,40 @@ class BatchingTest {
   }
 
   @Test
+  void pipelinesOfSetsToTheSameGroupsShareATransaction() {
+    groups.recording = true;
+    List<Client> clients = sendPipelinesOfSets();
+    clients.forEach(client -> assertThat(client.await()).containsExactly(OK, OK));
+    assertThat(commits()).hasSize(1);
+    assertThat(redis.run("GET " + groups.keyIn(2, "c2-"))).isEqualTo(bulk("2"));
+  }
+
+  @Test
+  void aLockedKeyHoldsUpOnlyThePipelineThatNamesIt() {
+    Runnable unlock = groups.lock(2, groups.keyIn(2, "c0-"));
+    long start = redis.now();
+    List<Client> clients = sendPipelinesOfSets();
+    clients.subList(1, 3).forEach(client -> assertThat(client.await()).containsExactly(OK, OK));
+    assertThat(redis.now() - start).isLessThan(100);
+    assertThat(clients.getFirst().take()).isEmpty();
+
+    unlock.run();
+    assertThat(clients.getFirst().await()).containsExactly(OK, OK);
+  }
+
+  private List<Client> sendPipelinesOfSets() {
+    List<Client> clients = Stream.generate(redis::connect).limit(3).toList();
+    for (int i = 0; i < clients.size(); i++) {
+      clients
+          .get(i)
+          .send(
+              "SET " + groups.keyIn(1, "c" + i + "-") + " 1",
+              "SET " + groups.keyIn(2, "c" + i + "-") + " 2");
+    }
+    return clients;
+  }
+
+  @Test
   void theCommandsOfOneKeyShareABatch() {
     List<Client> clients = Stream.generate(redis::connect).limit(50).toList();
     clients.forEach(client -> client.send("INCR n"));

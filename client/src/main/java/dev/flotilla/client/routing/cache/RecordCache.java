@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.ValueType;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -58,20 +59,31 @@ final class RecordCache {
   /** Bounds the cost of keys that were chosen to collide. They only push each other out. */
   private static final int MAX_PROBES = 16;
 
+  private static final int PREFETCHED_BYTES = 256;
   private static final int FIRST_SLOTS = 256;
   private static final int SLOT_BYTES = 2 * Long.BYTES;
 
   private final @Nullable ByteBuffer[] segments;
   private final int maxSlots;
+  private final byte[] soughtKey = new byte[MAX_KEY_BYTES];
 
   /** For each slot a hash and an address; 0 = it was never used. */
   private long[] index = new long[2 * FIRST_SLOTS];
+
+  /** Keeps the compiler from dropping the reads of {@link #prefetch}. */
+  @SuppressWarnings("UnusedVariable")
+  private long prefetched;
 
   private int usedSlots;
   private int allocatedSegments;
 
   /** The next address. It begins at the second segment, so that none is 0. */
   private long head = SEGMENT_BYTES;
+
+  /** The number of the newest segment, and its place in the ring. */
+  private long headSegment;
+
+  private int headPlace;
 
   /** Lower addresses are overwritten. */
   private long tail = SEGMENT_BYTES;
@@ -94,6 +106,29 @@ final class RecordCache {
   /** The memory that it has taken so far. */
   long bytes() {
     return (long) allocatedSegments * SEGMENT_BYTES + (long) index.length * Long.BYTES;
+  }
+
+  /**
+   * Has the processor fetch what {@link #find} will need. These reads do not depend on each other,
+   * so their misses in the processor's caches overlap.
+   */
+  void prefetch(long[] hashes) {
+    int mask = index.length - 1;
+    long sum = 0;
+    for (long hash : hashes) {
+      sum += index[2 * (int) hash & mask];
+    }
+    for (long hash : hashes) {
+      long address = find(hash);
+      if (address != NONE) {
+        byte[] bytes = segment(address).array();
+        int at = offset(address);
+        for (int line = 0; line < PREFETCHED_BYTES; line += 64) {
+          sum += bytes[(at + line) & (SEGMENT_BYTES - 1)];
+        }
+      }
+    }
+    prefetched = sum;
   }
 
   /** The record with this hash, whatever its key and its standing; or {@link #NONE}. */
@@ -122,13 +157,9 @@ final class RecordCache {
     if (segment.getInt(at + GROUP) != group || segment.getChar(at + KEY_BYTES) != size) {
       return NONE;
     }
-    byte[] bytes = segment.array();
-    for (int i = 0; i < size; i++) {
-      if (bytes[at + HEADER_BYTES + i] != key.byteAt(i)) {
-        return NONE;
-      }
-    }
-    return address;
+    key.copyTo(soughtKey, 0);
+    int from = at + HEADER_BYTES;
+    return Arrays.equals(soughtKey, 0, size, segment.array(), from, from + size) ? address : NONE;
   }
 
   Standing standing(long address) {
@@ -220,7 +251,9 @@ final class RecordCache {
   }
 
   private void beginSegment() {
-    int place = placeOf(head);
+    headSegment = head >>> SEGMENT_SHIFT;
+    headPlace = (int) (headSegment % segments.length);
+    int place = headPlace;
     if (segments[place] == null) {
       segments[place] = ByteBuffer.allocate(SEGMENT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
       allocatedSegments++;
@@ -265,7 +298,9 @@ final class RecordCache {
   }
 
   private int placeOf(long address) {
-    return (int) ((address >>> SEGMENT_SHIFT) % segments.length);
+    // A division would cost more than all else in a read.
+    int place = headPlace - (int) ((headSegment - (address >>> SEGMENT_SHIFT)));
+    return place < 0 ? place + segments.length : place;
   }
 
   private static int offset(long address) {

@@ -69,6 +69,9 @@ public final class RollCalls {
   /** The group of each slot, as far as it was needed in this layout. */
   private final @Nullable GroupRoll[] owners = new GroupRoll[Slots.COUNT];
 
+  /** An array is quicker to read than a string of bytes. */
+  private final byte[] keyBytes = new byte[RecordCache.MAX_KEY_BYTES];
+
   private @Nullable Layout ownersLayout;
   private long slowEvents;
   private long stamp;
@@ -166,8 +169,12 @@ public final class RollCalls {
       if (key.size() > RecordCache.MAX_KEY_BYTES) {
         return false;
       }
-      lookup.hashes[i] = KeyHash.of(key);
-      lookup.groups[i] = ownerOf(key, layout);
+      key.copyTo(keyBytes, 0);
+      lookup.hashes[i] = KeyHash.of(keyBytes, key.size());
+      lookup.groups[i] = ownerOf(Slots.of(keyBytes, key.size()), layout);
+    }
+    if (lookup.hashes.length > 1) {
+      cache.prefetch(lookup.hashes);
     }
     return true;
   }
@@ -184,7 +191,10 @@ public final class RollCalls {
   }
 
   private GroupRoll ownerOf(ByteString key, Layout layout) {
-    int slot = Slots.of(key);
+    return ownerOf(Slots.of(key), layout);
+  }
+
+  private GroupRoll ownerOf(int slot, Layout layout) {
     GroupRoll owner = owners[slot];
     if (owner == null) {
       owner = groups.computeIfAbsent(layout.slots().groupOf(slot), this::open);
