@@ -32,7 +32,7 @@ final class RedisPageTest {
                 turn(RedisRow.SET, VALKEY, 100, 0, Map.of()),
                 turn(RedisRow.HSET, FLOTILLA, 100, 0, Map.of())))
         .contains("≥ 0.6 | missed: requests failed |")
-        .contains("≥ 0.6 | unknown: the other's requests failed |")
+        .contains("≥ 0.85 | unknown: the other's requests failed |")
         .doesNotContain("| met |");
   }
 

@@ -180,8 +180,10 @@ final class BatchReader {
   private void readKeys(Consumer<Outcome> next) {
     if (mayGuess && reads.guess(context.guesses, context.nanoTime())) {
       wantsSnapshot = false;
-      read(next);
-      return;
+      if (!reads.wantsKeys()) {
+        read(next);
+        return;
+      }
     }
     List<BatchKey> keys = usesCache && !batch.claimsKeys() ? reads.wantedRecords() : null;
     if (keys == null || !context.records.read(new FromCache(keys, next))) {

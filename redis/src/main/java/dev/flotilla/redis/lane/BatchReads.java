@@ -86,7 +86,7 @@ final class BatchReads {
 
   /** Whether the key was read at the same instant as all others of which this is true. */
   boolean isOfSnapshot(BatchKey key) {
-    return firstIsSnapshot && key.request == 1;
+    return firstIsSnapshot && key.request == 1 && !key.guessed;
   }
 
   // ---- wishes ----
@@ -148,26 +148,32 @@ final class BatchReads {
     }
   }
 
-  /** Takes guesses in place of the next request, if there is one for all that is wanted. */
+  /**
+   * Takes guesses for the wanted keys. If a request is needed anyway, it takes only those of own
+   * commits, whose keys may still be locked. False if it has taken none.
+   */
   boolean guess(Guesses guesses, long nowNanos) {
-    List<CachedRecord> records = new ArrayList<>(wanted.size());
+    int before = wanted.size();
+    List<@Nullable CachedRecord> records = new ArrayList<>(before);
     for (BatchKey key : wanted) {
-      CachedRecord record =
-          key.isRead() || !needsOnlyRecord(key) ? null : guesses.of(key.name, nowNanos);
-      if (record == null) {
-        return false;
+      records.add(key.isRead() || !needsOnlyRecord(key) ? null : guesses.of(key.name, nowNanos));
+    }
+    boolean hasAll = !records.contains(null);
+    for (int i = 0; i < before; i++) {
+      BatchKey key = wanted.get(i);
+      CachedRecord record = records.get(i);
+      if (record != null && (hasAll || guesses.isOfOwnCommit(key.name))) {
+        if (!guessed) {
+          guessed = true;
+          guessedMillis = guesses.latestMillis(key.name);
+          requests++;
+        }
+        key.guessed = true;
+        take(key, record);
       }
-      records.add(record);
     }
-    guessed = true;
-    guessedMillis = guesses.latestMillis(wanted.getFirst().name);
-    requests++;
-    for (int i = 0; i < records.size(); i++) {
-      wanted.get(i).guessed = true;
-      take(wanted.get(i), records.get(i));
-    }
-    wanted.clear();
-    return true;
+    wanted.removeIf(key -> key.wantedParts == null);
+    return wanted.size() < before;
   }
 
   private static boolean needsOnlyRecord(BatchKey key) {

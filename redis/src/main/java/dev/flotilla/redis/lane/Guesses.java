@@ -40,6 +40,10 @@ final class Guesses {
     return isDistrusted || !RedisKeys.ALL_DATABASES.contains(key) ? null : cache.guess(key);
   }
 
+  boolean isOfOwnCommit(ByteString key) {
+    return cache.isRemembered(key);
+  }
+
   /** See {@link RollCalls#latestMillis}. */
   long latestMillis(ByteString key) {
     return cache.latestMillis(key);

@@ -319,6 +319,12 @@ public final class RollCalls {
     }
   }
 
+  /** Whether the key's guess comes from {@link #remember}. */
+  public boolean isRemembered(ByteString key) {
+    long address = cache.find(KeyHash.of(key));
+    return address != RecordCache.NONE && cache.standing(address) == RecordCache.Standing.GUESS;
+  }
+
   /** The key has probably changed, so the next read need not find that out by a round. */
   public void forget(ByteString key) {
     long address = cache.isEmpty() ? RecordCache.NONE : cache.find(KeyHash.of(key));
