@@ -185,7 +185,8 @@ public final class RollCalls {
     if (layout != ownersLayout) {
       ownersLayout = layout;
       Arrays.fill(owners, null);
-      groups.keySet().retainAll(layout.slots().groups());
+      // A group without slots stays: two cursors for one group would mix their records.
+      groups.keySet().retainAll(layout.groups().stream().map(GroupView::id).toList());
     }
     return layout;
   }
