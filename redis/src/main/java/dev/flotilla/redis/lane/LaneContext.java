@@ -54,7 +54,7 @@ public final class LaneContext {
     this.records = records;
     this.shared = new SharedCommits(router, environment.loop());
     this.guesses = new Guesses(records);
-    this.lone = new LoneWrites(router, records, environment);
+    this.lone = new LoneWrites(router, records, waiters, environment);
   }
 
   long nanoTime() {

@@ -11,7 +11,9 @@ import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.Patience;
+import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.waiting.Waiters;
 import dev.flotilla.slot.KeyHash;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,10 +38,12 @@ final class LoneWrites {
 
   private final KvService router;
   private final RollCalls cache;
+  private final Waiters waiters;
   private final EngineEnvironment environment;
   private List<Pending> pending = new ArrayList<>();
 
-  LoneWrites(KvService router, RollCalls cache, EngineEnvironment environment) {
+  LoneWrites(KvService router, RollCalls cache, Waiters waiters, EngineEnvironment environment) {
+    this.waiters = waiters;
     this.router = router;
     this.cache = cache;
     this.environment = environment;
@@ -61,13 +65,15 @@ final class LoneWrites {
             .setValue(set.value())
             .setTtlMillis(set.ttlMillis());
     cache.forget(job.keys.getFirst());
+    KvRequest.Write write = new KvRequest.Write(Command.newBuilder().setPut(put));
     add(
         batch,
-        new KvRequest.Write(Command.newBuilder().setPut(put)),
+        write,
         answer -> {
           if (answer instanceof KvAnswer.Failed failed) {
             batch.onFailure(failed);
           } else {
+            waiters.changed(write.key(), KeyType.STRING);
             batch.answerAll(Reply.OK);
           }
         });

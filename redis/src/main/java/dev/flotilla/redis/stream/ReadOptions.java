@@ -53,8 +53,8 @@ record ReadOptions(
     }
     if (options.remaining() % 2 != 0) {
       throw new CommandError(
-          "ERR Unbalanced %s list of streams: for each stream key an ID or '%s' must be specified."
-              .formatted(ofGroup ? "'xreadgroup'" : "XREAD", ofGroup ? ">" : "$"));
+          "ERR Unbalanced '%s' list of streams: for each stream key an ID or '%s' must be specified."
+              .formatted(ofGroup ? "xreadgroup" : "xread", ofGroup ? ">" : "$"));
     }
     return new ReadOptions(
         count, timeout, member, noAck, options.next(options.remaining() / 2), options.rest());

@@ -34,6 +34,9 @@ public final class Waiters {
    */
   private final long[] recent = new long[RECENT_KEYS];
 
+  /** The same for the changes that fill no key, but may have removed a consumer group. */
+  private final long[] recentOthers = new long[RECENT_KEYS];
+
   private long changes;
 
   /** The watch may have lacked changes up to this one. */
@@ -89,7 +92,10 @@ public final class Waiters {
   /** Makes up for what has happened between a new waiter's {@link #mark} and now. */
   public void wakeIfChanged(Waiter waiter, long mark) {
     for (WaitingLine line : waiter.lines) {
-      if (mark < completeAfter || mark < recent[slot(line.key.key())]) {
+      int slot = slot(line.key.key());
+      if (mark < completeAfter
+          || mark < recent[slot]
+          || (line.key.group() != null && mark < recentOthers[slot])) {
         line.wake();
       }
     }
@@ -101,9 +107,8 @@ public final class Waiters {
    * @param type that it now has; null if it is gone
    */
   public void changed(ByteString key, @Nullable KeyType type) {
-    if (type != null && type.wakes() != Wakes.NOBODY) {
-      recent[slot(key)] = ++changes;
-    }
+    long[] numbers = type == null || type.wakes() == Wakes.NOBODY ? recentOthers : recent;
+    numbers[slot(key)] = ++changes;
     Map<WaitingLine.Key, WaitingLine> ofKey = lines.isEmpty() ? null : lines.get(key);
     if (ofKey != null) {
       for (WaitingLine line : List.copyOf(ofKey.values())) {
@@ -161,7 +166,6 @@ public final class Waiters {
           Waiters.this.changed(key, type);
         } else if (type.wakes() == Wakes.READERS) {
           // Its consumer groups have gone with it.
-          recent[slot(key)] = ++changes;
           Waiters.this.changed(key, null);
         }
       }

@@ -179,12 +179,22 @@ class ConsumerGroupsTest {
   }
 
   @Test
-  void aConsumerLearnsThatItsBalancerHasReplacedTheStream() {
-    Client client = blocked("g", "c");
+  void aConsumerLearnsThatItsBalancerHasReplacedTheStreamAtAnyMoment() {
+    for (int steps = 0; steps < 60; steps++) {
+      redis.pipeline("DEL s", "XGROUP CREATE s g 0 MKSTREAM", "XGROUP CREATECONSUMER s g c");
+      redis.advance(MOMENT);
+      Client client = workers.connect();
+      client.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
+      redis.loop.runSome(steps);
 
-    workers.connect().pipeline("SET s text", "GET s");
+      workers.connect().run("SET s text");
 
-    assertThat(replies(client)).singleElement().asString().startsWith("-WRONGTYPE");
+      assertThat(replies(client))
+          .as("after %d steps", steps)
+          .singleElement()
+          .asString()
+          .startsWith("-WRONGTYPE");
+    }
   }
 
   @Test

@@ -56,7 +56,7 @@ final class ReplyRules {
 
   private static Frame comparable(String name, List<String> command, Frame reply) {
     if (reply.isError()) {
-      // The settings have different names, and 7.2 has reworded an error of XREADGROUP.
+      // The settings have different names, and 7.2 has reworded an error of XREAD.
       return reply.with(
           reply
               .text()
