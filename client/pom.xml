@@ -49,6 +49,12 @@
       <artifactId>micrometer-core</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- OpenTelemetry traces requests in applications that have it. -->
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- ShedLock runs scheduled tasks on one of many servers; its locks can be in the cluster. -->
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>

@@ -54,6 +54,13 @@
       <artifactId>lettuce-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- OTLP's own messages and service, for a receiver of traces. -->
+    <dependency>
+      <groupId>io.opentelemetry.proto</groupId>
+      <artifactId>opentelemetry-proto</artifactId>
+      <version>${opentelemetry-proto.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- What the client offers to ShedLock and to Spring Boot is tried with a cluster. -->
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>

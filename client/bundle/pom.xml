@@ -39,6 +39,12 @@
       <artifactId>micrometer-core</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- OpenTelemetry traces requests in applications that have it. -->
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- For applications that keep ShedLock's locks in the cluster. -->
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
@@ -210,6 +216,7 @@
           <!-- The other packages are internal. -->
           <sourceFileIncludes>
             <sourceFileInclude>dev/flotilla/client/*.java</sourceFileInclude>
+            <sourceFileInclude>dev/flotilla/client/opentelemetry/*.java</sourceFileInclude>
             <sourceFileInclude>dev/flotilla/client/shedlock/*.java</sourceFileInclude>
           </sourceFileIncludes>
         </configuration>

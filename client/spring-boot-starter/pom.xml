@@ -45,6 +45,12 @@
       <artifactId>spring-boot-health</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- OpenTelemetry traces requests in applications that have it. -->
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- HTTP sessions, for applications that have Spring Session. -->
     <dependency>
       <groupId>org.springframework.session</groupId>

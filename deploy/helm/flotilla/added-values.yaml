@@ -4,6 +4,7 @@ pools: []
 retiredGroups: []
 tls: {certManager: false, secret: "", insecure: false}
 balancer:
+  env: []
   hostNames: []
   proxies: []
   jwt: {}

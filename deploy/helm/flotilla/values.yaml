@@ -96,6 +96,8 @@ balancer:
   replicas: 2
   logLevel: INFO
   javaOptions: ""
+  # More variables, such as OTEL_EXPORTER_OTLP_ENDPOINT, as in a container's `env`.
+  env: []
   resources:
     requests: {cpu: 250m, memory: 1Gi}
     limits: {memory: 1Gi}

@@ -75,6 +75,9 @@ spec:
               value: {{ .Values.balancer.logLevel }}
             - name: FLOTILLA_JAVA_OPTS
               value: {{ printf "-Dsun.net.inetaddr.ttl=2 %s" .Values.balancer.javaOptions | trim | quote }}
+            {{- with .Values.balancer.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: http, containerPort: 8080}
             {{- if include "flotilla.etcd" . }}

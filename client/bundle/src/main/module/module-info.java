@@ -10,12 +10,15 @@ open module dev.flotilla.client {
   requires jdk.management;
   requires jdk.unsupported;
   requires org.slf4j;
+  requires static io.opentelemetry.api;
+  requires static io.opentelemetry.context;
   requires static java.sql;
   requires static jdk.jfr;
   requires static micrometer.core;
   requires static net.javacrumbs.shedlock.core;
 
   exports dev.flotilla.client;
+  exports dev.flotilla.client.opentelemetry;
   exports dev.flotilla.client.shedlock;
 
   // On the module path, these take the place of META-INF/services.

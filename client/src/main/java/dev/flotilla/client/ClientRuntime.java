@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.coordinator.AttemptQueue;
 import dev.flotilla.client.history.TaskLoop;
@@ -49,6 +50,7 @@ final class ClientRuntime implements AutoCloseable {
   private final Network network;
   private final @Nullable Credentials credentials;
   private final ThreadTimer timer;
+  private final RequestTracer tracer;
   private final AttemptQueue transactionRuns;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
@@ -71,7 +73,8 @@ final class ClientRuntime implements AutoCloseable {
    * @throws IllegalArgumentException when an address is malformed
    * @throws NotAppliedException when no cluster is found
    */
-  ClientRuntime(ConnectionSettings settings) {
+  ClientRuntime(ConnectionSettings settings, RequestTracer tracer) {
+    this.tracer = tracer;
     this.credentials = load(settings.files());
     this.network = new Network(1).with(credentials);
     this.timer = new ThreadTimer("flotilla-client-timer");
@@ -142,12 +145,21 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+    return execute(request, options, tracer);
+  }
+
+  private CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions plain, RequestTracer by) {
+    TracedCall traced = TracedCall.begin(by, request.op().text(), request.command());
+    CallOptions options = TracedCall.options(traced, plain);
     CompletableFuture<KvAnswer> answer =
         switch (request) {
           case KvRequest.Scan scan -> path.page(scan, options);
           case KvRequest.Read get -> path.read(get, options);
           default -> path.keys().execute(request, options);
         };
+    if (traced != null) {
+      traced.endAfter(List.of(answer));
+    }
     return untilClosed(request.command(), answer, answer::complete);
   }
 
@@ -158,7 +170,11 @@ final class ClientRuntime implements AutoCloseable {
         options.identity() == null
             ? requests.stream().filter(KvRequest::command).toList()
             : List.of();
-    List<CompletableFuture<KvAnswer>> written = path.keys().executeAll(writes, options);
+    TracedCall traced = writes.isEmpty() ? null : TracedCall.begin(tracer, Op.BATCH.text(), true);
+    List<CompletableFuture<KvAnswer>> written = path.keys().executeAll(writes, TracedCall.options(traced, options));
+    if (traced != null) {
+      traced.endAfter(written);
+    }
     var unused =
         untilClosed(
             true,
@@ -176,8 +192,13 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {
-    CompletableFuture<MvccAnswer> answer = path.keyspaces().execute(request, options);
-    return untilClosed(request instanceof MvccRequest.Execute, answer, answer::complete);
+    boolean command = request instanceof MvccRequest.Execute;
+    TracedCall traced = TracedCall.begin(tracer, command ? "keyspace_write" : "keyspace_read", command);
+    CompletableFuture<MvccAnswer> answer = path.keyspaces().execute(request, TracedCall.options(traced, options));
+    if (traced != null) {
+      traced.endAfter(List.of(answer));
+    }
+    return untilClosed(command, answer, answer::complete);
   }
 
   /** Completes the answer when the client is closed, at the latest. */
@@ -291,8 +312,9 @@ final class ClientRuntime implements AutoCloseable {
           Outcome.Reason.INVALID,
           "each run of transact may write something else, so it takes no identity; Request.txn does");
     }
+    RequestTracer ofCaller = tracer.inCurrentTrace(); // the function may run on another thread
     return new TransactionLoop(
-        request -> await(request, options),
+        request -> await(request, options, ofCaller),
         options.timeoutNanos(),
         System::nanoTime,
         TimeUnit.NANOSECONDS::sleep,
@@ -300,14 +322,14 @@ final class ClientRuntime implements AutoCloseable {
         transactionRuns);
   }
 
-  private KvAnswer await(KvRequest request, CallOptions options) {
+  private KvAnswer await(KvRequest request, CallOptions options, RequestTracer by) {
     checkMayBlock();
     // An interrupted thread would send its commit, and could not wait for the outcome.
     if (Thread.currentThread().isInterrupted()) {
       return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "interrupted");
     }
     return await(
-        execute(request, options),
+        execute(request, options, by),
         options,
         message ->
             KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.command(), message));

@@ -27,6 +27,7 @@ public final class FlotillaClientBuilder {
   private @Nullable Path trusted;
   private @Nullable Supplier<String> token;
   private boolean throughBalancers;
+  private RequestTracer tracer = TracedCall.NONE;
 
   FlotillaClientBuilder(List<String> addresses) {
     if (addresses.isEmpty()) {
@@ -177,6 +178,23 @@ public final class FlotillaClientBuilder {
   }
 
   /**
+   * Makes a span of each request within a trace. Through a balancer that sends traces too, its span
+   * follows below. By default nothing is traced.
+   *
+   * {@snippet :
+   * var openTelemetry = io.opentelemetry.api.GlobalOpenTelemetry.get();
+   * FlotillaClient client =
+   *     FlotillaClient.builder("127.0.0.1:7001")
+   *         .tracer(dev.flotilla.client.opentelemetry.OpenTelemetryTracer.of(openTelemetry))
+   *         .connect();
+   * }
+   */
+  public FlotillaClientBuilder tracer(RequestTracer newTracer) {
+    tracer = Objects.requireNonNull(newTracer, "the tracer is null");
+    return this;
+  }
+
+  /**
    * Finds the cluster.
    *
    * {@snippet :
@@ -193,7 +211,7 @@ public final class FlotillaClientBuilder {
     return new FlotillaClient(
         new ClientRuntime(
             new ConnectionSettings(
-                addresses, clusterId, connectTimeout, files, trusted, token, throughBalancers)),
+                addresses, clusterId, connectTimeout, files, trusted, token, throughBalancers), tracer),
         new CallOptions(nanos(timeout), null),
         true);
   }

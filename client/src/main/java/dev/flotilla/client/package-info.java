@@ -10,7 +10,7 @@
  *       dev.flotilla.client.FlotillaException} instead.
  * </ul>
  *
- * This package and {@code shedlock} are public: programs that use them keep working in later
+ * This package, {@code shedlock} and {@code opentelemetry} are public: programs that use them keep working in later
  * releases. The other packages below it are internal and may change at any time.
  */
 @NullMarked

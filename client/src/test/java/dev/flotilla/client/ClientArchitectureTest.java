@@ -53,6 +53,14 @@ final class ClientArchitectureTest {
         .resideInAPackage("io.micrometer..")
         .because("it is optional")
         .check(CLASSES);
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("..client.opentelemetry")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.opentelemetry..", "..client.opentelemetry")
+        .because("it is optional")
+        .check(CLASSES);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.balancer.trace.BalancerTraces;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
@@ -194,6 +195,7 @@ public final class BalancerServer implements AutoCloseable {
         new AccessControl(
             access(options, router, environment, closers), jwt(options.jwt(), closers));
     Gate gate = new Gate(router, options.limits(), access, audit, registry);
+    closers.push(BalancerTraces.start(gate.recorder(), options.version(), id -> router.layout().group(id).map(GroupView::name).orElse("")));
     KeyFeeds feeds = new KeyFeeds(router, router, environment, network.nextLoop());
     OperatorServices operator =
         new OperatorServices(

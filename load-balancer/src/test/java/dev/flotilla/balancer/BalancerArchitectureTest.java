@@ -65,6 +65,18 @@ final class BalancerArchitectureTest {
         .check(CLASSES);
   }
 
+  /** Only a balancer with an endpoint for traces loads that class. */
+  @Test
+  void oneClassKnowsOpenTelemetry() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*\\.OtlpSpans(\\$.*)?")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.opentelemetry..")
+        .check(CLASSES);
+  }
+
   @Test
   void noProtocolKnowsAnother() {
     slices()

@@ -1,5 +1,9 @@
 package dev.flotilla.spring;
 
+import org.springframework.beans.factory.ObjectProvider;
+import io.opentelemetry.api.OpenTelemetry;
+import dev.flotilla.client.opentelemetry.OpenTelemetryTracer;
+import dev.flotilla.client.RequestTracer;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import java.nio.file.Path;
@@ -38,7 +42,7 @@ public final class FlotillaAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  FlotillaClient flotillaClient(FlotillaProperties properties) {
+  FlotillaClient flotillaClient(FlotillaProperties properties, ObjectProvider<RequestTracer> tracer) {
     FlotillaClientBuilder builder =
         FlotillaClient.builder(properties.addresses().toArray(String[]::new))
             .timeout(properties.timeout())
@@ -55,6 +59,7 @@ public final class FlotillaAutoConfiguration {
     if (properties.throughBalancers()) {
       builder.throughBalancers();
     }
+    tracer.ifUnique(builder::tracer);
     logIn(builder, properties);
     return builder.connect();
   }
@@ -96,6 +101,17 @@ public final class FlotillaAutoConfiguration {
         properties.keyPrefix() + "cache/",
         name -> properties.cacheTtls().getOrDefault(name, properties.cacheTtl()),
         javaSerialization(classes));
+  }
+
+  /** It asks for the application's bean late, so the order of auto-configurations does not matter. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(OpenTelemetry.class)
+  static final class WithTraces {
+    @Bean
+    @ConditionalOnMissingBean
+    RequestTracer flotillaRequestTracer(ObjectProvider<OpenTelemetry> openTelemetry) {
+      return OpenTelemetryTracer.of(openTelemetry.getIfUnique(OpenTelemetry::noop));
+    }
   }
 
   @Configuration(proxyBeanMethods = false)

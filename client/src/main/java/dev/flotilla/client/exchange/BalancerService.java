@@ -1,5 +1,6 @@
 package dev.flotilla.client.exchange;
 
+import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.TaskLoop;
@@ -175,6 +176,10 @@ public final class BalancerService implements KvService, MvccService {
   private CompletableFuture<Answer> send(
       int queue, Call.Builder call, boolean command, CallOptions options) {
     long deadlineNanos = loop.nanoTime() + options.timeoutNanos();
+    TraceParent trace = options.persistence().traceParent();
+    if (trace != null) {
+      call.setTraceparent(trace.parent()).setTracestate(trace.state());
+    }
     PendingCall pending = new PendingCall(call.build(), command, options.identity(), deadlineNanos);
     loop.execute(() -> queues.computeIfAbsent(queue, this::newQueue).add(pending));
     return pending.answer;

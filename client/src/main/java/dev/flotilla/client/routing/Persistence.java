@@ -1,5 +1,7 @@
 package dev.flotilla.client.routing;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Lets a caller end a call before its deadline, or keep it beyond. The router asks on any thread,
  * so the methods must be quick and thread-safe.
@@ -31,4 +33,9 @@ public interface Persistence {
 
   /** Told of each attempt after the first. */
   default void beganAgain() {}
+
+  /** The span under which a balancer should trace the call; null = none. */
+  default @Nullable TraceParent traceParent() {
+    return null;
+  }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.client.routing.TraceParent;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
@@ -60,6 +61,12 @@ public final class Admission implements ServerInterceptor {
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final Metadata.Key<String> TRACE_PARENT =
+      Metadata.Key.of(TraceParent.PARENT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Metadata.Key<String> TRACE_STATE =
+      Metadata.Key.of(TraceParent.STATE_HEADER, Metadata.ASCII_STRING_MARSHALLER);
+
   private static final Set<String> WAITING =
       Set.of(
           WatchGrpc.getWatchMethod().getFullMethodName(),
@@ -91,6 +98,7 @@ public final class Admission implements ServerInterceptor {
       return new ServerCall.Listener<>() {};
     }
     try {
+      permit.attach(TraceParent.of(headers.get(TRACE_PARENT), headers.get(TRACE_STATE)));
       Context context = context(Context.current(), permit, headers.get(HAS_LEADER));
       return new Admitted<>(Contexts.interceptCall(context, call, headers, next), call, permit);
     } catch (RuntimeException e) {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.exchange;
 
+import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.exchange.AnswerFormat;
@@ -64,6 +65,9 @@ record ExchangeCalls(
     long leftNanos = TimeUnit.MILLISECONDS.toNanos(call.getTimeoutMillis()) - elapsedNanos;
     if (leftNanos <= 0) {
       return refuse(FailureCode.TIMEOUT, "the balancer had no time left for the request");
+    }
+    if (!call.getTraceparent().isEmpty()) {
+      permit.attach(TraceParent.of(call.getTraceparent(), call.getTracestate()));
     }
     CallOptions options = new CallOptions(Math.min(leftNanos, MAX_CALL_NANOS), null);
     try {

@@ -165,7 +165,7 @@ public final class Permit implements AutoCloseable {
   }
 
   /** Sets the {@link OperationRecord#context} of its operations, and of its later children's. */
-  public void attach(Object value) {
+  public void attach(@Nullable Object value) {
     context = value;
   }
 

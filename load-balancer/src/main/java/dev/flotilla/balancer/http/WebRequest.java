@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.http;
 
+import io.netty.util.AsciiString;
+import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Permit;
@@ -17,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 public final class WebRequest {
   /** Holds the dashboard's token. */
   public static final String TOKEN_COOKIE = "flotilla-token";
+
+  private static final AsciiString TRACE_PARENT = AsciiString.cached(TraceParent.PARENT_HEADER);
 
   private final HttpConnection connection;
   private final HttpRequest head;
@@ -39,6 +43,10 @@ public final class WebRequest {
     this.policy = policy;
     this.permit = permit;
     this.announcedBytes = (int) Math.min(HttpUtil.getContentLength(head, 0L), maxBodyBytes);
+    CharSequence parent = head.headers().get(TRACE_PARENT);
+    if (parent != null) {
+      permit.attach(TraceParent.of(parent, header(TraceParent.STATE_HEADER)));
+    }
   }
 
   /** The path as sent, without the query; not percent-decoded. */

@@ -61,6 +61,7 @@ class DistributionIT {
           "micrometer-",
           "netty-",
           "nimbus-jose-jwt",
+          "opentelemetry-",
           "perfmark-api",
           "picocli",
           "prometheus-metrics-",

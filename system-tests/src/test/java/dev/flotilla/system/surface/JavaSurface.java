@@ -26,6 +26,7 @@ final class JavaSurface {
       List.of(
           "dev.flotilla.client.FlotillaClient",
           "dev.flotilla.client.shedlock.FlotillaLockProvider",
+          "dev.flotilla.client.opentelemetry.OpenTelemetryTracer",
           "dev.flotilla.spring.FlotillaCache",
           "dev.flotilla.raft.RaftNode",
           "dev.flotilla.raft.fsm.StateMachine");

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
+import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.etcd.SmallCall;
 import io.grpc.Deadline;
@@ -18,7 +19,8 @@ record CallHead(
     SmallCall.Method<?> method,
     @Nullable String token,
     @Nullable Deadline deadline,
-    boolean needsLeader) {
+    boolean needsLeader,
+    @Nullable TraceParent trace) {
 
   /** Reads the headers of ordinary calls. Whatever is unusual or wrong is left to gRPC. */
   static final class Reader {
@@ -26,6 +28,8 @@ record CallHead(
     private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
     private static final AsciiString TOKEN = AsciiString.cached("token");
     private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
+    private static final AsciiString TRACE_PARENT = AsciiString.cached(TraceParent.PARENT_HEADER);
+    private static final AsciiString TRACE_STATE = AsciiString.cached(TraceParent.STATE_HEADER);
 
     private final Map<AsciiString, SmallCall.Method<?>> byPath = new HashMap<>();
     private final AccessControl access;
@@ -54,7 +58,7 @@ record CallHead(
         return null;
       }
       return new CallHead(
-          method, token, deadline, AsciiString.contentEquals("true", headers.get(HAS_LEADER)));
+          method, token, deadline, AsciiString.contentEquals("true", headers.get(HAS_LEADER)), TraceParent.of(headers.get(TRACE_PARENT), headers.get(TRACE_STATE)));
     }
 
     private static boolean isOrdinary(Http2Headers headers) {

@@ -175,6 +175,7 @@ final class DirectCalls extends Http2FrameListenerDecorator {
       var _ = answers.write(context, stream.id(), null, refusal.getStatus());
       return;
     }
+    permit.attach(head.trace());
     stream.setProperty(unanswered, permit);
     request.execute(
         permit,

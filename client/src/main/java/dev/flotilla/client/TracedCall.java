@@ -1,0 +1,109 @@
+package dev.flotilla.client;
+
+import dev.flotilla.client.routing.CallOptions;
+import java.util.concurrent.CompletableFuture;
+import java.util.EnumMap;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.SpanAttributes;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.TraceParent;
+/** One request with a span. It hears from the router what the request waits for. */
+final class TracedCall implements Persistence {
+  /** Traces nothing. */
+  static final RequestTracer NONE =
+      new RequestTracer() {
+        @Override
+        public Optional<OpenSpan> begin(String operation) {
+          return Optional.empty();
+        }
+
+        @Override
+        public RequestTracer inCurrentTrace() {
+          return this;
+        }
+      };
+
+  private final RequestTracer.OpenSpan span;
+  private final String operation;
+  private final PartTimer timer;
+
+  /** A balancer was asked, whose own span knows where the time went. */
+  private volatile boolean forwarded;
+
+  private TracedCall(RequestTracer.OpenSpan span, String operation, boolean writes) {
+    this.span = span;
+    this.operation = operation;
+    this.timer = new PartTimer(writes ? TimePart.COMMITTING : TimePart.READING, System.nanoTime());
+  }
+
+  /** Null if the request is not traced. */
+  static @Nullable TracedCall begin(RequestTracer tracer, String operation, boolean writes) {
+    RequestTracer.OpenSpan span = tracer.begin(operation).orElse(null);
+    return span == null ? null : new TracedCall(span, operation, writes);
+  }
+
+  /** The options with which to send a request. */
+  static CallOptions options(@Nullable TracedCall call, CallOptions plain) {
+    return call == null ? plain : new CallOptions(plain.timeoutNanos(), plain.identity(), call);
+  }
+
+  /** Ends the span when all answers have come. */
+  void endAfter(List<? extends CompletableFuture<? extends GroupAnswer>> answers) {
+    var unused =
+        CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+            .whenComplete((done, bug) -> end(answers.size(), bug == null ? firstError(answers) : FailureCode.INTERNAL));
+  }
+
+  private static @Nullable FailureCode firstError(List<? extends CompletableFuture<? extends GroupAnswer>> answers) {
+    for (CompletableFuture<? extends GroupAnswer> each : answers) {
+      GroupAnswer answer = each.join();
+      if ((answer instanceof KvAnswer.OpFailed op ? op.cause() : answer) instanceof KvAnswer.Failed failed) {
+        return failed.code();
+      }
+    }
+    return null;
+  }
+
+  private void end(int requests, @Nullable FailureCode error) {
+    long[] nanos = timer.nanosUntil(System.nanoTime());
+    Map<TimePart, Long> parts = new EnumMap<>(TimePart.class);
+    for (TimePart part : TimePart.values()) {
+      if (!forwarded && nanos[part.ordinal()] > 0) {
+        parts.put(part, nanos[part.ordinal()]);
+      }
+    }
+    Map<String, Object> attributes = SpanAttributes.of(operation, parts, timer.restarts());
+    if (requests > 1) {
+      attributes.put("db.operation.batch.size", (long) requests);
+    }
+    if (error != null) {
+      attributes.put("error.type", error.name());
+    }
+    span.end(attributes, error != null);
+  }
+
+  @Override
+  public void waited(TimePart part, int group, long fromNanos, long toNanos) {
+    timer.waited(part, group, fromNanos, toNanos);
+  }
+
+  @Override
+  public void beganAgain() {
+    timer.beganAgain();
+  }
+
+  @Override
+  public @Nullable TraceParent traceParent() {
+    forwarded = true;
+    Map<String, String> headers = span.headers();
+    return TraceParent.of(headers.get(TraceParent.PARENT_HEADER), headers.get(TraceParent.STATE_HEADER));
+  }
+}

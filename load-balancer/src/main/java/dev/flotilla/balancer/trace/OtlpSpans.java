@@ -1,0 +1,129 @@
+package dev.flotilla.balancer.trace;
+
+import java.util.function.IntFunction;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import dev.flotilla.balancer.load.OperationListener;
+import dev.flotilla.balancer.load.OperationOutcome;
+import dev.flotilla.balancer.load.OperationRecord;
+import dev.flotilla.client.routing.SpanAttributes;
+import dev.flotilla.balancer.load.TimeSpent;
+import java.util.concurrent.TimeUnit;
+import dev.flotilla.client.routing.TraceParent;
+import io.opentelemetry.api.common.AttributeKey;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanKind;
+import io.opentelemetry.api.trace.StatusCode;
+import io.opentelemetry.api.trace.Tracer;
+import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
+import io.opentelemetry.context.Context;
+import io.opentelemetry.context.propagation.TextMapGetter;
+import io.opentelemetry.sdk.OpenTelemetrySdk;
+import io.opentelemetry.sdk.autoconfigure.AutoConfiguredOpenTelemetrySdk;
+import io.opentelemetry.sdk.resources.Resource;
+import java.time.Instant;
+/** Makes a span of each operation whose caller has sampled it, with OpenTelemetry's SDK. */
+final class OtlpSpans implements OperationListener {
+  /** A receiver that hangs must not keep a balancer from stopping. */
+  private static final long LAST_SPANS_MILLIS = 500;
+
+  private static final AttributeKey<String> SERVICE_NAME = AttributeKey.stringKey("service.name");
+
+  private static final TextMapGetter<TraceParent> HEADERS =
+      new TextMapGetter<>() {
+        @Override
+        public Iterable<String> keys(TraceParent sent) {
+          return List.of(TraceParent.PARENT_HEADER, TraceParent.STATE_HEADER);
+        }
+
+        @Override
+        public @Nullable String get(@Nullable TraceParent sent, String name) {
+          return sent == null ? null : sent.header(name);
+        }
+      };
+
+  private final OpenTelemetrySdk sdk;
+  private final Tracer tracer;
+  private final IntFunction<String> groupNames;
+
+  /**
+   * @throws RuntimeException when a setting is wrong
+   */
+  OtlpSpans(String version, IntFunction<String> groupNames) {
+    this.groupNames = groupNames;
+    this.sdk =
+        AutoConfiguredOpenTelemetrySdk.builder()
+            .disableShutdownHook()
+            // The default of the specification. That of Java's SDK is gRPC.
+            .addPropertiesSupplier(() -> Map.of("otel.exporter.otlp.protocol", "http/protobuf"))
+            // The variables may be meant for applications too, which send more than traces.
+            .addPropertiesCustomizer(_ ->
+                Map.of("otel.metrics.exporter", "none", "otel.logs.exporter", "none", "otel.propagators", "tracecontext"))
+            .addResourceCustomizer((resource, _) -> named(resource, version))
+            .build()
+            .getOpenTelemetrySdk();
+    this.tracer = sdk.getTracer("dev.flotilla.balancer", version);
+  }
+
+  private static Resource named(Resource resource, String version) {
+    String given = resource.getAttribute(SERVICE_NAME);
+    boolean isNamed = given != null && !given.startsWith("unknown_service");
+    return (isNamed ? resource.toBuilder() : resource.toBuilder().put(SERVICE_NAME, "flotilla"))
+        .put("service.version", version)
+        .build();
+  }
+
+  @Override
+  public void ended(OperationRecord operation) {
+    if (!(operation.context() instanceof TraceParent sent)) {
+      return;
+    }
+    Context parent = W3CTraceContextPropagator.getInstance().extract(Context.root(), sent, HEADERS);
+    if (!Span.fromContext(parent).getSpanContext().isSampled()) {
+      return;
+    }
+    Instant end = Instant.now().minusNanos(System.nanoTime() - operation.endNanos());
+    Span span =
+        tracer
+            .spanBuilder(operation.command())
+            .setParent(parent)
+            .setSpanKind(SpanKind.SERVER)
+            .setStartTimestamp(end.minusNanos(operation.nanos()))
+            .startSpan();
+    if (span.isRecording()) {
+      describe(operation, span);
+    }
+    span.end(end);
+  }
+
+  private void describe(OperationRecord operation, Span span) {
+    TimeSpent time = operation.timeSpent();
+    SpanAttributes.of(operation.command(), time.nanos(), time.restarts())
+        .forEach((name, value) -> {
+          switch (value) {
+            case Long number -> span.setAttribute(name, number.longValue());
+            case Double number -> span.setAttribute(name, number.doubleValue());
+            default -> span.setAttribute(name, value.toString());
+          }
+        });
+    span.setAttribute("client.address", operation.address())
+        .setAttribute("flotilla.protocol", operation.protocol().text())
+        .setAttribute("flotilla.keys", operation.keyCount())
+        .setAttribute("flotilla.received_bytes", operation.receivedBytes())
+        .setAttribute("flotilla.sent_bytes", operation.sentBytes());
+    if (time.group() != 0) {
+      span.setAttribute("flotilla.waited_for", groupNames.apply(time.group()));
+    }
+    if (!operation.error().isEmpty()) {
+      span.setAttribute("error.type", operation.error());
+    }
+    if (operation.outcome() == OperationOutcome.FAILED) {
+      span.setStatus(StatusCode.ERROR);
+    }
+  }
+
+  void close() {
+    var _ = sdk.shutdown().join(LAST_SPANS_MILLIS, TimeUnit.MILLISECONDS);
+  }
+}
