@@ -32,6 +32,7 @@ final class ConnectionCommandsTest {
     assertThat(client.call("PING a b"))
         .isEqualTo("-ERR wrong number of arguments for 'ping' command");
     assertThat(client.call("ECHO ab")).isEqualTo("$2 ab");
+    assertThat(client.call("READONLY")).isEqualTo("+OK");
     assertThat(client.call("ACL WHOAMI")).isEqualTo("$7 default");
     assertThat(client.call("WAIT 4 0")).as("a majority of five, less the leader").isEqualTo(":2");
     assertThat(client.call("WAIT 1 -1")).isEqualTo("-ERR timeout is negative");

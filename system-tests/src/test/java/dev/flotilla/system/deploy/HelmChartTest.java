@@ -70,6 +70,13 @@ class HelmChartTest {
   }
 
   @Test
+  void theBalancersGetTheirVariables() throws IOException {
+    JsonNode balancers = render("balancer: {env: [{name: OTEL_SERVICE_NAME, value: db}]}").the("Deployment", "flotilla-balancer");
+
+    assertThat(balancers.at("/spec/template/spec/containers/0/env").findValuesAsString("name")).contains("FLOTILLA_LOG_LEVEL", "OTEL_SERVICE_NAME");
+  }
+
+  @Test
   void theChartLintsWithoutAComplaint() {
     LintResult result = new Helm(CHART).lint().strict().call();
     assertThat(result.isFailed()).as(String.join("\n", result.getMessages())).isFalse();
