@@ -1,6 +1,5 @@
 package dev.flotilla.client;
 
-import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.coordinator.AttemptQueue;
 import dev.flotilla.client.history.TaskLoop;
@@ -15,6 +14,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.client.routing.scan.RangeDelete.Progress;
 import dev.flotilla.net.Network;
@@ -148,7 +148,8 @@ final class ClientRuntime implements AutoCloseable {
     return execute(request, options, tracer);
   }
 
-  private CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions plain, RequestTracer by) {
+  private CompletableFuture<KvAnswer> execute(
+      KvRequest request, CallOptions plain, RequestTracer by) {
     TracedCall traced = TracedCall.begin(by, request.op().text(), request.command());
     CallOptions options = TracedCall.options(traced, plain);
     CompletableFuture<KvAnswer> answer =
@@ -171,7 +172,8 @@ final class ClientRuntime implements AutoCloseable {
             ? requests.stream().filter(KvRequest::command).toList()
             : List.of();
     TracedCall traced = writes.isEmpty() ? null : TracedCall.begin(tracer, Op.BATCH.text(), true);
-    List<CompletableFuture<KvAnswer>> written = path.keys().executeAll(writes, TracedCall.options(traced, options));
+    List<CompletableFuture<KvAnswer>> written =
+        path.keys().executeAll(writes, TracedCall.options(traced, options));
     if (traced != null) {
       traced.endAfter(written);
     }
@@ -193,8 +195,10 @@ final class ClientRuntime implements AutoCloseable {
 
   CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {
     boolean command = request instanceof MvccRequest.Execute;
-    TracedCall traced = TracedCall.begin(tracer, command ? "keyspace_write" : "keyspace_read", command);
-    CompletableFuture<MvccAnswer> answer = path.keyspaces().execute(request, TracedCall.options(traced, options));
+    TracedCall traced =
+        TracedCall.begin(tracer, command ? "keyspace_write" : "keyspace_read", command);
+    CompletableFuture<MvccAnswer> answer =
+        path.keyspaces().execute(request, TracedCall.options(traced, options));
     if (traced != null) {
       traced.endAfter(List.of(answer));
     }

@@ -211,7 +211,8 @@ public final class FlotillaClientBuilder {
     return new FlotillaClient(
         new ClientRuntime(
             new ConnectionSettings(
-                addresses, clusterId, connectTimeout, files, trusted, token, throughBalancers), tracer),
+                addresses, clusterId, connectTimeout, files, trusted, token, throughBalancers),
+            tracer),
         new CallOptions(nanos(timeout), null),
         true);
   }

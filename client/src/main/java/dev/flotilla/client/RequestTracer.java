@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import java.util.Map;
 import java.util.Optional;
+
 /**
  * Makes a span of each request. {@link dev.flotilla.client.opentelemetry.OpenTelemetryTracer} does
  * that for OpenTelemetry. Its methods are called by many threads, and must not block.

@@ -1,20 +1,21 @@
 package dev.flotilla.client;
 
 import dev.flotilla.client.routing.CallOptions;
-import java.util.concurrent.CompletableFuture;
-import java.util.EnumMap;
-import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
-import dev.flotilla.client.routing.request.GroupAnswer;
-import dev.flotilla.client.routing.request.KvAnswer;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.SpanAttributes;
 import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.TraceParent;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
 /** One request with a span. It hears from the router what the request waits for. */
 final class TracedCall implements Persistence {
   /** Traces nothing. */
@@ -59,13 +60,16 @@ final class TracedCall implements Persistence {
   void endAfter(List<? extends CompletableFuture<? extends GroupAnswer>> answers) {
     var unused =
         CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-            .whenComplete((done, bug) -> end(answers.size(), bug == null ? firstError(answers) : FailureCode.INTERNAL));
+            .whenComplete((done, bug) ->
+                end(answers.size(), bug == null ? firstError(answers) : FailureCode.INTERNAL));
   }
 
-  private static @Nullable FailureCode firstError(List<? extends CompletableFuture<? extends GroupAnswer>> answers) {
+  private static @Nullable FailureCode firstError(
+      List<? extends CompletableFuture<? extends GroupAnswer>> answers) {
     for (CompletableFuture<? extends GroupAnswer> each : answers) {
       GroupAnswer answer = each.join();
-      if ((answer instanceof KvAnswer.OpFailed op ? op.cause() : answer) instanceof KvAnswer.Failed failed) {
+      if ((answer instanceof KvAnswer.OpFailed op ? op.cause() : answer)
+          instanceof KvAnswer.Failed failed) {
         return failed.code();
       }
     }
@@ -104,6 +108,7 @@ final class TracedCall implements Persistence {
   public @Nullable TraceParent traceParent() {
     forwarded = true;
     Map<String, String> headers = span.headers();
-    return TraceParent.of(headers.get(TraceParent.PARENT_HEADER), headers.get(TraceParent.STATE_HEADER));
+    return TraceParent.of(
+        headers.get(TraceParent.PARENT_HEADER), headers.get(TraceParent.STATE_HEADER));
   }
 }

@@ -10,8 +10,8 @@
  *       dev.flotilla.client.FlotillaException} instead.
  * </ul>
  *
- * This package, {@code shedlock} and {@code opentelemetry} are public: programs that use them keep working in later
- * releases. The other packages below it are internal and may change at any time.
+ * This package, {@code shedlock} and {@code opentelemetry} are public: programs that use them keep
+ * working in later releases. The other packages below it are internal and may change at any time.
  */
 @NullMarked
 package dev.flotilla.client;

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer;
 
-import dev.flotilla.balancer.trace.BalancerTraces;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
@@ -19,6 +18,7 @@ import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.redis.RedisHost;
 import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.balancer.redis.RedisPort;
+import dev.flotilla.balancer.trace.BalancerTraces;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.TrafficMeter;
 import dev.flotilla.balancer.watch.KeyFeeds;
@@ -195,7 +195,11 @@ public final class BalancerServer implements AutoCloseable {
         new AccessControl(
             access(options, router, environment, closers), jwt(options.jwt(), closers));
     Gate gate = new Gate(router, options.limits(), access, audit, registry);
-    closers.push(BalancerTraces.start(gate.recorder(), options.version(), id -> router.layout().group(id).map(GroupView::name).orElse("")));
+    closers.push(
+        BalancerTraces.start(
+            gate.recorder(),
+            options.version(),
+            id -> router.layout().group(id).map(GroupView::name).orElse("")));
     KeyFeeds feeds = new KeyFeeds(router, router, environment, network.nextLoop());
     OperatorServices operator =
         new OperatorServices(

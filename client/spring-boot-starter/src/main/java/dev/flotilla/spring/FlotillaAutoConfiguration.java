@@ -1,15 +1,15 @@
 package dev.flotilla.spring;
 
-import org.springframework.beans.factory.ObjectProvider;
-import io.opentelemetry.api.OpenTelemetry;
-import dev.flotilla.client.opentelemetry.OpenTelemetryTracer;
-import dev.flotilla.client.RequestTracer;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
+import dev.flotilla.client.RequestTracer;
+import dev.flotilla.client.opentelemetry.OpenTelemetryTracer;
+import io.opentelemetry.api.OpenTelemetry;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -42,7 +42,8 @@ public final class FlotillaAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  FlotillaClient flotillaClient(FlotillaProperties properties, ObjectProvider<RequestTracer> tracer) {
+  FlotillaClient flotillaClient(
+      FlotillaProperties properties, ObjectProvider<RequestTracer> tracer) {
     FlotillaClientBuilder builder =
         FlotillaClient.builder(properties.addresses().toArray(String[]::new))
             .timeout(properties.timeout())
@@ -103,7 +104,9 @@ public final class FlotillaAutoConfiguration {
         javaSerialization(classes));
   }
 
-  /** It asks for the application's bean late, so the order of auto-configurations does not matter. */
+  /**
+   * It asks for the application's bean late, so the order of auto-configurations does not matter.
+   */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(OpenTelemetry.class)
   static final class WithTraces {

@@ -1,12 +1,12 @@
 package dev.flotilla.client.exchange;
 
-import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.client.history.HistoryReader;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.GroupAnswer;

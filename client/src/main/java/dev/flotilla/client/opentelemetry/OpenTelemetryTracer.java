@@ -1,9 +1,5 @@
 package dev.flotilla.client.opentelemetry;
 
-import java.util.HashMap;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import dev.flotilla.client.RequestTracer;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.Span;
@@ -12,6 +8,11 @@ import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Gives each request that is made within a trace a span of its own. Other requests, such as the
  * renewals of a lease, begin no trace.
@@ -24,7 +25,9 @@ import io.opentelemetry.context.Context;
 public final class OpenTelemetryTracer implements RequestTracer {
   static {
     // The library may be on the class path while the client is on the module path.
-    OpenTelemetryTracer.class.getModule().addReads(OpenTelemetryTracer.class.getClassLoader().getUnnamedModule());
+    OpenTelemetryTracer.class
+        .getModule()
+        .addReads(OpenTelemetryTracer.class.getClassLoader().getUnnamedModule());
   }
 
   private final Tracer tracer;
@@ -48,7 +51,13 @@ public final class OpenTelemetryTracer implements RequestTracer {
     if (!Span.fromContext(context).getSpanContext().isSampled()) {
       return Optional.empty();
     }
-    return Optional.of(new Started(tracer.spanBuilder(operation).setParent(context).setSpanKind(SpanKind.CLIENT).startSpan()));
+    return Optional.of(
+        new Started(
+            tracer
+                .spanBuilder(operation)
+                .setParent(context)
+                .setSpanKind(SpanKind.CLIENT)
+                .startSpan()));
   }
 
   @Override
@@ -64,7 +73,11 @@ public final class OpenTelemetryTracer implements RequestTracer {
     @Override
     public Map<String, String> headers() {
       Map<String, String> headers = new HashMap<>();
-      W3CTraceContextPropagator.getInstance().inject(Context.root().with(span), headers, (unused, name, value) -> headers.put(name, value));
+      W3CTraceContextPropagator.getInstance()
+          .inject(
+              Context.root().with(span),
+              headers,
+              (unused, name, value) -> headers.put(name, value));
       return headers;
     }
 

@@ -1,7 +1,8 @@
 package dev.flotilla.client.routing;
 
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
+
 /** What the spans of the client and of a balancer have in common. No key or value is among it. */
 public final class SpanAttributes {
   private SpanAttributes() {}
@@ -13,7 +14,7 @@ public final class SpanAttributes {
    * @param restarts how often it began again
    */
   public static Map<String, Object> of(String operation, Map<TimePart, Long> nanos, int restarts) {
-    Map<String, Object> attributes = new HashMap<>();
+    Map<String, Object> attributes = new TreeMap<>();
     attributes.put("db.system.name", "flotilla");
     attributes.put("db.operation.name", operation);
     nanos.forEach((part, spent) -> attributes.put("flotilla." + part.text() + "_ms", spent / 1e6));

@@ -1,6 +1,7 @@
 package dev.flotilla.client.routing;
 
 import org.jspecify.annotations.Nullable;
+
 /**
  * The headers of W3C Trace Context, as a caller sent them. Only who makes a span reads them.
  *
@@ -14,11 +15,13 @@ public record TraceParent(String parent, String state) {
   private static final int MAX_CHARS = 512;
 
   /** Null if there is no parent. A header that is too long counts as absent. */
-  public static @Nullable TraceParent of(@Nullable CharSequence parent, @Nullable CharSequence state) {
+  public static @Nullable TraceParent of(
+      @Nullable CharSequence parent, @Nullable CharSequence state) {
     if (parent == null || parent.isEmpty() || parent.length() > MAX_CHARS) {
       return null;
     }
-    return new TraceParent(parent.toString(), state == null || state.length() > MAX_CHARS ? "" : state.toString());
+    return new TraceParent(
+        parent.toString(), state == null || state.length() > MAX_CHARS ? "" : state.toString());
   }
 
   /** Null for any other name. */

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.client.routing.TraceParent;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Level;
@@ -10,6 +9,7 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.CertificateCheck;
+import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.proto.etcd.v3.ElectionGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import dev.flotilla.proto.etcd.v3.LockGrpc;

@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.exchange;
 
-import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.exchange.AnswerFormat;
 import dev.flotilla.client.exchange.CallFormat;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;

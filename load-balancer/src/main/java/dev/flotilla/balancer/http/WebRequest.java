@@ -1,17 +1,17 @@
 package dev.flotilla.balancer.http;
 
-import io.netty.util.AsciiString;
-import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.client.routing.TraceParent;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
+import io.netty.util.AsciiString;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

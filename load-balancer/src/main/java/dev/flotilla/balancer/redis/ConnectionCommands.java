@@ -98,8 +98,16 @@ final class ConnectionCommands {
         RUNS_IN_MULTI,
         RUNS_WHILE_SUBSCRIBED);
     // The key statistics of valkey-cli, such as --bigkeys, begin with READONLY.
-    local.add("READONLY", 1, "Does nothing: every connection reads the newest state, and may write.", (_, _) -> Reply.OK, LOADING, STALE, FAST);
-    local.add("READWRITE", 1, "Does nothing, like READONLY.", (_, _) -> Reply.OK, LOADING, STALE, FAST);
+    local.add(
+        "READONLY",
+        1,
+        "Does nothing: every connection reads the newest state, and may write.",
+        (_, _) -> Reply.OK,
+        LOADING,
+        STALE,
+        FAST);
+    local.add(
+        "READWRITE", 1, "Does nothing, like READONLY.", (_, _) -> Reply.OK, LOADING, STALE, FAST);
     table.group(CommandGroup.SERVER);
     table.add(
         "TIME",

@@ -1,11 +1,12 @@
 package dev.flotilla.balancer.trace;
 
-import java.util.function.IntFunction;
+import dev.flotilla.balancer.load.OperationRecorder;
 import java.util.Locale;
+import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import dev.flotilla.balancer.load.OperationRecorder;
-import java.util.function.UnaryOperator;
+
 /** Starts traces if an endpoint is set. Until then, no class of OpenTelemetry is loaded. */
 public final class BalancerTraces {
   private static final Logger log = LoggerFactory.getLogger(BalancerTraces.class);
@@ -18,7 +19,8 @@ public final class BalancerTraces {
    * @param groupNames gives a group's name for its id
    * @return sends the last spans, and ends
    */
-  public static Runnable start(OperationRecorder recorder, String version, IntFunction<String> groupNames) {
+  public static Runnable start(
+      OperationRecorder recorder, String version, IntFunction<String> groupNames) {
     if (!isWanted(BalancerTraces::setting)) {
       return () -> {};
     }
@@ -29,7 +31,10 @@ public final class BalancerTraces {
       return spans::close;
     } catch (RuntimeException e) {
       Throwable cause = e.getCause();
-      log.error("event=traces-not-started check the OTEL_ variables: {}{}", e.getMessage(), cause == null ? "" : ": " + cause.getMessage());
+      log.error(
+          "event=traces-not-started check the OTEL_ variables: {}{}",
+          e.getMessage(),
+          cause == null ? "" : ": " + cause.getMessage());
       return () -> {};
     }
   }
@@ -39,7 +44,8 @@ public final class BalancerTraces {
    */
   static boolean isWanted(UnaryOperator<String> settings) {
     boolean hasEndpoint =
-        !settings.apply("otel.exporter.otlp.endpoint").isEmpty() || !settings.apply("otel.exporter.otlp.traces.endpoint").isEmpty();
+        !settings.apply("otel.exporter.otlp.endpoint").isEmpty()
+            || !settings.apply("otel.exporter.otlp.traces.endpoint").isEmpty();
     return hasEndpoint
         && !settings.apply("otel.sdk.disabled").equalsIgnoreCase("true")
         && !settings.apply("otel.traces.exporter").equals("none");

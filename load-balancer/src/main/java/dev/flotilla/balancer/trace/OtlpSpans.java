@@ -1,15 +1,10 @@
 package dev.flotilla.balancer.trace;
 
-import java.util.function.IntFunction;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.balancer.load.OperationListener;
 import dev.flotilla.balancer.load.OperationOutcome;
 import dev.flotilla.balancer.load.OperationRecord;
-import dev.flotilla.client.routing.SpanAttributes;
 import dev.flotilla.balancer.load.TimeSpent;
-import java.util.concurrent.TimeUnit;
+import dev.flotilla.client.routing.SpanAttributes;
 import dev.flotilla.client.routing.TraceParent;
 import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.api.trace.Span;
@@ -23,6 +18,12 @@ import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.autoconfigure.AutoConfiguredOpenTelemetrySdk;
 import io.opentelemetry.sdk.resources.Resource;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
 /** Makes a span of each operation whose caller has sampled it, with OpenTelemetry's SDK. */
 final class OtlpSpans implements OperationListener {
   /** A receiver that hangs must not keep a balancer from stopping. */
@@ -59,7 +60,13 @@ final class OtlpSpans implements OperationListener {
             .addPropertiesSupplier(() -> Map.of("otel.exporter.otlp.protocol", "http/protobuf"))
             // The variables may be meant for applications too, which send more than traces.
             .addPropertiesCustomizer(_ ->
-                Map.of("otel.metrics.exporter", "none", "otel.logs.exporter", "none", "otel.propagators", "tracecontext"))
+                Map.of(
+                    "otel.metrics.exporter",
+                    "none",
+                    "otel.logs.exporter",
+                    "none",
+                    "otel.propagators",
+                    "tracecontext"))
             .addResourceCustomizer((resource, _) -> named(resource, version))
             .build()
             .getOpenTelemetrySdk();

@@ -1,8 +1,10 @@
 package dev.flotilla.balancer.trace;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+
 final class BalancerTracesTest {
   private static final String ENDPOINT = "otel.exporter.otlp.endpoint";
 
@@ -12,7 +14,8 @@ final class BalancerTracesTest {
 
   @Test
   void tracesNeedAnEndpointAndCanBeTurnedOff() {
-    assertThat(isWanted(Map.of("otel.traces.exporter", "otlp", "otel.service.name", "db"))).isFalse();
+    assertThat(isWanted(Map.of("otel.traces.exporter", "otlp", "otel.service.name", "db")))
+        .isFalse();
     assertThat(isWanted(Map.of(ENDPOINT, "x"))).isTrue();
     assertThat(isWanted(Map.of("otel.exporter.otlp.traces.endpoint", "x"))).isTrue();
     assertThat(isWanted(Map.of(ENDPOINT, "x", "otel.sdk.disabled", "TRUE"))).isFalse();

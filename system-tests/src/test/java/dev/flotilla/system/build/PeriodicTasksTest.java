@@ -68,7 +68,8 @@ final class PeriodicTasksTest {
           Map.entry("RouteCall", ONE_CALL),
           Map.entry("Router", "waits for the level until the deadline of one call"),
           Map.entry("SpaceReclaim", ONE_CALL),
-          Map.entry("WalkTurns", "a failure goes to the caller of that walk, and the next has its turn"),
+          Map.entry(
+              "WalkTurns", "a failure goes to the caller of that walk, and the next has its turn"),
           Map.entry("WatchStream", ONE_CALL));
 
   @Test

@@ -1,10 +1,6 @@
 package dev.flotilla.system.client;
 
-import java.io.IOException;
-import org.awaitility.Awaitility;
 import com.google.protobuf.ByteString;
-import java.time.Duration;
-import java.util.List;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grpc.Server;
@@ -15,9 +11,14 @@ import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
 import io.opentelemetry.proto.collector.trace.v1.TraceServiceGrpc;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
+
 /** Receives OTLP over HTTP and over gRPC, with the protocol's own classes. */
 final class OtlpReceiver implements AutoCloseable {
   final List<ResourceSpans> received = new CopyOnWriteArrayList<>();
@@ -44,7 +45,8 @@ final class OtlpReceiver implements AutoCloseable {
   }
 
   private void receive(HttpExchange exchange) throws IOException {
-    received.addAll(ExportTraceServiceRequest.parseFrom(exchange.getRequestBody()).getResourceSpansList());
+    received.addAll(
+        ExportTraceServiceRequest.parseFrom(exchange.getRequestBody()).getResourceSpansList());
     if (!hangs) {
       exchange.sendResponseHeaders(200, -1);
       exchange.close();
@@ -53,7 +55,8 @@ final class OtlpReceiver implements AutoCloseable {
 
   private final class Service extends TraceServiceGrpc.TraceServiceImplBase {
     @Override
-    public void export(ExportTraceServiceRequest request, StreamObserver<ExportTraceServiceResponse> answer) {
+    public void export(
+        ExportTraceServiceRequest request, StreamObserver<ExportTraceServiceResponse> answer) {
       received.addAll(request.getResourceSpansList());
       answer.onNext(ExportTraceServiceResponse.getDefaultInstance());
       answer.onCompleted();
@@ -72,7 +75,9 @@ final class OtlpReceiver implements AutoCloseable {
     return Awaitility.await()
         .pollInterval(Duration.ofMillis(10))
         .atMost(Duration.ofSeconds(30))
-        .until(() -> spans().stream().filter(span -> hex(span.getTraceId()).equals(traceId)).toList(), spans -> spans.size() >= count);
+        .until(
+            () -> spans().stream().filter(span -> hex(span.getTraceId()).equals(traceId)).toList(),
+            spans -> spans.size() >= count);
   }
 
   static String hex(ByteString id) {

@@ -1,23 +1,18 @@
 package dev.flotilla.system.client;
 
-import java.io.IOException;
-import org.junit.jupiter.api.BeforeEach;
-import com.google.protobuf.ByteString;
-import dev.flotilla.client.FlotillaClient;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.nio.file.Path;
-import dev.flotilla.system.cluster.SmallCluster;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.Test;
+import static dev.flotilla.system.client.OtlpReceiver.hex;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
-import static dev.flotilla.system.client.OtlpReceiver.hex;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
 import dev.flotilla.client.opentelemetry.OpenTelemetryTracer;
+import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.spring.FlotillaAutoConfiguration;
+import dev.flotilla.system.cluster.SmallCluster;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
@@ -29,18 +24,25 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.autoconfigure.AutoConfiguredOpenTelemetrySdk;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
-import dev.flotilla.spring.FlotillaAutoConfiguration;
-import dev.flotilla.launcher.connect.HttpApi;
+
 /** A balancer and the Java client send spans to a receiver of OTLP. */
 @Tag("slow")
 @Timeout(180)
@@ -95,7 +97,8 @@ final class TracesTest {
 
   private int put(String traceparent) {
     Map<String, String> headers = Map.of("traceparent", traceparent, "tracestate", "shop=7");
-    return http.send("PUT", "/v1/kv/" + SECRET, headers, SECRET.getBytes(StandardCharsets.UTF_8)).status();
+    return http.send("PUT", "/v1/kv/" + SECRET, headers, SECRET.getBytes(StandardCharsets.UTF_8))
+        .status();
   }
 
   private static Map<String, AnyValue> attributes(List<KeyValue> list) {
@@ -103,7 +106,9 @@ final class TracesTest {
   }
 
   private static String text(Span span, String attribute) {
-    return attributes(span.getAttributesList()).getOrDefault(attribute, AnyValue.getDefaultInstance()).getStringValue();
+    return attributes(span.getAttributesList())
+        .getOrDefault(attribute, AnyValue.getDefaultInstance())
+        .getStringValue();
   }
 
   private static double partsMillis(Span span) {
@@ -117,11 +122,16 @@ final class TracesTest {
   void sampledRequestsOfHttpAndGrpcBecomeSpansOfTheirCallers() throws IOException {
     start(Map.of(ENDPOINT, receiver.httpUrl()));
     assertThat(put("00-" + trace(9) + "-" + CALLER + "-00")).isEqualTo(201);
-    assertThat(List.of("nonsense", "00-" + trace(0) + "-" + CALLER + "-01", "x".repeat(2_000))).allMatch(wrong -> put(wrong) == 200);
+    assertThat(List.of("nonsense", "00-" + trace(0) + "-" + CALLER + "-01", "x".repeat(2_000)))
+        .allMatch(wrong -> put(wrong) == 200);
     http.write(SECRET, new byte[0]);
 
     put(sampled(1));
-    http.send("POST", "/v1/kv/" + SECRET + "?add=1", Map.of("traceparent", sampled(2)), HttpApi.EMPTY_BODY);
+    http.send(
+        "POST",
+        "/v1/kv/" + SECRET + "?add=1",
+        Map.of("traceparent", sampled(2)),
+        HttpApi.EMPTY_BODY);
     putThroughGrpc(sampled(3), 1);
     putThroughGrpc(sampled(4), 100_000); // too large for the port's short way
 
@@ -129,23 +139,42 @@ final class TracesTest {
     assertThat(put.getName()).isEqualTo("put");
     assertThat(put.getKind()).isEqualTo(Span.SpanKind.SPAN_KIND_SERVER);
     assertThat(put.getTraceState()).isEqualTo("shop=7");
-    assertThat(attributes(put.getAttributesList())).containsKey("flotilla.committing_ms").doesNotContainKey("error.type");
-    assertThat(partsMillis(put)).isCloseTo((put.getEndTimeUnixNano() - put.getStartTimeUnixNano()) / 1e6, within(0.001));
-    assertThat(text(receiver.await(trace(2), 1).getFirst(), "error.type")).isEqualTo("NOT_A_NUMBER");
+    assertThat(attributes(put.getAttributesList()))
+        .containsKey("flotilla.committing_ms")
+        .doesNotContainKey("error.type");
+    assertThat(partsMillis(put))
+        .isCloseTo((put.getEndTimeUnixNano() - put.getStartTimeUnixNano()) / 1e6, within(0.001));
+    assertThat(text(receiver.await(trace(2), 1).getFirst(), "error.type"))
+        .isEqualTo("NOT_A_NUMBER");
     assertThat(text(receiver.await(trace(3), 1).getFirst(), "flotilla.protocol")).isEqualTo("etcd");
     assertThat(text(receiver.await(trace(4), 1).getFirst(), "flotilla.protocol")).isEqualTo("etcd");
-    assertThat(receiver.spans()).hasSize(4).allMatch(span -> hex(span.getParentSpanId()).equals(CALLER));
-    assertThat(attributes(receiver.received.getFirst().getResource().getAttributesList()).get("service.name").getStringValue()).isEqualTo("flotilla");
+    assertThat(receiver.spans())
+        .hasSize(4)
+        .allMatch(span -> hex(span.getParentSpanId()).equals(CALLER));
+    assertThat(
+            attributes(receiver.received.getFirst().getResource().getAttributesList())
+                .get("service.name")
+                .getStringValue())
+        .isEqualTo("flotilla");
     assertThat(receiver.received.toString()).doesNotContain(SECRET);
   }
 
   private void putThroughGrpc(String traceparent, int bytes) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER), traceparent);
-    ManagedChannel channel = ManagedChannelBuilder.forAddress("127.0.0.1", URI.create(cluster.etcd).getPort()).usePlaintext().build();
+    ManagedChannel channel =
+        ManagedChannelBuilder.forAddress("127.0.0.1", URI.create(cluster.etcd).getPort())
+            .usePlaintext()
+            .build();
     try {
-      PutRequest.Builder put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(SECRET)).setValue(ByteString.copyFrom(new byte[bytes]));
-      var _ = KVGrpc.newBlockingStub(channel).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)).put(put.build());
+      PutRequest.Builder put =
+          PutRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8(SECRET))
+              .setValue(ByteString.copyFrom(new byte[bytes]));
+      var _ =
+          KVGrpc.newBlockingStub(channel)
+              .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+              .put(put.build());
     } finally {
       channel.shutdownNow();
     }
@@ -153,8 +182,22 @@ final class TracesTest {
 
   private OpenTelemetrySdk application() {
     Map<String, String> settings =
-        Map.of(ENDPOINT, receiver.httpUrl(), "otel.exporter.otlp.protocol", "http/protobuf", "otel.bsp.schedule.delay", "10", "otel.metrics.exporter", "none", "otel.logs.exporter", "none");
-    return AutoConfiguredOpenTelemetrySdk.builder().disableShutdownHook().addPropertiesSupplier(() -> settings).build().getOpenTelemetrySdk();
+        Map.of(
+            ENDPOINT,
+            receiver.httpUrl(),
+            "otel.exporter.otlp.protocol",
+            "http/protobuf",
+            "otel.bsp.schedule.delay",
+            "10",
+            "otel.metrics.exporter",
+            "none",
+            "otel.logs.exporter",
+            "none");
+    return AutoConfiguredOpenTelemetrySdk.builder()
+        .disableShutdownHook()
+        .addPropertiesSupplier(() -> settings)
+        .build()
+        .getOpenTelemetrySdk();
   }
 
   /** Returns the spans of the trace, each as the names and kinds from its root down. */
@@ -165,13 +208,19 @@ final class TracesTest {
     }
     root.end();
     Map<ByteString, Span> byId =
-        receiver.await(root.getSpanContext().getTraceId(), spans + 1).stream().collect(Collectors.toMap(Span::getSpanId, span -> span));
-    return byId.values().stream().filter(span -> !span.getParentSpanId().isEmpty()).map(span -> path(span, byId)).toList();
+        receiver.await(root.getSpanContext().getTraceId(), spans + 1).stream()
+            .collect(Collectors.toMap(Span::getSpanId, span -> span));
+    return byId.values().stream()
+        .filter(span -> !span.getParentSpanId().isEmpty())
+        .map(span -> path(span, byId))
+        .toList();
   }
 
   private static String path(Span span, Map<ByteString, Span> byId) {
     String own = span.getName() + (partsMillis(span) > 0 ? " with parts" : "");
-    return span.getParentSpanId().isEmpty() ? own : path(byId.get(span.getParentSpanId()), byId) + " > " + own;
+    return span.getParentSpanId().isEmpty()
+        ? own
+        : path(byId.get(span.getParentSpanId()), byId) + " > " + own;
   }
 
   @ImportAutoConfiguration(FlotillaAutoConfiguration.class)
@@ -181,21 +230,46 @@ final class TracesTest {
   void theJavaClientsSpansLieBetweenTheApplicationsAndTheBalancers() throws IOException {
     start(Map.of(ENDPOINT, receiver.grpcUrl(), "otel.exporter.otlp.protocol", "grpc"));
     try (OpenTelemetrySdk application = application();
-        FlotillaClient client = GuardedCluster.patient(cluster.balancer).throughBalancers().tracer(OpenTelemetryTracer.of(application)).connect();
+        FlotillaClient client =
+            GuardedCluster.patient(cluster.balancer)
+                .throughBalancers()
+                .tracer(OpenTelemetryTracer.of(application))
+                .connect();
         var spring = new AnnotationConfigApplicationContext()) {
-      Map<String, Object> properties = Map.of("flotilla.addresses", cluster.node, "flotilla.timeout", "1m");
-      spring.getEnvironment().getPropertySources().addFirst(new MapPropertySource("test", properties));
+      Map<String, Object> properties =
+          Map.of("flotilla.addresses", cluster.node, "flotilla.timeout", "1m");
+      spring
+          .getEnvironment()
+          .getPropertySources()
+          .addFirst(new MapPropertySource("test", properties));
       spring.getBeanFactory().registerSingleton("openTelemetry", application);
       spring.register(Shop.class);
       spring.refresh();
       FlotillaClient direct = spring.getBean(FlotillaClient.class);
       client.put("outside any trace", "");
 
-      assertThat(traced(application, 2, () -> client.get(SECRET))).containsExactlyInAnyOrder("order > get", "order > get > get with parts");
-      assertThat(traced(application, 3, () -> client.executeAll(List.of(Request.put("a", "1"), Request.put("b", "2")))))
-          .containsExactlyInAnyOrder("order > batch", "order > batch > put with parts", "order > batch > put with parts");
-      assertThat(traced(application, 1, () -> direct.keyspace().put(SECRET, "1"))).containsExactly("order > keyspace_write with parts");
-      assertThat(traced(application, 1, () -> direct.transactAsync(txn -> { txn.put(SECRET, "1"); return 0; }).join()))
+      assertThat(traced(application, 2, () -> client.get(SECRET)))
+          .containsExactlyInAnyOrder("order > get", "order > get > get with parts");
+      assertThat(
+              traced(
+                  application,
+                  3,
+                  () -> client.executeAll(List.of(Request.put("a", "1"), Request.put("b", "2")))))
+          .containsExactlyInAnyOrder(
+              "order > batch", "order > batch > put with parts", "order > batch > put with parts");
+      assertThat(traced(application, 1, () -> direct.keyspace().put(SECRET, "1")))
+          .containsExactly("order > keyspace_write with parts");
+      assertThat(
+              traced(
+                  application,
+                  1,
+                  () ->
+                      direct
+                          .transactAsync(txn -> {
+                            txn.put(SECRET, "1");
+                            return 0;
+                          })
+                          .join()))
           .containsExactly("order > txn with parts");
       assertThat(receiver.spans()).hasSize(11);
       assertThat(receiver.received.toString()).doesNotContain(SECRET);
@@ -206,7 +280,18 @@ final class TracesTest {
   @Test
   void requestsGoOnWhileTheReceiverHangs() throws IOException {
     receiver.hangs = true;
-    start(Map.of(ENDPOINT, receiver.httpUrl(), "otel.exporter.otlp.timeout", "1h", "otel.bsp.export.timeout", "1h", "otel.bsp.max.queue.size", "16", "otel.bsp.max.export.batch.size", "16"));
+    start(
+        Map.of(
+            ENDPOINT,
+            receiver.httpUrl(),
+            "otel.exporter.otlp.timeout",
+            "1h",
+            "otel.bsp.export.timeout",
+            "1h",
+            "otel.bsp.max.queue.size",
+            "16",
+            "otel.bsp.max.export.batch.size",
+            "16"));
     put(sampled(1));
     receiver.await(trace(1), 1);
 

@@ -71,9 +71,12 @@ class HelmChartTest {
 
   @Test
   void theBalancersGetTheirVariables() throws IOException {
-    JsonNode balancers = render("balancer: {env: [{name: OTEL_SERVICE_NAME, value: db}]}").the("Deployment", "flotilla-balancer");
+    JsonNode balancers =
+        render("balancer: {env: [{name: OTEL_SERVICE_NAME, value: db}]}")
+            .the("Deployment", "flotilla-balancer");
 
-    assertThat(balancers.at("/spec/template/spec/containers/0/env").findValuesAsString("name")).contains("FLOTILLA_LOG_LEVEL", "OTEL_SERVICE_NAME");
+    assertThat(balancers.at("/spec/template/spec/containers/0/env").findValuesAsString("name"))
+        .contains("FLOTILLA_LOG_LEVEL", "OTEL_SERVICE_NAME");
   }
 
   @Test

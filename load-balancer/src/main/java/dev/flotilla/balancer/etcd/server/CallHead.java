@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd.server;
 
-import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.etcd.SmallCall;
+import dev.flotilla.client.routing.TraceParent;
 import io.grpc.Deadline;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
@@ -58,7 +58,11 @@ record CallHead(
         return null;
       }
       return new CallHead(
-          method, token, deadline, AsciiString.contentEquals("true", headers.get(HAS_LEADER)), TraceParent.of(headers.get(TRACE_PARENT), headers.get(TRACE_STATE)));
+          method,
+          token,
+          deadline,
+          AsciiString.contentEquals("true", headers.get(HAS_LEADER)),
+          TraceParent.of(headers.get(TRACE_PARENT), headers.get(TRACE_STATE)));
     }
 
     private static boolean isOrdinary(Http2Headers headers) {
