@@ -81,7 +81,10 @@ final class TracesTest {
       all.keySet().forEach(System::clearProperty);
     }
     http = new HttpApi(URI.create(cluster.balancer), GuardedCluster.TIMEOUT);
-    try (FlotillaClient client = GuardedCluster.patient(cluster.node).connect()) {
+    // Until a new balancer knows the rules of access, it refuses requests before they have a
+    // record.
+    try (FlotillaClient client =
+        GuardedCluster.patient(cluster.balancer).throughBalancers().connect()) {
       client.put("ready", "");
       client.keyspace().put("ready", "");
     }
@@ -292,7 +295,7 @@ final class TracesTest {
             "16",
             "otel.bsp.max.export.batch.size",
             "16"));
-    put(sampled(1));
+    assertThat(put(sampled(1))).isEqualTo(201);
     receiver.await(trace(1), 1);
 
     assertThat(IntStream.range(2, 300).map(trace -> put(sampled(trace)))).containsOnly(200);
