@@ -7,6 +7,17 @@
 groups:
   - name: flotilla-requests
     rules:
+      # Operations are what callers send. Requests are what balancers then send to groups, after merging and caching.
+      - record: protocol_kind:flotilla_balancer_operations:rate1m
+        expr: sum by (protocol, kind) (rate(flotilla_balancer_operations_total[1m]))
+
+      - record: protocol_outcome:flotilla_balancer_operations:rate5m
+        expr: sum by (protocol, outcome) (rate(flotilla_balancer_operations_total[5m]))
+
+      - record: protocol:flotilla_balancer_operation_duration_seconds:p99_rate5m
+        expr: |
+          histogram_quantile(0.99, sum by (protocol, le) (rate(flotilla_balancer_operation_duration_seconds_bucket[5m])))
+
       - record: group_op:flotilla_balancer_requests:rate1m
         expr: sum by (group, op) (rate(flotilla_balancer_requests_total[1m]))
 

@@ -21,6 +21,69 @@ group_eval_order:
   - flotilla-security
 
 tests:
+  - name: two of Redis's commands in a hundred fail and are slow, and HTTP's callers only make mistakes
+    interval: 15s
+    input_series:
+      - series: flotilla_balancer_operations_total{instance="a", protocol="redis", kind="read", outcome="ok"}
+        values: 0+735x60
+      - series: flotilla_balancer_operations_total{instance="a", protocol="redis", kind="read", outcome="failed"}
+        values: 0+15x60
+      - series: flotilla_balancer_operations_total{instance="b", protocol="redis", kind="read", outcome="ok"}
+        values: 0+735x60
+      - series: flotilla_balancer_operations_total{instance="b", protocol="redis", kind="read", outcome="failed"}
+        values: 0+15x60
+      - series: flotilla_balancer_operations_total{instance="a", protocol="http", kind="write", outcome="rejected"}
+        values: 0+150x60
+      - series: flotilla_balancer_operations_total{instance="a", protocol="http", kind="write", outcome="failed"}
+        values: 0+0x60
+      - series: flotilla_balancer_operation_duration_seconds_bucket{instance="a", protocol="redis", le="1.0"}
+        values: 0+1470x60
+      - series: flotilla_balancer_operation_duration_seconds_bucket{instance="a", protocol="redis", le="2.5"}
+        values: 0+1500x60
+      - series: flotilla_balancer_operation_duration_seconds_bucket{instance="a", protocol="redis", le="+Inf"}
+        values: 0+1500x60
+      - series: flotilla_balancer_operation_duration_seconds_bucket{instance="a", protocol="http", le="1.0"}
+        values: 0+150x60
+      - series: flotilla_balancer_operation_duration_seconds_bucket{instance="a", protocol="http", le="2.5"}
+        values: 0+150x60
+      - series: flotilla_balancer_operation_duration_seconds_bucket{instance="a", protocol="http", le="+Inf"}
+        values: 0+150x60
+    alert_rule_test:
+      - {eval_time: 4m, alertname: FlotillaOperationsFail, exp_alerts: []}
+      - eval_time: 7m
+        alertname: FlotillaOperationsFail
+        exp_alerts:
+          - exp_labels: {severity: critical, protocol: redis}
+            exp_annotations:
+              summary: Operations of redis clients fail.
+              description: 2% of the operations of redis clients have failed for five minutes.
+              runbook_url: docs/operate/runbook.md#flotillaoperationsfail
+      - {eval_time: 9m, alertname: FlotillaOperationsSlow, exp_alerts: []}
+      - eval_time: 13m
+        alertname: FlotillaOperationsSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, protocol: redis}
+            exp_annotations:
+              summary: Operations of redis clients are slow.
+              description: One in a hundred operations of redis clients takes 1.75s or more.
+              runbook_url: docs/operate/runbook.md#flotillaoperationsslow
+    promql_expr_test:
+      - expr: round(protocol_kind:flotilla_balancer_operations:rate1m)
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{protocol="redis", kind="read"}', value: 100}
+          - {labels: '{protocol="http", kind="write"}', value: 10}
+      - expr: round(protocol_outcome:flotilla_balancer_operations:rate5m{protocol="redis"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{protocol="redis", outcome="ok"}', value: 98}
+          - {labels: '{protocol="redis", outcome="failed"}', value: 2}
+      - expr: round(100 * protocol:flotilla_balancer_operation_duration_seconds:p99_rate5m)
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{protocol="redis"}', value: 175}
+          - {labels: '{protocol="http"}', value: 99}
+
   - name: two requests in a hundred get no answer
     interval: 15s
     input_series:

@@ -264,6 +264,37 @@ groups:
             {{ $value | humanizePercentage }} of the requests to {{ $labels.group }} have failed for five minutes.
           runbook_url: docs/operate/runbook.md#flotillaerrorratio
 
+      # The same as callers see it. One failed request to a group may stand for thousands of Redis's commands, and a
+      # command that gives up on a busy key fails no request.
+      - alert: FlotillaOperationsFail
+        expr: |
+          sum by (protocol) (protocol_outcome:flotilla_balancer_operations:rate5m{outcome="failed"} > 0.1)
+            / sum by (protocol) (protocol_outcome:flotilla_balancer_operations:rate5m) > 0.01
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Operations of {{ $labels.protocol }} clients fail.
+          description: >-
+            {{ $value | humanizePercentage }} of the operations of {{ $labels.protocol }} clients have failed for five
+            minutes.
+          runbook_url: docs/operate/runbook.md#flotillaoperationsfail
+
+      # Twice the window, so that one election does not fire. With few operations, a single one would be the percentile.
+      - alert: FlotillaOperationsSlow
+        expr: |
+          protocol:flotilla_balancer_operation_duration_seconds:p99_rate5m > 1
+          and on (protocol)
+          sum by (protocol) (protocol_outcome:flotilla_balancer_operations:rate5m) > 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Operations of {{ $labels.protocol }} clients are slow.
+          description: >-
+            One in a hundred operations of {{ $labels.protocol }} clients takes {{ $value | humanizeDuration }} or more.
+          runbook_url: docs/operate/runbook.md#flotillaoperationsslow
+
       # Open or half open: an open breaker lets a few requests try after 100 ms. One success closes it, so a minute means
       # that none succeeded. Its state changes only with requests, so the rule requires traffic.
       - alert: FlotillaBreakerOpen

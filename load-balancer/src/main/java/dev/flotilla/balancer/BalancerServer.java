@@ -14,6 +14,8 @@ import dev.flotilla.balancer.etcd.server.EtcdServer;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.WebServer;
+import dev.flotilla.balancer.load.ClusterLoad;
+import dev.flotilla.balancer.load.LoadMetrics;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.redis.RedisHost;
 import dev.flotilla.balancer.redis.RedisOptions;
@@ -36,16 +38,19 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.ClusterMonitor;
+import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
 import dev.flotilla.control.cluster.GrpcHeartbeats;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.health.BalancerHeartbeats;
 import dev.flotilla.control.health.HealthSettings;
+import dev.flotilla.control.load.GrpcLoadBoards;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
+import dev.flotilla.net.LocalHost;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.tls.Credentials;
@@ -65,6 +70,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -125,7 +131,8 @@ public final class BalancerServer implements AutoCloseable {
     ThreadTimer timer = new ThreadTimer("balancer-timer");
     closers.push(timer::close);
     GrpcConnections connections =
-        new GrpcConnections(Map.of(), NodeClient.Options.of(cluster.clusterId()), network);
+        new GrpcConnections(
+            Map.of(), NodeClient.Options.of(cluster.clusterId()).forInternal(), network);
     closers.push(connections::close);
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
@@ -178,19 +185,22 @@ public final class BalancerServer implements AutoCloseable {
     new BalancerHeartbeats(router::layout, heartbeats, environment, HealthSettings.DEFAULT).start();
     AuditTrail audit = new AuditTrail(options.audit(), options.auditSink(), registry);
     closers.push(audit::close);
+    Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
+    ClusterLoad load = load(router, meta, network, closers);
+    LoadMetrics.register(load, router::layout, registry.getPrometheusRegistry());
     ClusterWatch watch =
         new ClusterWatch(
             router,
             monitor(admin),
             timer,
             System::currentTimeMillis,
-            () -> new TrafficMeter(registry, router::inFlight, System::nanoTime),
+            () -> new TrafficMeter(registry, router::inFlight, load.meter(), System::nanoTime),
             audit::cluster);
-    Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
     meta.map(store -> store.follow(StateKeys.PREFIX, watch::learn))
         .ifPresent(follower -> closers.push(follower::close));
     gauges.showMoves(watch::progress);
-    watch.onView(new HealthMetrics(registry)::follow);
+    Consumer<ClusterView> health = new HealthMetrics(registry)::follow;
+    watch.onView(health.andThen(load::learn));
     AccessControl access =
         new AccessControl(
             access(options, router, environment, closers), jwt(options.jwt(), closers));
@@ -200,12 +210,14 @@ public final class BalancerServer implements AutoCloseable {
             gate.recorder(),
             options.version(),
             id -> router.layout().group(id).map(GroupView::name).orElse("")));
+    gate.recorder().addListener(load);
     KeyFeeds feeds = new KeyFeeds(router, router, environment, network.nextLoop());
     OperatorServices operator =
         new OperatorServices(
             admin,
             monitor(admin),
             watch,
+            load,
             router,
             meta.map(store ->
                     new ClusterOperations(
@@ -251,13 +263,16 @@ public final class BalancerServer implements AutoCloseable {
     }
     if (options.redis() != null) {
       RedisHost host =
-          new RedisHost(router, feeds::watch, environment, gate, options.version(), watch::keys);
+          new RedisHost(
+              router, feeds::watch, environment, gate, load, options.version(), watch::keys);
       closers.push(RedisPort.start(options.redis(), host, loops.all(), registry)::close);
     }
     // Closed before the server, which would otherwise wait for their open streams.
     closers.push(watch::close);
     closers.push(feeds::close);
     watch.start();
+    String machine = LocalHost.name().orElse(options.http().host());
+    load.start(machine + ":" + web.port(), options.http().host());
     startWhenReady(application, router, timer, MAX_READY_CHECKS);
     log.info(
         "balancer of cluster {} listens on {}:{}, {} groups, ring epoch {}",
@@ -285,6 +300,21 @@ public final class BalancerServer implements AutoCloseable {
             startWhenReady(application, router, timer, checksLeft - 1);
           }
         });
+  }
+
+  /** It has a thread of its own, so that summing up delays no request's timer. */
+  private static ClusterLoad load(
+      Router router, Optional<MetaStore> meta, Network network, Deque<Runnable> closers) {
+    ThreadTimer timer = new ThreadTimer("balancer-load");
+    closers.push(timer::close);
+    GrpcLoadBoards boards = new GrpcLoadBoards(network);
+    closers.push(boards::close);
+    RouterEnvironment environment =
+        new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
+    ClusterLoad load =
+        new ClusterLoad(router, meta.orElse(null), boards, environment, InstantSource.system());
+    closers.push(load::close);
+    return load;
   }
 
   private static AccessSource access(

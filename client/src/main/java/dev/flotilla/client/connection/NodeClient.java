@@ -64,6 +64,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
    * @param maxUnanswered requests sent and not answered; more wait here
    * @param idleMillis the connection closes after this long without a request; 0 = never
    * @param control whether to call the service {@code Control}, which needs the role of a node
+   * @param internal whether it belongs to a balancer or a node, and not to an application
    */
   public record Options(
       String clusterId,
@@ -71,7 +72,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       int maxBackoffMillis,
       int maxUnanswered,
       int idleMillis,
-      boolean control) {
+      boolean control,
+      boolean internal) {
 
     public Options {
       if (maxBackoffMillis < 1 || maxUnanswered < 1 || idleMillis < 0) {
@@ -90,7 +92,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         int maxBackoffMillis,
         int maxUnanswered,
         int idleMillis) {
-      this(clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, false);
+      this(clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, false, false);
     }
 
     public static Options of(String clusterId) {
@@ -100,7 +102,13 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     /** Options for the control plane, whose commands a node proposes as its own. */
     public Options forControl() {
       return new Options(
-          clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, true);
+          clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, true, true);
+    }
+
+    /** Options for a balancer or a node, whose requests are not counted as an application's. */
+    public Options forInternal() {
+      return new Options(
+          clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, control, true);
     }
 
     /** Options for large responses. Few are in flight at a time, to limit the node's memory use. */
@@ -111,7 +119,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
           maxBackoffMillis,
           MAX_LARGE_ANSWERS,
           LARGE_IDLE_MILLIS,
-          control);
+          control,
+          internal);
     }
   }
 
@@ -300,7 +309,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private RequestBatch nextBatch() {
     RequestBatch.Builder batch = RequestBatch.newBuilder();
     if (!clusterIdSent) {
-      batch.setClusterId(options.clusterId).setLevel(Levels.NEWEST);
+      batch.setClusterId(options.clusterId).setLevel(Levels.NEWEST).setInternal(options.internal);
     }
     long now = System.nanoTime();
     long bytes = 0;

@@ -18,6 +18,15 @@ public final class PartTimer implements Persistence {
     this.sinceNanos = nowNanos;
   }
 
+  /** For a piece of a batch, which goes on by itself. */
+  public synchronized PartTimer copy() {
+    PartTimer copy = new PartTimer(current, sinceNanos);
+    System.arraycopy(nanos, 0, copy.nanos, 0, PARTS);
+    copy.restarts = restarts;
+    copy.group = group;
+    return copy;
+  }
+
   /** The time from now on belongs to this part. */
   public synchronized void enter(TimePart next, long nowNanos) {
     charge(current, nowNanos);
@@ -28,6 +37,13 @@ public final class PartTimer implements Persistence {
   public synchronized void waited(TimePart part, int forGroup, long fromNanos, long toNanos) {
     charge(current, fromNanos);
     charge(part, toNanos);
+    waitsFor(forGroup);
+  }
+
+  /**
+   * @param forGroup 0 = none in particular
+   */
+  public synchronized void waitsFor(int forGroup) {
     group = forGroup == 0 ? group : forGroup;
   }
 

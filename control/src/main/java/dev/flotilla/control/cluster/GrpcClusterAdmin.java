@@ -1,7 +1,6 @@
 package dev.flotilla.control.cluster;
 
 import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.AdminGrpc.AdminStub;
 import dev.flotilla.proto.admin.v1.BootstrapReply;
@@ -19,14 +18,11 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.Tasks;
 import io.grpc.Deadline;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -35,12 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Admin services over gRPC. Connects to a node on first use. */
 public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
-  private final Network network;
+  private final AddressedChannels channels;
   private final Program caller;
-
-  // Guarded by this.
-  private final Map<String, ManagedChannel> channels = new HashMap<>();
-  private boolean closed;
 
   public GrpcClusterAdmin(Network network) {
     this(network, false);
@@ -51,7 +43,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
    */
   public GrpcClusterAdmin(Network network, boolean balancer) {
     String version = GrpcClusterAdmin.class.getPackage().getImplementationVersion();
-    this.network = network;
+    this.channels = new AddressedChannels(network);
     this.caller =
         Program.newBuilder()
             .setVersion(version == null ? "development" : version)
@@ -150,42 +142,21 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private <T> CompletableFuture<Call<T>> call(
       String address, Deadline deadline, Call<T> call, BiConsumer<AdminStub, Call<T>> method) {
     try {
-      ManagedChannel channel = channel(address);
-      // Reconnects at once instead of after gRPC's exponential back-off.
-      channel.resetConnectBackoff();
-      method.accept(AdminGrpc.newStub(channel).withDeadline(deadline), call);
+      method.accept(AdminGrpc.newStub(channels.to(address)).withDeadline(deadline), call);
     } catch (StatusException e) {
       call.onError(e);
     }
     return call.ended;
   }
 
-  private synchronized ManagedChannel channel(String address) throws StatusException {
-    if (closed) {
-      throw Status.CANCELLED.asException();
-    }
-    try {
-      return channels.computeIfAbsent(
-          address,
-          _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
-    } catch (IllegalArgumentException e) {
-      throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException();
-    }
+  @Override
+  public void retainOnly(Collection<String> addresses) {
+    channels.retainOnly(addresses);
   }
 
   @Override
-  public synchronized void retainOnly(Collection<String> addresses) {
-    Map<String, ManagedChannel> unwanted = new HashMap<>(channels);
-    addresses.forEach(unwanted::remove);
-    channels.keySet().removeAll(unwanted.keySet());
-    unwanted.values().forEach(ManagedChannel::shutdown);
-  }
-
-  @Override
-  public synchronized void close() {
-    closed = true;
-    channels.values().forEach(ManagedChannel::shutdownNow);
-    channels.clear();
+  public void close() {
+    channels.close();
   }
 
   /** Keeps the last message of a call, and the status that the call ends with. */

@@ -27,7 +27,7 @@ public final class RefusedChange extends RuntimeException {
     return new RefusedChange(Kind.NOT_FOUND, message);
   }
 
-  static RefusedChange conflict(String message) {
+  public static RefusedChange conflict(String message) {
     return new RefusedChange(Kind.CONFLICT, message);
   }
 

@@ -18,6 +18,9 @@ public final class StateKeys {
   /** Users and roles. Outside the prefix, because not every caller may read it. */
   public static final String ACCESS = "access";
 
+  /** The settings of the balancers' slow logs, from level 6 on. */
+  public static final String SLOW_LOG = "slowlog";
+
   // Each of these is followed by an id.
   public static final String GROUPS = PREFIX + "groups/";
   public static final String SPECS = PREFIX + "specs/";

@@ -6,6 +6,7 @@ import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.source.SourceException;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.net.LocalHost;
 import dev.flotilla.net.Network;
 import dev.flotilla.raft.env.SystemClock;
 import dev.flotilla.server.config.ClusterConfig;
@@ -13,9 +14,7 @@ import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A backup command's connection to the nodes. */
@@ -50,7 +49,8 @@ final class AgentConnection implements AutoCloseable {
       throws IOException, InterruptedException {
     String writer =
         "flotilla backup %s (pid %d on %s)"
-            .formatted(command, ProcessHandle.current().pid(), host());
+            .formatted(
+                command, ProcessHandle.current().pid(), LocalHost.name().orElse("an unknown host"));
     long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
     for (boolean first = true; ; first = false) {
       try {
@@ -78,15 +78,6 @@ final class AgentConnection implements AutoCloseable {
         }
         Thread.sleep(LEASE_POLL);
       }
-    }
-  }
-
-  /** Without asking DNS. */
-  private static String host() {
-    try {
-      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException e) {
-      return Objects.requireNonNullElse(System.getenv("HOSTNAME"), "an unknown host");
     }
   }
 

@@ -24,6 +24,8 @@ import dev.flotilla.launcher.data.TxnCommand;
 import dev.flotilla.launcher.data.WatchCommand;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.load.SlowCommand;
+import dev.flotilla.launcher.load.TopCommand;
 import dev.flotilla.launcher.local.BalancerCommand;
 import dev.flotilla.launcher.local.ChaosCommand;
 import dev.flotilla.launcher.local.DemoCommand;
@@ -71,7 +73,7 @@ public final class CommandTree {
           """
           up start stop restart logs node init balancer
           get set delete scan du cas incr ttl expire batch txn shell lock elect watch export import backup restore recover
-          status watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
+          status top slow watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
           chaos bench simulate\
           """
               .split("\\s+"));
@@ -150,6 +152,8 @@ public final class CommandTree {
       case "completion" -> withHelp(annotated(new CompletionCommand(terminal)));
       case "groups" -> withHelp(annotated(new GroupsCommand(terminal)));
       case "nodes" -> withHelp(annotated(new NodesCommand(terminal)));
+      case "top" -> withHelp(annotated(new TopCommand(terminal)));
+      case "slow" -> withHelp(annotated(new SlowCommand(terminal)));
       case "placement" -> withHelp(annotated(new PlacementCommand(terminal)));
       case "members" -> withHelp(annotated(new MembersCommand(terminal)));
       case "access" -> withHelp(annotated(new AccessCommand(terminal)));

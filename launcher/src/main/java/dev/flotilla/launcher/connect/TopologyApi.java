@@ -104,7 +104,7 @@ public final class TopologyApi {
     return "?dry-run=" + options.dryRun() + "&force=" + options.force();
   }
 
-  private static <T> T read(HttpApi.Response response, Class<T> type) {
+  static <T> T read(HttpApi.Response response, Class<T> type) {
     String detail = response.detail();
     return switch (response.status()) {
       case 200 ->

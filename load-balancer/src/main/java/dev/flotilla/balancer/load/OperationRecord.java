@@ -37,6 +37,11 @@ public interface OperationRecord {
     return "";
   }
 
+  /** The number of words of a Redis command, with its name; 0 in other protocols. */
+  default int arguments() {
+    return 0;
+  }
+
   /** The digest of its script, or the name of its function; null = it runs none. */
   default @Nullable String script() {
     return null;

@@ -1,11 +1,16 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
+import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.control.operations.RefusedChange;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
-/** Checks that precede an operator's changes. */
+/** Checks that precede an operator's changes, and the wait for their outcome. */
 final class Changes {
   private Changes() {}
 
@@ -21,5 +26,29 @@ final class Changes {
     if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase(WebResponse.JSON)) {
       throw HttpProblem.refused(415, "BAD_REQUEST", "the body must be " + WebResponse.JSON);
     }
+  }
+
+  static <T> T await(CompletableFuture<T> future) {
+    var _ = KvCalls.await(future.handle((_, _) -> true));
+    try {
+      return future.join();
+    } catch (CompletionException e) {
+      throw switch (e.getCause()) {
+        case RefusedChange refused -> problem(refused);
+        case MetaException meta when meta.isUnknown() ->
+            HttpProblem.unconfirmed(String.valueOf(meta.getMessage()));
+        case MetaException meta -> HttpProblem.unavailable(String.valueOf(meta.getMessage()));
+        case null, default -> e;
+      };
+    }
+  }
+
+  private static HttpProblem problem(RefusedChange refused) {
+    String reason = String.valueOf(refused.getMessage());
+    return switch (refused.kind()) {
+      case INVALID -> HttpProblem.badRequest(reason);
+      case NOT_FOUND -> HttpProblem.notFound(reason);
+      case CONFLICT -> HttpProblem.conflict(reason);
+    };
   }
 }

@@ -11,6 +11,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
 import dev.flotilla.control.cluster.HotSlot;
+import dev.flotilla.control.load.TopReport;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -18,6 +19,7 @@ import dev.flotilla.slot.Slots;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -39,16 +41,12 @@ record DashboardJson(KvService service, OperatorServices operator) {
     snapshot
         .cluster()
         .groups()
-        .forEach(group ->
-            groups.add(
-                addWanted(
-                    group(group, traffic.byGroup().getOrDefault(group.name(), Traffic.Rates.NONE)),
-                    snapshot.cluster(),
-                    group)));
+        .forEach(group -> groups.add(addWanted(group(group, traffic), snapshot.cluster(), group)));
     addProgress(json, snapshot.cluster());
     MaintenanceJson.addTo(json, snapshot);
     json.set("hotSlots", JsonBody.of(HotSlot.in(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
+    json.set("load", load(traffic).set("sources", JsonBody.of(traffic.callers().sources())));
     Diagnosis diagnosis = snapshot.diagnosis();
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
@@ -97,6 +95,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     for (StatusSample sample : past) {
       ObjectNode json = samples.addObject().put("at", sample.atMillis());
       json.set("balancer", balancer(sample.traffic()));
+      json.set("load", load(sample.traffic()));
       sample.lost().forEach(json.putArray("lost")::add);
       sample.endangered().forEach(json.putArray("endangered")::add);
     }
@@ -105,7 +104,8 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return JsonBody.bytes(json);
   }
 
-  private static ObjectNode group(ClusterView.Group group, Traffic.Rates rates) {
+  private static ObjectNode group(ClusterView.Group group, Traffic traffic) {
+    Traffic.Rates rates = traffic.byGroup().getOrDefault(group.name(), Traffic.Rates.NONE);
     int voters = group.voters().size();
     ObjectNode json =
         JsonBody.object()
@@ -131,6 +131,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .put("reads", rounded(rates.reads(), 10))
         .put("writes", rounded(rates.writes(), 10))
         .put("failed", rounded(rates.failed(), 10));
+    json.set("load", operations(traffic.callers().ofGroup(group.id())));
     var members = json.putArray("members");
     group.members().forEach(member -> members.add(member(member)));
     return json;
@@ -169,7 +170,24 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.put("failed", rounded(traffic.failed(), 10))
         .put("retries", rounded(traffic.retries(), 10))
         .put("inFlight", traffic.inFlight());
-    Traffic.Latency latency = traffic.latency();
+    return withLatency(json, traffic.latency());
+  }
+
+  /** The operations of all balancers, as their callers have sent them. */
+  private static ObjectNode load(Traffic traffic) {
+    ObjectNode json = operations(traffic.callers().total());
+    json.put("direct", rounded(traffic.callers().direct(), 10));
+    return withLatency(json, traffic.callersLatency());
+  }
+
+  private static ObjectNode operations(TopReport.Rates rates) {
+    return JsonBody.object()
+        .put("reads", rounded(rates.calls() - rates.writes(), 10))
+        .put("writes", rounded(rates.writes(), 10))
+        .put("failed", rounded(rates.failed(), 10));
+  }
+
+  private static ObjectNode withLatency(ObjectNode json, Traffic.@Nullable Latency latency) {
     if (latency == null) {
       json.putNull("latencyMicros");
     } else {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.control.cluster.ClusterAdmin;
@@ -21,6 +22,7 @@ public record OperatorServices(
     ClusterAdmin admin,
     ClusterMonitor monitor,
     ClusterWatch watch,
+    ClusterLoad load,
     MvccService keyspaces,
     @Nullable ClusterOperations operations,
     @Nullable LocalNodes localNodes,

@@ -1,12 +1,10 @@
 package dev.flotilla.balancer.operator;
 
-import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.QueryString;
 import dev.flotilla.balancer.http.WebRequest;
-import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.operations.ChangeOptions;
@@ -15,12 +13,10 @@ import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
-import dev.flotilla.control.operations.RefusedChange;
 import dev.flotilla.control.planner.PlacementSettings;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -50,7 +46,7 @@ public final class TopologyController {
   @GetMapping({"/api/groups", "/api/nodes"})
   Overview overview(WebRequest request) {
     var _ = QueryString.parse(request.query(), Set.of());
-    return await(operations().overview());
+    return Changes.await(operations().overview());
   }
 
   @PostMapping("/api/groups")
@@ -119,7 +115,7 @@ public final class TopologyController {
   @GetMapping("/api/placement")
   PlacementReport placement(WebRequest request) {
     var _ = QueryString.parse(request.query(), Set.of());
-    return await(operations().placement());
+    return Changes.await(operations().placement());
   }
 
   @PostMapping("/api/placement/pause")
@@ -191,13 +187,13 @@ public final class TopologyController {
     QueryString query = QueryString.parse(request.query(), parameters);
     ChangeOptions options = new ChangeOptions(query.flag("dry-run"), query.flag("force"));
     if (options.dryRun()) {
-      return await(change.apply(options));
+      return Changes.await(change.apply(options));
     }
     Changes.requireAudit(gate);
     String audited = text + (options.force() ? " --force" : "");
     R result;
     try {
-      result = await(change.apply(options));
+      result = Changes.await(change.apply(options));
     } catch (HttpProblem problem) {
       gate.audit().admin(request.caller(), audited, problem.detail());
       throw problem;
@@ -215,29 +211,5 @@ public final class TopologyController {
       throw HttpProblem.conflict("this cluster has no group meta, so its groups are fixed");
     }
     return operations;
-  }
-
-  private static <T> T await(CompletableFuture<T> future) {
-    var _ = KvCalls.await(future.handle((_, _) -> true));
-    try {
-      return future.join();
-    } catch (CompletionException e) {
-      throw switch (e.getCause()) {
-        case RefusedChange refused -> problem(refused);
-        case MetaException meta when meta.isUnknown() ->
-            HttpProblem.unconfirmed(String.valueOf(meta.getMessage()));
-        case MetaException meta -> HttpProblem.unavailable(String.valueOf(meta.getMessage()));
-        case null, default -> e;
-      };
-    }
-  }
-
-  private static HttpProblem problem(RefusedChange refused) {
-    String reason = String.valueOf(refused.getMessage());
-    return switch (refused.kind()) {
-      case INVALID -> HttpProblem.badRequest(reason);
-      case NOT_FOUND -> HttpProblem.notFound(reason);
-      case CONFLICT -> HttpProblem.conflict(reason);
-    };
   }
 }

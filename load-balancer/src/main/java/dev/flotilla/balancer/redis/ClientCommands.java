@@ -148,7 +148,8 @@ final class ClientCommands {
     RedisConnection connection = client.connection();
     int queued = client.session().queuedInMulti();
     String flags =
-        (client.isSubscriber() ? "P" : "")
+        (client.isMonitor() ? "O" : "")
+            + (client.isSubscriber() ? "P" : "")
             + (queued >= 0 ? "x" : "")
             + (connection.isBlocked() ? "b" : "");
     PortCommand last = client.lastCommand;

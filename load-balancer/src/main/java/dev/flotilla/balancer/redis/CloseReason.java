@@ -16,6 +16,7 @@ enum CloseReason {
       Dropped.SLOW,
       "its replies take more than 4 MiB or all of its share of the memory, and were not read for 10 seconds"),
   MESSAGES_UNREAD(Dropped.SLOW, "more than 32 MiB of its messages are unread"),
+  MONITOR_UNREAD(Dropped.SLOW, "more than 8 MiB of its MONITOR's lines are unread"),
   BACKLOG(Dropped.MEMORY, "more than 8 MiB of commands wait behind a blocked one"),
   OVERDRAFT(
       Dropped.MEMORY,
@@ -26,6 +27,7 @@ enum CloseReason {
   NO_LOGIN(Dropped.UNAUTHENTICATED, "it was not logged in for 30 seconds"),
   LOGIN_ENDED(Dropped.UNAUTHENTICATED, "its token was revoked or expired while it was blocked"),
   RIGHT_LOST(Dropped.UNAUTHENTICATED, "it may no longer read one of its channels"),
+  MONITOR_RIGHT_LOST(Dropped.UNAUTHENTICATED, "it may no longer use MONITOR"),
   NO_RULES(Dropped.UNAUTHENTICATED, "the balancer has not loaded the access rules yet"),
   MISSED_MESSAGES(Dropped.MISSED_MESSAGES, "it may have missed a message"),
   NOT_SUBSCRIBED(

@@ -13,6 +13,7 @@ import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.view.Channels;
+import java.time.InstantSource;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ final class CommandService {
   private final RedisHost host;
   private final CommandTable table;
   private final RedisEngine engine;
+  private final CommandMonitors monitors = new CommandMonitors(InstantSource.system());
   private final Map<ConnectionLoop, ReadPath> readPaths = new IdentityHashMap<>();
   private final Map<CommandSpec, PortCommand> commands = new IdentityHashMap<>();
 
@@ -32,7 +34,10 @@ final class CommandService {
     LocalCommands local = new LocalCommands(RedisCommands.builder());
     ConnectionCommands.register(local);
     new ClientCommands(clients).register(local);
-    new ServerSettings(host, clients, port).register(local);
+    SlowLogCommands slowLog = new SlowLogCommands(host.load());
+    slowLog.register(local);
+    monitors.register(local);
+    new ServerSettings(host, clients, slowLog, port).register(local);
     new ServerInfo(host, clients, commands.values(), this::channels, port).register(local);
     table = local.table().build();
     for (CommandSpec spec : table.all()) {
@@ -56,6 +61,10 @@ final class CommandService {
 
   RedisHost host() {
     return host;
+  }
+
+  CommandMonitors monitors() {
+    return monitors;
   }
 
   CommandTable table() {

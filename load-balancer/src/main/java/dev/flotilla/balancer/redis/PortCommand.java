@@ -2,6 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.SessionAction;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ final class PortCommand {
   /** Whether the load counts it as a write. Of a MULTI, it counts the commands. */
   final boolean writes;
 
+  /** Whether its first argument is a script or names one, and keys follow. */
   final boolean runsScript;
 
   /** Its name in the audit log. */
@@ -37,7 +39,8 @@ final class PortCommand {
     this.local = local;
     this.isOperation = spec.needsCluster() && spec.action() != SessionAction.EXEC;
     this.writes = isOperation && spec.mayWrite();
-    this.runsScript = spec.has(CommandFlag.RUNS_SCRIPT);
+    this.runsScript =
+        spec.has(CommandFlag.RUNS_SCRIPT) && spec.keyPositions() instanceof KeyPositions.Counted;
     this.auditName = "redis " + spec.name().replace('|', ' ');
   }
 

@@ -6,6 +6,7 @@ import dev.flotilla.balancer.load.OperationRecorder;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
@@ -137,6 +138,7 @@ final class RedisClient implements SessionPeer {
   /** Makes it like a new connection. */
   void reset() {
     session.reset();
+    service.monitors().end(this);
     identity.logOut();
     version = RespVersion.RESP2;
     name = "";
@@ -147,10 +149,15 @@ final class RedisClient implements SessionPeer {
     return session.channels() + session.patterns() > 0;
   }
 
+  boolean isMonitor() {
+    return service.monitors().isMonitor(this);
+  }
+
   void closeSession() {
     if (!sessionClosed) {
       sessionClosed = true;
       session.close();
+      service.monitors().end(this);
     }
   }
 
@@ -162,6 +169,9 @@ final class RedisClient implements SessionPeer {
     TakenCommand taken = OperationRecorder.ON ? connection.unanswered().starting(words) : null;
     if (taken != null) {
       taken.admitted(spec, identity.caller(), session.database(), refusal != null);
+    }
+    if (refusal == null) {
+      service.monitors().started(this, spec, words);
     }
     return refusal;
   }
@@ -222,6 +232,11 @@ final class RedisClient implements SessionPeer {
     }
     log.error("a Redis command failed unexpectedly", failure);
     return Reply.error("ERR an unexpected error happened");
+  }
+
+  @Override
+  public void ranInLane(JobResult result) {
+    records.ranIn(result.timer());
   }
 
   @Override

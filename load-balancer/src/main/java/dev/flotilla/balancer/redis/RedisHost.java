@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.level.Levels;
@@ -20,6 +21,7 @@ public record RedisHost(
     Watches watches,
     RouterEnvironment environment,
     Gate gate,
+    ClusterLoad load,
     String version,
     LongSupplier keys) {
 

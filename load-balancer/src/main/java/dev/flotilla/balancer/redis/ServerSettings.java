@@ -19,10 +19,13 @@ import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * CONFIG, WAIT and their relatives, which describe in Redis's terms how the cluster keeps its data.
@@ -31,9 +34,11 @@ final class ServerSettings {
   private static final String EVENTS = "notify-keyspace-events";
 
   private final RedisHost host;
+  private final SlowLogCommands slowLog;
   private final SortedMap<String, String> settings = new TreeMap<>();
 
-  ServerSettings(RedisHost host, RedisClients clients, int port) {
+  ServerSettings(RedisHost host, RedisClients clients, SlowLogCommands slowLog, int port) {
+    this.slowLog = slowLog;
     this.host = host;
     settings.put("appendfsync", "always");
     settings.put("appendonly", "yes");
@@ -61,11 +66,11 @@ final class ServerSettings {
         NOSCRIPT,
         LOADING,
         STALE);
-    local.add(
+    local.addWaiting(
         "CONFIG|SET parameter value [parameter value ...]",
         -4,
-        "Changes nothing, and succeeds only if what it asks for holds already.",
-        (_, words) -> confirm(words.subList(2, words.size())),
+        "Changes the settings of the slow log. Others succeed only if they hold already.",
+        (client, words) -> set(client, words.subList(2, words.size())),
         ADMIN,
         NOSCRIPT,
         LOADING,
@@ -107,10 +112,12 @@ final class ServerSettings {
   }
 
   private Reply get(List<ByteString> patterns) {
+    SortedMap<String, String> all = new TreeMap<>(settings);
+    all.putAll(slowLog.settings());
     SortedMap<String, String> found = new TreeMap<>();
     for (ByteString pattern : patterns) {
       Glob glob = Glob.of(ByteString.copyFromUtf8(pattern.toStringUtf8().toLowerCase(Locale.ROOT)));
-      settings.forEach((name, value) -> {
+      all.forEach((name, value) -> {
         if (glob.matches(ByteString.copyFromUtf8(name))) {
           found.put(name, value);
         }
@@ -122,12 +129,17 @@ final class ServerSettings {
   }
 
   /** Applications set what they need when they start, and give up if that is refused. */
-  private Reply confirm(List<ByteString> pairs) {
+  private CompletableFuture<Reply> set(RedisClient client, List<ByteString> pairs) {
     if (pairs.size() % 2 != 0) {
       throw Errors.syntax();
     }
+    Map<String, ByteString> ofSlowLog = new HashMap<>();
     for (int i = 0; i < pairs.size(); i += 2) {
       String name = pairs.get(i).toStringUtf8().toLowerCase(Locale.ROOT);
+      if (slowLog.settings().containsKey(name)) {
+        ofSlowLog.put(name, pairs.get(i + 1));
+        continue;
+      }
       String fixed = settings.get(name);
       if (fixed == null) {
         throw Errors.quoting(
@@ -140,7 +152,9 @@ final class ServerSettings {
                 .formatted(name, fixed));
       }
     }
-    return Reply.OK;
+    return ofSlowLog.isEmpty()
+        ? CompletableFuture.completedFuture(Reply.OK)
+        : slowLog.set(client, ofSlowLog);
   }
 
   /** Flags without E or without a class of events turn notifications off, which cannot be done. */

@@ -157,6 +157,11 @@ final class TakenCommand implements OperationRecord {
     return client().name;
   }
 
+  @Override
+  public int arguments() {
+    return words.size();
+  }
+
   /** A digest and the name of a function are single words, and the text of a script is not. */
   @Override
   public @Nullable String script() {

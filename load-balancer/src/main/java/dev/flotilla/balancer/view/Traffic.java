@@ -1,12 +1,16 @@
 package dev.flotilla.balancer.view;
 
+import dev.flotilla.balancer.load.LatencyBuckets;
+import dev.flotilla.balancer.load.RecentLoad;
 import java.util.Map;
+import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Traffic through this balancer since the previous measurement; rates are per second.
  *
  * @param latency null when no request was answered
+ * @param callers what callers have sent to all balancers in that time, before anything was merged
  */
 public record Traffic(
     Map<String, Double> perOp,
@@ -14,13 +18,21 @@ public record Traffic(
     double failed,
     double retries,
     int inFlight,
-    @Nullable Latency latency) {
+    @Nullable Latency latency,
+    RecentLoad callers) {
 
-  public static final Traffic NONE = new Traffic(Map.of(), Map.of(), 0, 0, 0, null);
+  public static final Traffic NONE =
+      new Traffic(Map.of(), Map.of(), 0, 0, 0, null, RecentLoad.NONE);
 
   public Traffic {
     perOp = Map.copyOf(perOp);
     byGroup = Map.copyOf(byGroup);
+  }
+
+  /** Of the callers' operations; null when there were none. */
+  public @Nullable Latency callersLatency() {
+    NavigableMap<Double, Double> counts = LatencyBuckets.cumulative(callers.latencies());
+    return counts.isEmpty() || counts.lastEntry().getValue() == 0 ? null : Latency.of(counts);
   }
 
   /** Per second. */
@@ -33,5 +45,31 @@ public record Traffic(
   }
 
   /** Percentiles in microseconds. */
-  public record Latency(long p50, long p99, long p999) {}
+  public record Latency(long p50, long p99, long p999) {
+    static Latency of(NavigableMap<Double, Double> counts) {
+      return new Latency(quantile(counts, 0.5), quantile(counts, 0.99), quantile(counts, 0.999));
+    }
+
+    /**
+     * Interpolates linearly within a bucket, like Prometheus.
+     *
+     * @param counts cumulative number of requests, by the bucket's upper bound
+     */
+    private static long quantile(NavigableMap<Double, Double> counts, double quantile) {
+      double rank = quantile * counts.lastEntry().getValue();
+      double lower = 0;
+      double below = 0;
+      for (Map.Entry<Double, Double> bucket : counts.entrySet()) {
+        if (bucket.getValue() >= rank && !bucket.getKey().isInfinite()) {
+          double share = (rank - below) / Math.max(1e-9, bucket.getValue() - below);
+          return Math.round(lower + share * (bucket.getKey() - lower));
+        }
+        if (!bucket.getKey().isInfinite()) {
+          lower = bucket.getKey();
+          below = bucket.getValue();
+        }
+      }
+      return Math.round(lower);
+    }
+  }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.view;
 
+import dev.flotilla.balancer.load.RecentLoad;
 import dev.flotilla.balancer.view.Traffic.Latency;
 import dev.flotilla.balancer.view.Traffic.Rates;
 import dev.flotilla.client.routing.GroupView;
@@ -26,6 +27,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
 
   private final MeterRegistry registry;
   private final IntSupplier inFlight;
+  private final Supplier<RecentLoad> callers;
   private final LongSupplier nanoTime;
 
   // Guarded by this.
@@ -36,7 +38,12 @@ public final class TrafficMeter implements Supplier<Traffic> {
   private NavigableMap<Double, Double> buckets = new TreeMap<>();
   private long lastNanos;
 
-  public TrafficMeter(MeterRegistry registry, IntSupplier inFlight, LongSupplier nanoTime) {
+  public TrafficMeter(
+      MeterRegistry registry,
+      IntSupplier inFlight,
+      Supplier<RecentLoad> callers,
+      LongSupplier nanoTime) {
+    this.callers = callers;
     this.registry = registry;
     this.inFlight = inFlight;
     this.nanoTime = nanoTime;
@@ -76,7 +83,8 @@ public final class TrafficMeter implements Supplier<Traffic> {
     }
     counts.keySet().retainAll(seen); // groups are removed
     seen.clear();
-    return new Traffic(perOp, byGroup, failed, retries, inFlight.getAsInt(), latency());
+    return new Traffic(
+        perOp, byGroup, failed, retries, inFlight.getAsInt(), latency(), callers.get());
   }
 
   private static String tag(Meter meter, String name) {
@@ -102,30 +110,6 @@ public final class TrafficMeter implements Supplier<Traffic> {
     NavigableMap<Double, Double> grown = new TreeMap<>();
     now.forEach((bound, count) -> grown.put(bound, count - buckets.getOrDefault(bound, 0.0)));
     buckets = now;
-    return grown.isEmpty() || grown.lastEntry().getValue() < 1
-        ? null
-        : new Latency(quantile(grown, 0.5), quantile(grown, 0.99), quantile(grown, 0.999));
-  }
-
-  /**
-   * Interpolates linearly within a bucket, like Prometheus.
-   *
-   * @param counts cumulative number of requests, by the bucket's upper bound
-   */
-  private static long quantile(NavigableMap<Double, Double> counts, double quantile) {
-    double rank = quantile * counts.lastEntry().getValue();
-    double lower = 0;
-    double below = 0;
-    for (Map.Entry<Double, Double> bucket : counts.entrySet()) {
-      if (bucket.getValue() >= rank && !bucket.getKey().isInfinite()) {
-        double share = (rank - below) / Math.max(1e-9, bucket.getValue() - below);
-        return Math.round(lower + share * (bucket.getKey() - lower));
-      }
-      if (!bucket.getKey().isInfinite()) {
-        lower = bucket.getKey();
-        below = bucket.getValue();
-      }
-    }
-    return Math.round(lower);
+    return grown.isEmpty() || grown.lastEntry().getValue() < 1 ? null : Latency.of(grown);
   }
 }

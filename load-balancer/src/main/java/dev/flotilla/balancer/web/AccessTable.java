@@ -41,6 +41,10 @@ final class AccessTable {
           rule("GET", "/api/events", OBSERVE, 0),
           rule("GET", "/api/ring", OBSERVE, 0),
           rule("GET", "/api/locate", OBSERVE, 0),
+          rule("GET", "/api/top", OBSERVE, 0),
+          rule("GET", "/api/slow", OBSERVE, 0),
+          rule("POST", "/api/slow", OPERATE, SMALL_BODY),
+          rule("DELETE", "/api/slow", OPERATE, 0),
           new Rule("POST", pattern("/api/health"), OBSERVE, true, 0), // commits in every group
           rule("POST", "/api/step-down", OPERATE, SMALL_BODY),
           rule("POST", "/api/chaos", OPERATE, SMALL_BODY),

@@ -4,6 +4,7 @@ import dev.flotilla.balancer.operator.AccessController;
 import dev.flotilla.balancer.operator.ElementsController;
 import dev.flotilla.balancer.operator.EventsController;
 import dev.flotilla.balancer.operator.KeyspaceController;
+import dev.flotilla.balancer.operator.LoadController;
 import dev.flotilla.balancer.operator.LogInController;
 import dev.flotilla.balancer.operator.OperationsController;
 import dev.flotilla.balancer.operator.RingController;
@@ -45,6 +46,7 @@ import tools.jackson.databind.json.JsonMapper;
   ElementsController.class,
   EventsController.class,
   KeyspaceController.class,
+  LoadController.class,
   LogInController.class,
   OperationsController.class,
   RingController.class,

@@ -35,7 +35,8 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
 
   /** The other addresses of the one document, whose script shows the page that they name. */
   private static final Pattern PAGES =
-      Pattern.compile("/ui/(groups|nodes|keys|sizes|etcd|backups|access|events|api|api\\.html)");
+      Pattern.compile(
+          "/ui/(load|slow|groups|nodes|keys|sizes|etcd|backups|access|events|api|api\\.html)");
 
   /** Other names are refused before the class path is searched. */
   private static final Pattern FILE =

@@ -1,4 +1,4 @@
-// Requests per second and latency over a range that the user chooses, drawn by uPlot.
+// Operations per second and latency over a range that the user chooses, drawn by uPlot.
 
 import { byId, h, s, setAttr, setText, show } from './dom.js';
 import { clock, integer, micros, rate } from './format.js';
@@ -11,11 +11,9 @@ const DEFAULT_RANGE_SECONDS = 300;
 
 /** Lines differ in dash as well as in colour. */
 const RATE_LINES = [
-  { name: 'get', colour: '--line-1', dash: [], filled: true },
-  { name: 'put', colour: '--line-2', dash: [8, 4] },
-  { name: 'delete', colour: '--line-3', dash: [2, 3], hiddenAtZero: true },
-  { name: 'scan', colour: '--line-4', dash: [10, 3, 2, 3], hiddenAtZero: true },
-  { name: 'other', colour: '--line-5', dash: [14, 3], hiddenAtZero: true },
+  { name: 'reads', colour: '--line-1', dash: [], filled: true },
+  { name: 'writes', colour: '--line-2', dash: [8, 4] },
+  { name: 'straight to nodes', colour: '--line-3', dash: [2, 3], hiddenAtZero: true },
   { name: 'failed', colour: '--line-bad', dash: [4, 2], hiddenAtZero: true },
 ];
 

@@ -15,6 +15,7 @@ import { HeaderView } from './header.js';
 import { KeyList } from './keylist.js';
 import { KeyEditor } from './keys.js';
 import { KeyspaceView } from './keyspace.js';
+import { loadPage } from './load.js';
 import { LocateView } from './locate.js';
 import { NodesView } from './nodes.js';
 import { drawOverview } from './overview.js';
@@ -24,6 +25,7 @@ import { hasLevel, session, showLogIn, startSession } from './session.js';
 import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
 import { SizesView } from './sizes.js';
+import { slowPage } from './slow.js';
 import { State } from './state.js';
 import { Stream } from './stream.js';
 import { startTheme } from './theme.js';
@@ -51,6 +53,7 @@ const keys = new KeyList();
 const editor = new KeyEditor(() => keys.reload());
 const sizes = new SizesView();
 const keyspace = new KeyspaceView();
+const reports = new Map([['load', loadPage()], ['slow', slowPage()]]);
 const access = new AccessView();
 const api = new ApiView();
 const locate = new LocateView((key) => go(address('keys', { key: utf8(key) })));
@@ -129,6 +132,7 @@ const stream = new Stream({
 function showPage(page, entered) {
   drawHeader();
   sizes.leave();
+  reports.forEach((report) => report.leave());
   if (page !== 'keys') {
     keys.leave();
   }
@@ -149,6 +153,8 @@ function showPage(page, entered) {
     if (key.length > 0) {
       editor.open(key).then(() => byId('key-input').scrollIntoView({ block: 'nearest' }));
     }
+  } else if (reports.has(page) && hasLevel('observe')) {
+    reports.get(page).enter();
   } else if (page === 'sizes') {
     sizes.enter();
   } else if (page === 'etcd' && entered) {

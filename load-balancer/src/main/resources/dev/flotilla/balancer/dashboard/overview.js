@@ -19,11 +19,13 @@ function figure(id, value, note) {
   setText(byId(`${id}-note`), note);
 }
 
-function drawFigures({ balancer, groups, nodes, backup }) {
-  const { rates, failed, retries, inFlight, latencyMicros: latency } = balancer;
-  figure('figure-rate', rate(totalRate(rates) ?? 0), `${rate(failed)} failed, ${rate(retries)} retried`);
+function drawFigures({ load, groups, nodes, backup }) {
+  const { rates, failed, latencyMicros: latency } = load;
+  figure('figure-rate', rate(totalRate(rates) ?? 0), `${rate(rates.writes)} write, ${rate(failed)} fail`);
   setAttr(byId('figure-rate-note'), 'data-mark', failed >= 0.05 ? 'warn' : null);
-  figure('figure-latency', micros(latency?.p99), latency === null ? 'No requests' : `p50 ${micros(latency.p50)}, ${integer(inFlight)} in flight`);
+  figure('figure-latency', micros(latency?.p99), latency === null ? 'No operations' : `p50 ${micros(latency.p50)}`);
+  setText(byId('traffic-sources'), load.warning ?? (load.balancers > 1 ? `Of ${load.balancers} balancers` : ''));
+  setAttr(byId('traffic-sources'), 'data-mark', load.warning === null ? null : 'warn');
 
   const users = groups.filter((group) => group.name !== 'meta');
   const sum = (field) => users.reduce((total, group) => total + (group[field] ?? 0), 0);

@@ -35,7 +35,7 @@ export function progressText({ slotsTotal, slotsLeft, bytesLeft, secondsLeft, lo
 export function hotSlotText([{ slot, group, share, requestsPerSecond }, ...others]) {
   const more = others.length === 0 ? '' : ` More in ${list(others.map((each) => each.group))}.`;
   const load = `${Math.round(100 * share)} % of the requests to ${group}, about ${integer(requestsPerSecond)} per second`;
-  return `Slot ${slot} is hot: it takes ${load}.${more}`;
+  return `Slot ${slot} is hot: it takes ${load}.${more} The page Load names the keys.`;
 }
 
 function trend({ slots, wantedSlots }) {

@@ -72,7 +72,7 @@ function member(raw) {
 
 function group(raw) {
   const from = object(raw);
-  const rates = object(from.rates);
+  const rates = object(from.load);
   const id = number(from.id) ?? 0;
   return {
     id,
@@ -246,30 +246,24 @@ export function normalise(raw) {
     groups: array(from.groups, MAX_GROUPS)
       .map(group)
       .sort((a, b) => a.id - b.id),
-    balancer: traffic(from.balancer),
+    load: load(from.load),
   };
 }
 
-function traffic(raw) {
+/** The operations of all balancers, as their callers have sent them. */
+function load(raw) {
   const from = object(raw);
-  // Probes and long polls for changes are the balancer's own requests, so they do not count.
-  const { get, put, delete: deletes, scan, probe, mvcc_watch, ...other } = object(from.rates);
   const latency = from.latencyMicros;
+  const sources = object(from.sources);
   return {
-    rates: {
-      get: number(get),
-      put: number(put),
-      delete: number(deletes),
-      scan: number(scan),
-      other: totalRate(Object.values(other).map(number)),
-    },
+    rates: { reads: number(from.reads), writes: number(from.writes), direct: number(from.direct) },
     failed: number(from.failed),
-    retries: number(from.retries),
-    inFlight: number(from.inFlight),
     latencyMicros:
       latency === null || typeof latency !== 'object'
         ? null
         : { p50: number(latency.p50), p99: number(latency.p99), p999: number(latency.p999) },
+    balancers: texts(sources.balancers).length,
+    warning: text(sources.warning),
   };
 }
 
@@ -280,7 +274,7 @@ export function levelOf(group, findings) {
   return findings.find((each) => each.groups.has(group.name))?.severity ?? unnamed;
 }
 
-/** Requests per second of all kinds; null when none is known. */
+/** Operations per second of all kinds; null when none is known. */
 export function totalRate(rates) {
   const values = Object.values(rates).filter((value) => value !== null);
   return values.length === 0 ? null : values.reduce((sum, value) => sum + value, 0);
@@ -328,8 +322,8 @@ export class History {
 /** Everything the views draw from. */
 export class State {
   snapshot = null;
-  /** get, put, delete, scan, other, failed: per second. */
-  rates = new History(6);
+  /** reads, writes, direct, failed: per second. */
+  rates = new History(4);
   /** p50, p99, p99.9: microseconds. */
   latency = new History(3);
   /** [{at, lost, endangered}]: names of the groups that took no writes, or had warnings. */
@@ -342,7 +336,7 @@ export class State {
     this.moments = [];
     for (const each of array(raw.moments, MAX_POINTS).map(object)) {
       const at = number(each.at) ?? 0;
-      this.#pushTraffic(at, traffic(each.balancer));
+      this.#pushTraffic(at, load(each.load));
       this.#pushMoment(at, texts(each.lost), texts(each.endangered));
     }
   }
@@ -351,7 +345,7 @@ export class State {
   accept(raw) {
     const snapshot = normalise(raw);
     this.snapshot = snapshot;
-    this.#pushTraffic(snapshot.at, snapshot.balancer);
+    this.#pushTraffic(snapshot.at, snapshot.load);
     const groups = (severity) =>
       snapshot.findings.filter((f) => f.severity === severity).flatMap((f) => [...f.groups]);
     this.#pushMoment(snapshot.at, groups('bad'), groups('warn'));
@@ -359,7 +353,7 @@ export class State {
 
   #pushTraffic(atMillis, { rates, failed, latencyMicros }) {
     const at = atMillis / 1000;
-    this.rates.push(at, [rates.get, rates.put, rates.delete, rates.scan, rates.other, failed]);
+    this.rates.push(at, [rates.reads, rates.writes, rates.direct, failed]);
     const l = latencyMicros ?? { p50: null, p99: null, p999: null };
     this.latency.push(at, [l.p50, l.p99, l.p999].map((v) => (v === null ? null : Math.max(1, v))));
   }

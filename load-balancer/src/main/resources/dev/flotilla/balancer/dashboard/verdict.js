@@ -23,9 +23,9 @@ export function groupWord(group) {
  */
 export function verdict(snapshot) {
   const level = snapshot.findings[0]?.severity ?? 'ok';
-  if (level === 'ok' && snapshot.balancer.failed >= 0.05) {
-    const failed = rate(snapshot.balancer.failed);
-    return { level: 'warn', text: `${snapshot.conclusion} ${failed} requests per second fail.` };
+  if (level === 'ok' && snapshot.load.failed >= 0.05) {
+    const failed = rate(snapshot.load.failed);
+    return { level: 'warn', text: `${snapshot.conclusion} ${failed} operations per second fail.` };
   }
   return { level, text: snapshot.conclusion };
 }

@@ -1354,6 +1354,56 @@ paths:
         "404": {$ref: "#/components/responses/NoSuchName"}
         "503": {$ref: "#/components/responses/NoLeader"}
         default: {$ref: "#/components/responses/Internal"}
+  /api/top:
+    get:
+      summary: The busiest keys, commands, scripts and users
+      operationId: getTop
+      tags: [Cluster]
+      description: |
+        It covers the last ten seconds of all balancers and protocols. A key is named only to a caller that may read it.
+      parameters:
+        - {name: limit, in: query, description: Rows of each list., schema: {type: integer, minimum: 1, maximum: 50, default: 10}}
+      responses:
+        "200": {description: The load., content: {application/json: {schema: {$ref: "#/components/schemas/TopReport"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+  /api/slow:
+    get:
+      summary: The newest slow operations, and where their time went
+      operationId: getSlow
+      tags: [Cluster]
+      description: |
+        It covers all balancers and protocols. A key is named only to a caller that may read it.
+      parameters:
+        - {name: limit, in: query, description: Entries to list., schema: {type: integer, minimum: 1, maximum: 1024, default: 1024}}
+      responses:
+        "200": {$ref: "#/components/responses/Slow"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+    post:
+      summary: Change what the slow logs of all balancers keep
+      operationId: setSlow
+      tags: [Cluster]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              title: SlowSettings
+              type: object
+              properties:
+                slowerThan: {type: string, description: "A duration of up to an hour, or `off`.", example: 20ms}
+                maxEntries: {type: string, description: A number up to 1024., example: "256"}
+      responses:
+        "200": {$ref: "#/components/responses/Slow"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+    delete:
+      summary: Empty the slow logs of all balancers
+      operationId: resetSlow
+      tags: [Cluster]
+      responses:
+        "200": {$ref: "#/components/responses/Slow"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
   /api/events:
     get:
       summary: Status and events of the cluster, as server-sent events
@@ -1478,6 +1528,9 @@ components:
     Placement:
       description: The plan after the change, or as it would be.
       content: {application/json: {schema: {$ref: "#/components/schemas/PlacementReport"}}}
+    Slow:
+      description: The slow log. The answer to a change lists no entries.
+      content: {application/json: {schema: {$ref: "#/components/schemas/SlowReport"}}}
     NoSuchName: {description: There is no group or node of this name., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     ChangeRefused: {description: The change could not finish; `detail` says why. Nothing was changed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     ChangeFailed: {description: "Not confirmed; `outcome` says whether it may be stored. Every change may be repeated.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
@@ -1562,6 +1615,97 @@ components:
         bytes: {type: integer, format: int64, description: An estimate.}
         seconds: {type: integer, format: int64, description: "0, because no rate is known yet. See `secondsLeft` of the progress."}
         nodes: {type: array, items: {type: string}, description: Nodes that get new replicas.}
+    LoadSources:
+      type: object
+      properties:
+        balancers: {type: array, items: {type: string}, description: Those that are counted; the first has answered.}
+        missing: {type: array, items: {type: string}, description: Those that have gone silent in the last ten minutes.}
+        warning: {type: string, description: What the report lacks; empty if nothing is known to be lacking.}
+    ShownKey:
+      type: object
+      properties:
+        key: {type: string, nullable: true, description: "Null if it is not UTF-8, or the caller may not read it."}
+        keyBase64: {type: string, nullable: true, description: Null if the caller may not read it.}
+        cut: {type: boolean, description: Whether this is only the beginning of a name of more than 512 bytes.}
+        group: {type: string, nullable: true}
+        slot: {type: integer, nullable: true}
+    LoadRates:
+      type: object
+      properties:
+        calls: {type: number, description: "Per second, like all but the mean."}
+        writes: {type: number, description: Of the calls.}
+        failed: {type: number, description: Calls that the cluster could not serve.}
+        rejected: {type: number, description: "Calls that were invalid, not allowed or beyond a limit."}
+        bytes: {type: integer, format: int64, description: Of requests and answers.}
+        millis: {type: number, description: The time of all calls together.}
+        meanMicros: {type: integer, format: int64}
+    NamedLoad:
+      type: object
+      properties:
+        name: {type: string}
+        rates: {$ref: "#/components/schemas/LoadRates"}
+    KeyLoad:
+      type: object
+      properties:
+        name: {$ref: "#/components/schemas/ShownKey"}
+        rates: {$ref: "#/components/schemas/LoadRates"}
+    TopReport:
+      type: object
+      properties:
+        findings: {type: array, items: {type: string}, description: "What stands out, each in a sentence."}
+        total: {$ref: "#/components/schemas/LoadRates"}
+        directPerSecond: {type: number, description: Requests of clients that go straight to the nodes. No other figure has them.}
+        protocols: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}}
+        keysByCalls: {type: array, items: {$ref: "#/components/schemas/KeyLoad"}}
+        keysByBytes: {type: array, items: {$ref: "#/components/schemas/KeyLoad"}}
+        keysByTime: {type: array, items: {$ref: "#/components/schemas/KeyLoad"}}
+        commands: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: By calls.}
+        scripts: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: "By time. A script has its SHA-1, and a function its name."}
+        users: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: By calls.}
+        sources: {$ref: "#/components/schemas/LoadSources"}
+    TimePart: {type: string, enum: [queued, reading, computing, lock, leader, move, committing]}
+    SlowReport:
+      type: object
+      properties:
+        slowerThanMicros: {type: integer, format: int64, description: Negative if the log is off.}
+        maxEntries: {type: integer}
+        kept: {type: integer, description: How many entries there are.}
+        causes:
+          type: array
+          description: All kept entries by their largest part.
+          items:
+            title: SlowCause
+            type: object
+            properties:
+              cause: {$ref: "#/components/schemas/TimePart"}
+              entries: {type: integer}
+              micros: {type: integer, format: int64, description: Their whole time.}
+        entries:
+          type: array
+          description: The newest first.
+          items:
+            title: SlowOperation
+            type: object
+            properties:
+              id: {type: integer, format: int64}
+              atMillis: {type: integer, format: int64, description: When it ended.}
+              micros: {type: integer, format: int64}
+              protocol: {type: string, enum: [http, etcd, redis]}
+              command: {type: string}
+              script: {type: string, nullable: true}
+              keys: {type: array, items: {$ref: "#/components/schemas/ShownKey"}, description: The first four.}
+              keyCount: {type: integer}
+              user: {type: string, nullable: true}
+              connection: {type: string, description: The caller's address.}
+              connectionName: {type: string, nullable: true, description: From CLIENT SETNAME.}
+              balancer: {type: string}
+              outcome: {type: string, enum: [ok, rejected, failed]}
+              error: {type: string, nullable: true, description: The error's code.}
+              partMicros: {type: object, additionalProperties: {type: integer, format: int64}, description: The time of each part that took some.}
+              cause: {$ref: "#/components/schemas/TimePart"}
+              restarts: {type: integer, description: How often it began again.}
+              explanation: {type: string, description: Names the largest part in a sentence.}
+        sources: {$ref: "#/components/schemas/LoadSources"}
     PlacementReport:
       type: object
       properties:

@@ -57,6 +57,10 @@ final class AccessTableTest {
       GET /metrics           log-in no     no     no     yes      yes      yes
       GET /api/status        log-in no     no     no     yes      yes      yes
       GET /api/events        log-in no     no     no     yes      yes      yes
+      GET /api/top           log-in no     no     no     yes      yes      yes
+      GET /api/slow          log-in no     no     no     yes      yes      yes
+      POST /api/slow         log-in no     no     no     no       yes      yes
+      DELETE /api/slow       log-in no     no     no     no       yes      yes
       GET /api/ring          log-in no     no     no     yes      yes      yes
       GET /api/locate        log-in no     no     no     yes      yes      yes
       POST /api/health       log-in no     no     no     yes      yes      yes

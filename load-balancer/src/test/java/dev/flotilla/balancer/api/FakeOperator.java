@@ -1,6 +1,8 @@
 package dev.flotilla.balancer.api;
 
 import dev.flotilla.balancer.etcd.LocalKeyspace;
+import dev.flotilla.balancer.load.ClusterLoad;
+import dev.flotilla.balancer.load.LoneLoad;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.view.ClusterWatch;
@@ -39,11 +41,15 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   private final KvService kv;
   private final ClusterWatch watch;
   final FakeMeta meta;
+  final LoneLoad lone;
+  private final ClusterLoad load;
   volatile boolean silent;
   volatile boolean transferSucceeds = true;
 
   FakeOperator(KvService kv) {
     this.kv = kv;
+    this.lone = new LoneLoad(kv);
+    this.load = lone.load;
     this.meta = new FakeMeta(kv.layout());
     watch =
         new ClusterWatch(
@@ -60,13 +66,13 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
 
   OperatorServices services() {
     return new OperatorServices(
-        this, monitor(), watch, keyspace, operations(), this, "test", null, false, null);
+        this, monitor(), watch, load, keyspace, operations(), this, "test", null, false, null);
   }
 
   /** With fault injection disabled. */
   OperatorServices servicesWithoutChaos() {
     return new OperatorServices(
-        this, monitor(), watch, keyspace, operations(), null, "test", null, false, null);
+        this, monitor(), watch, load, keyspace, operations(), null, "test", null, false, null);
   }
 
   @Override

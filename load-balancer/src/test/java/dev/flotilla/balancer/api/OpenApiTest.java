@@ -266,6 +266,10 @@ final class OpenApiTest {
     change("delete /api/nodes/{name}", "n1", "");
     change("post /api/nodes/{name}/resume", "n1", "");
     change("post /api/nodes/{name}/pause", "n1", "");
+    for (String operation : List.of("get /api/top", "get /api/slow", "delete /api/slow")) {
+      change(operation, "", "");
+    }
+    change("post /api/slow", "", "{\"slowerThan\":\"1s\"}");
     note("get /api/placement", API.call("GET", "/api/placement", ""));
     change("post /api/placement", "", "{\"cooldown\":\"1m\"}");
     change("post /api/placement/pause", "", "");

@@ -92,6 +92,7 @@ final class TestApi implements AutoCloseable {
             access,
             new AuditTrail(AuditTrail.Options.DEFAULT, audit::add, registry),
             registry);
+    gate.recorder().addListener(operator.lone.load);
     OperatorServices services = chaos ? operator.services() : operator.servicesWithoutChaos();
     web =
         new BalancerWeb(

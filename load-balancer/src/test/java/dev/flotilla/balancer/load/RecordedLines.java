@@ -1,7 +1,10 @@
 package dev.flotilla.balancer.load;
 
 import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.client.routing.TimePart;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
@@ -9,6 +12,7 @@ import java.util.stream.IntStream;
 public final class RecordedLines implements OperationListener {
   public final List<String> lines = new CopyOnWriteArrayList<>();
   public final List<Long> nanos = new CopyOnWriteArrayList<>();
+  public final List<Map<TimePart, Long>> parts = new CopyOnWriteArrayList<>();
   public final List<Long> sentBytes = new CopyOnWriteArrayList<>();
 
   public static RecordedLines of(Gate gate) {
@@ -23,6 +27,7 @@ public final class RecordedLines implements OperationListener {
         IntStream.range(0, operation.keyCount())
             .mapToObj(i -> operation.keyPrefix().concat(operation.key(i)).toStringUtf8())
             .toList();
+    parts.add(operation.timeSpent().nanos());
     nanos.add(operation.nanos());
     sentBytes.add(operation.sentBytes());
     lines.add(
@@ -33,7 +38,7 @@ public final class RecordedLines implements OperationListener {
                 keys.toString(),
                 operation.writes() ? "write" : "read",
                 operation.outcome().text(),
-                operation.error())
+                operation.error() + Objects.toString(operation.script(), ""))
             .strip());
   }
 }

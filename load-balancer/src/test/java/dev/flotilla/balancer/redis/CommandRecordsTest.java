@@ -4,8 +4,12 @@ import static dev.flotilla.balancer.redis.TestRedisPort.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.load.RecordedLines;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +43,22 @@ final class CommandRecordsTest {
   }
 
   @Test
+  void aScriptIsNamedByItsDigestAndCannotPutAValueIntoItsError() throws IOException {
+    RespSocket client = port.connect();
+    RecordedLines recorded = RecordedLines.of(port.gate());
+    String script = "return redis.error_reply('SECRET value')";
+
+    client.write(RespSocket.command("SCRIPT", "LOAD", "return 1")).read();
+    client.write(RespSocket.command("EVAL", script, "1", "a")).read();
+    client.call("PING");
+
+    assertThat(recorded.lines.getFirst()).startsWith("redis script|load []").doesNotContain("LOAD");
+    assertThat(recorded.lines.get(1))
+        .matches("redis eval .redis/0/a. write \\w+ [A-Z]+[0-9a-f]{40}")
+        .doesNotContain("SECRET");
+  }
+
+  @Test
   void anExecNamesTheKeysOfItsMulti() throws IOException {
     RespSocket client = port.connect();
     RecordedLines recorded = RecordedLines.of(port.gate());
@@ -46,6 +66,22 @@ final class CommandRecordsTest {
     client.write("multi\r\nget a\r\nget b\r\nget a\r\nexec\r\nquit\r\n").readAll();
 
     assertThat(recorded.lines).contains("redis exec [redis/0/a, redis/0/b] read ok");
+  }
+
+  @Test
+  void aCommandBehindASlowReadWasQueued() throws IOException {
+    RespSocket client = port.connect();
+    RecordedLines recorded = RecordedLines.of(port.gate());
+    client.write("strlen slow\r\nclient id\r\nquit\r\n");
+    await(() -> !port.requests.isEmpty());
+
+    port.pass(2);
+    port.slow.complete(new KvAnswer.Absent(1, 1));
+    client.readAll();
+
+    long whole = TimeUnit.SECONDS.toNanos(2);
+    assertThat(recorded.parts)
+        .startsWith(Map.of(TimePart.READING, whole), Map.of(TimePart.QUEUED, whole));
   }
 
   @Test

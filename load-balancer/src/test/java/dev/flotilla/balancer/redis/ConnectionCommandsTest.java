@@ -36,7 +36,7 @@ final class ConnectionCommandsTest {
     assertThat(client.call("ACL WHOAMI")).isEqualTo("$7 default");
     assertThat(client.call("WAIT 4 0")).as("a majority of five, less the leader").isEqualTo(":2");
     assertThat(client.call("WAIT 1 -1")).isEqualTo("-ERR timeout is negative");
-    assertThat(client.call("MONITOR")).startsWith("-ERR unknown command 'MONITOR'");
+    assertThat(client.call("PSYNC")).startsWith("-ERR unknown command 'PSYNC'");
     assertThat(port.requests).isEmpty();
   }
 

@@ -9,6 +9,8 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.balancer.load.ClusterLoad;
+import dev.flotilla.balancer.load.LoneLoad;
 import dev.flotilla.balancer.watch.FixedLayout;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.client.connection.GrpcConnections;
@@ -154,7 +156,9 @@ final class TestRedisPort implements AutoCloseable {
               network.nextLoop());
       HttpOptions listen =
           new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), null);
-      host = new RedisHost(cluster, feeds::watch, environment, gate, "test", () -> 42);
+      ClusterLoad load = new LoneLoad(cluster).load;
+      gate.recorder().addListener(load);
+      host = new RedisHost(cluster, feeds::watch, environment, gate, load, "test", () -> 42);
       List<CacheLoop> loops = new ArrayList<>();
       for (int i = 0; i < eventLoops; i++) {
         EventLoop loop = network.nextLoop();

@@ -2,6 +2,7 @@ package dev.flotilla.balancer.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.balancer.load.RecentLoad;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.TimeUnit;
@@ -14,7 +15,7 @@ final class FailureRateTest {
   void aKeyOfAnotherTypeIsNoFailureOfTheCluster() {
     MeterRegistry registry = new SimpleMeterRegistry();
     AtomicLong nanos = new AtomicLong();
-    TrafficMeter meter = new TrafficMeter(registry, () -> 0, nanos::get);
+    TrafficMeter meter = new TrafficMeter(registry, () -> 0, () -> RecentLoad.NONE, nanos::get);
     String name = "flotilla_balancer_failures";
     registry.counter(name, "group", "g1", "code", "wrong_type").increment(5);
     registry.counter(name, "group", "g1", "code", "timeout").increment(2);

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.RequestMetrics;
+import dev.flotilla.balancer.load.RecentLoad;
 import dev.flotilla.balancer.view.Traffic.Rates;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -22,7 +23,8 @@ final class TrafficMeterTest {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final RequestMetrics metrics = new RequestMetrics(registry, Map.of(1, "g1", 2, "meta"));
   private long nanos;
-  private final TrafficMeter meter = new TrafficMeter(registry, () -> 3, () -> nanos);
+  private final TrafficMeter meter =
+      new TrafficMeter(registry, () -> 3, () -> RecentLoad.NONE, () -> nanos);
 
   private void answered(Op op, int times, Duration each) {
     for (int i = 0; i < times; i++) {

@@ -38,14 +38,20 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   private final Map<ClientStream, Requests> streams = new ConcurrentHashMap<>();
 
   private final CallRules rules;
+  private final HealthSource health;
 
   ClientService(
-      Supplier<ClusterLayout> layout, NodeHandler node, Network network, CallRules rules) {
+      Supplier<ClusterLayout> layout,
+      NodeHandler node,
+      Network network,
+      CallRules rules,
+      HealthSource health) {
     this.clusterId = layout.get().getClusterId();
     this.layout = layout;
     this.node = node;
     this.network = network;
     this.rules = rules;
+    this.health = health;
   }
 
   @Override
@@ -121,6 +127,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     /** As the client has declared it; -1 until its first batch is accepted. */
     private volatile int level = -1;
 
+    private boolean isDirect;
+
     Requests(
         ClientStream stream,
         BiConsumer<ClientChannel, RequestBatch> submit,
@@ -140,6 +148,9 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       if (level < 0 && !admit(batch)) {
         return;
       }
+      if (isDirect) {
+        health.heardDirectly(batch);
+      }
       RequestBatch accepted = refuseInvalid(batch);
       if (accepted.getRequestsCount() > 0) {
         submit.accept(stream, accepted);
@@ -149,6 +160,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     private boolean admit(RequestBatch first) {
       if (first.getClusterId().equals(clusterId)) {
         level = Math.max(0, first.getLevel());
+        isDirect = !first.getInternal();
         return true;
       }
       // The status code tells the client that no request on this stream was accepted.

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.transport;
 
+import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.health.v1.BalancerReport;
 import dev.flotilla.proto.health.v1.HealthReport;
 import java.util.Optional;
@@ -22,4 +23,7 @@ public interface HealthSource {
    * @param caller the same for all heartbeats of one call
    */
   default void heard(long caller, BalancerReport report) {}
+
+  /** Requests have arrived from a client that passes no balancer. */
+  default void heardDirectly(RequestBatch batch) {}
 }

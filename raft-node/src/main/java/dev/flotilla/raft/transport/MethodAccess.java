@@ -14,6 +14,7 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.client.v1.ClientGrpc;
 import dev.flotilla.proto.control.v1.ControlGrpc;
 import dev.flotilla.proto.health.v1.HeartbeatsGrpc;
+import dev.flotilla.proto.load.v1.LoadBoardsGrpc;
 import dev.flotilla.proto.raft.v1.PeerGrpc;
 import dev.flotilla.proto.recovery.v1.RecoveryGrpc;
 import dev.flotilla.proto.restore.v1.RestoreGrpc;
@@ -53,6 +54,8 @@ final class MethodAccess implements ServerInterceptor {
           row(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
           row(ControlGrpc.getExchangeMethod(), NODE),
           row(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
+          row(LoadBoardsGrpc.getPostMethod(), BALANCER),
+          row(LoadBoardsGrpc.getReadMethod(), BALANCER),
           row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           // The driver asks for the status and moves replicas.
           row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),

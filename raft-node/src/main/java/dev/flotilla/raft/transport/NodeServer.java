@@ -84,7 +84,7 @@ public final class NodeServer implements AutoCloseable {
     if (address.isUnresolved()) {
       throw new IOException("cannot listen on " + listen + ": unknown host");
     }
-    ClientService clients = new ClientService(layout, node, network, rules);
+    ClientService clients = new ClientService(layout, node, network, rules, health);
     HeartbeatService heartbeats = new HeartbeatService(health);
     RefusedCalls refused = new RefusedCalls();
     Server server =

@@ -145,7 +145,8 @@ final class ClientServiceTest {
             submitted.addAll(batch.getRequestsList());
           }
         };
-    ClientService service = new ClientService(() -> LAYOUT, node, network, RULES);
+    ClientService service =
+        new ClientService(() -> LAYOUT, node, network, RULES, HealthSource.NONE);
     ServerCallHandler<RequestBatch, ReplyBatch> handler =
         (ServerCallHandler<RequestBatch, ReplyBatch>)
             service

@@ -93,7 +93,7 @@ final class BatchJobs {
     }
     jobs = kept;
     lanes.release(dropped);
-    dropped.forEach(job -> job.listener.ended(job.result));
+    dropped.forEach(Job::end);
   }
 
   void answerAll(Reply reply, JobResult.Outcome outcome) {
@@ -126,6 +126,6 @@ final class BatchJobs {
   }
 
   void tellEnded() {
-    jobs.forEach(job -> job.listener.ended(job.result));
+    jobs.forEach(Job::end);
   }
 }

@@ -2,6 +2,7 @@ package dev.flotilla.redis.lane;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.TimePart;
 import java.util.List;
 
 /** Tells the router whether the batches that share a request still want it. */
@@ -25,6 +26,20 @@ record BatchPersistence(List<LaneBatch> batches) implements Persistence {
       }
     }
     return inDoubt ? givenUp < all : givenUp == 0;
+  }
+
+  @Override
+  public void waited(TimePart part, int group, long fromNanos, long toNanos) {
+    for (LaneBatch batch : batches) {
+      if (!batch.hasEnded()) {
+        batch.timer.waited(part, group, fromNanos, toNanos);
+      }
+    }
+  }
+
+  @Override
+  public void beganAgain() {
+    batches.stream().filter(batch -> !batch.hasEnded()).forEach(batch -> batch.timer.beganAgain());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.resp.Reply;
 import java.util.LinkedHashSet;
@@ -46,6 +47,9 @@ public final class Job {
   boolean missedCache;
 
   JobPace pace;
+
+  /** Of its latest batch; null before the first. */
+  @Nullable PartTimer timer;
 
   /** The keys that the audit log has been told of, beyond those that its commands name. */
   Set<JobResult.Access> audited = Set.of();
@@ -178,6 +182,12 @@ public final class Job {
       bytes += command.bytes();
     }
     return bytes;
+  }
+
+  /** Tells its listener of its result. */
+  void end() {
+    result.timer = timer;
+    listener.ended(result);
   }
 
   /** Forgets its runs, and gives it this reply. */

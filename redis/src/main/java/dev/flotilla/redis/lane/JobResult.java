@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -54,6 +55,7 @@ public final class JobResult {
   Map<ByteString, Long> revisions = Map.of();
   @Nullable Denial denial;
   @Nullable Unserved unserved;
+  @Nullable PartTimer timer;
 
   /** Only those that the audit log wants. */
   Set<Access> unnamed = Set.of();
@@ -83,6 +85,11 @@ public final class JobResult {
   /** The first one, if there was any. */
   public @Nullable Denial denial() {
     return denial;
+  }
+
+  /** Where the time of its batch went; null if it was in none. */
+  public @Nullable PartTimer timer() {
+    return timer;
   }
 
   /** Not null if its command would block. */

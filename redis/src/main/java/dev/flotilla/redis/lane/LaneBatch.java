@@ -2,6 +2,8 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -50,6 +52,8 @@ final class LaneBatch {
   private final BatchJobs jobs;
   private final BatchDeadline deadline;
 
+  final PartTimer timer;
+
   /** The router reads it on other threads. */
   private volatile State state = State.PREPARING;
 
@@ -68,13 +72,19 @@ final class LaneBatch {
   private long heldBytes;
 
   LaneBatch(LaneContext context, BatchJobs jobs) {
-    this(context, jobs, new BatchDeadline(context.nanoTime()));
+    this(context, jobs, context.nanoTime());
   }
 
-  private LaneBatch(LaneContext context, BatchJobs jobs, BatchDeadline deadline) {
+  private LaneBatch(LaneContext context, BatchJobs jobs, long now) {
+    this(context, jobs, new BatchDeadline(now), new PartTimer(TimePart.QUEUED, now));
+  }
+
+  private LaneBatch(LaneContext context, BatchJobs jobs, BatchDeadline deadline, PartTimer timer) {
     this.context = context;
     this.jobs = jobs;
     this.deadline = deadline;
+    this.timer = timer;
+    jobs.list().forEach(job -> job.timer = timer);
   }
 
   List<Job> jobs() {
@@ -143,6 +153,7 @@ final class LaneBatch {
   }
 
   private void read(BatchReader reader) {
+    timer.enter(TimePart.READING, context.nanoTime());
     reader.read(outcome -> onRead(reader, outcome));
   }
 
@@ -196,6 +207,7 @@ final class LaneBatch {
 
   private void run(BatchReader reader) {
     runs++;
+    timer.enter(TimePart.COMPUTING, context.nanoTime());
     LaneRun run =
         new LaneRun(context, reader.reads, reader, jobs.list(), context.random.nextLong());
     if (run.pace == JobPace.LOOP) {
@@ -311,6 +323,7 @@ final class LaneBatch {
       return;
     }
     state = plan.writes() ? State.COMMITTING : State.PREPARING;
+    timer.enter(plan.writes() ? TimePart.COMMITTING : TimePart.READING, context.nanoTime());
     Consumer<KvAnswer> onAnswer = answer -> onCommit(run, plan, answer);
     boolean isTaken =
         !claimsKeys()
@@ -442,6 +455,7 @@ final class LaneBatch {
   /** A request has failed for another reason than a conflict. */
   void onFailure(Failed failed) {
     Reply error = EngineErrors.of(failed);
+    timer.waitsFor(failed.group());
     if (failed.outcome().isUnknown()) {
       if (state == State.PREPARING) {
         jobs.answerAll(error, JobResult.Outcome.UNKNOWN);
@@ -482,6 +496,8 @@ final class LaneBatch {
         return;
       }
     }
+    timer.enter(setback.awaited(), now);
+    timer.beganAgain();
     long pauseNanos = deadline.nextPauseNanos(setback, context.random);
     if (pauseNanos == 0) {
       attempt();
@@ -504,7 +520,7 @@ final class LaneBatch {
     context.events.batchSplit();
     finish();
     for (BatchJobs piece : pieces) {
-      new LaneBatch(context, piece, deadline.forPiece(context.nanoTime())).start();
+      new LaneBatch(context, piece, deadline.forPiece(context.nanoTime()), timer.copy()).start();
     }
     return true;
   }
@@ -537,6 +553,9 @@ final class LaneBatch {
 
   private void leaveLane() {
     long now = context.nanoTime();
+    if (state != State.IN_DOUBT) {
+      timer.enter(TimePart.QUEUED, now); // a reply may wait for earlier ones
+    }
     if (claims != null) {
       claims.end();
     }

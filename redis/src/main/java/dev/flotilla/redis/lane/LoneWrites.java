@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -66,6 +67,7 @@ final class LoneWrites {
             .setTtlMillis(set.ttlMillis());
     cache.forget(job.keys.getFirst());
     KvRequest.Write write = new KvRequest.Write(Command.newBuilder().setPut(put));
+    batch.timer.enter(TimePart.COMMITTING, environment.nanoTime());
     add(
         batch,
         write,

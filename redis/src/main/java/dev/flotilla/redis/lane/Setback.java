@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.client.routing.TimePart;
 import java.util.concurrent.TimeUnit;
 
 /** Why an attempt had no effect, although another may succeed. */
@@ -19,6 +20,15 @@ enum Setback {
 
   Setback(int maxPauseMillis) {
     this.maxPauseNanos = TimeUnit.MILLISECONDS.toNanos(maxPauseMillis);
+  }
+
+  /** What the batch waits for until its next attempt. */
+  TimePart awaited() {
+    return switch (this) {
+      case CONFLICT, CLAIMED, LOCKED -> TimePart.LOCK;
+      case OVERLOAD -> TimePart.QUEUED;
+      case GROUP_DOWN -> TimePart.LEADER;
+    };
   }
 
   /** Whether other commands keep the batch from its keys. */

@@ -46,6 +46,7 @@ final class Answers {
    * @param standsAlone see {@link PipelineState#shouldConnectAgain}
    */
   void conclude(ReplyQueue.Slot slot, JobResult result, Reply reply, boolean standsAlone) {
+    slot.result = result;
     // A blocking command may replace the reply of its last run.
     boolean isOwn = reply.equals(result.reply());
     if (isOwn && result.outcome().isRefusal()) {

@@ -312,6 +312,7 @@ final class CommandStarter {
         result -> {
           if (changesSession && result.reply() instanceof Reply.Array replies) {
             answers.noteRun(result);
+            slot.result = result;
             database = result.database();
             answers.answerLater(slot, LocalReplies.fill(commands, replies, this::runLocal));
           } else {

@@ -217,6 +217,9 @@ public final class RedisSession {
         if (answered != null) {
           replied = true;
           starter.noteReply(answered);
+          if (answered.result != null) {
+            peer.ranInLane(answered.result);
+          }
           peer.reply(answered.reply(), answered.fate());
         } else if (!startNext() && !starter.sendGathered()) {
           break;

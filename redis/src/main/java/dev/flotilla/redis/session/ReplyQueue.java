@@ -1,6 +1,7 @@
 package dev.flotilla.redis.session;
 
 import dev.flotilla.redis.lane.Job;
+import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.session.SessionPeer.Fate;
 import java.util.ArrayDeque;
@@ -24,6 +25,9 @@ final class ReplyQueue {
     private @Nullable Reply reply;
 
     private Fate fate = Fate.RAN;
+
+    /** Null unless a lane has run it. */
+    @Nullable JobResult result;
 
     private Slot(boolean isBarrier) {
       this.isBarrier = isBarrier;

@@ -3,6 +3,7 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
@@ -49,6 +50,9 @@ public interface SessionPeer extends Subscriber.Connection, JobSource.Auditor {
    * @return completes normally, on any thread
    */
   CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command);
+
+  /** Precedes the reply to a command that a lane has run. The result says where its time went. */
+  default void ranInLane(JobResult result) {}
 
   /** The answer to the oldest command that has none yet. Each command gets exactly one. */
   void reply(Reply reply, Fate fate);

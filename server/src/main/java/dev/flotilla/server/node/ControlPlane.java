@@ -122,7 +122,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     ThreadTimer timer = resources.add(new ThreadTimer("meta-timer"));
     environment = new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     GrpcConnections connections =
-        resources.add(connections(NodeClient.Options.of(file.clusterId())));
+        resources.add(connections(NodeClient.Options.of(file.clusterId()).forInternal()));
     router = router(connections);
     meta = MetaStore.of(router.groups(), router, environment).orElseThrow();
     store = StateStore.in(meta);

@@ -1,6 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.kv.SlotSampler;
 import dev.flotilla.proto.health.v1.HotSlotReport;
 import dev.flotilla.proto.task.PeriodicTask;
@@ -13,11 +14,6 @@ import java.util.function.Supplier;
 /** Decides every few seconds which slots of a node's replicas are hot. */
 final class HotSlotDetector {
   static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-  /** Below this, no slot is a problem, and there are too few samples to tell. */
-  private static final double MIN_REQUESTS_PER_SECOND = 100;
-
-  private static final double MIN_SHARE = 0.2;
 
   private final Supplier<Map<Integer, SlotSampler.Busiest>> samples;
   private final RouterEnvironment environment;
@@ -54,7 +50,7 @@ final class HotSlotDetector {
         .get()
         .forEach((group, busiest) -> {
           double rate = busiest.requests() / seconds;
-          if (rate >= MIN_REQUESTS_PER_SECOND && busiest.share() >= MIN_SHARE) {
+          if (HotSlot.isHot(busiest.share(), rate)) {
             found.add(
                 HotSlotReport.newBuilder()
                     .setGroup(group)

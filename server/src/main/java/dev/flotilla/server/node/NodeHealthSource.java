@@ -6,7 +6,9 @@ import dev.flotilla.control.cluster.GrpcHeartbeats;
 import dev.flotilla.control.health.HealthReporter;
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.health.NodeCounters;
+import dev.flotilla.control.load.LoadBoard;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.health.v1.BalancerReport;
 import dev.flotilla.proto.health.v1.HealthReport;
 import dev.flotilla.raft.NodeMetrics;
@@ -26,6 +28,8 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final GrpcHeartbeats heartbeats;
   private final HealthReporter reporter;
   private final HotSlotDetector hotSlots;
+  private final LoadBoard board = new LoadBoard(System::nanoTime);
+  private final DirectRequests direct;
 
   NodeHealthSource(
       ClusterConfig.Node self,
@@ -38,6 +42,7 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SplittableRandom());
     hotSlots = new HotSlotDetector(machines::takeBusiestSlots, environment);
+    direct = new DirectRequests(layout.current().config().meta().id(), System::nanoTime);
     reporter =
         new HealthReporter(
             self.id(),
@@ -52,7 +57,12 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
 
   @Override
   public Optional<HealthReport> report() {
-    return Optional.of(reporter.report().toBuilder().addAllHotSlots(hotSlots.hot()).build());
+    return Optional.of(
+        reporter.report().toBuilder()
+            .addAllHotSlots(hotSlots.hot())
+            .addAllHotSlotsOfBalancers(board.hotSlots())
+            .setDirectRequestsPerSecond((float) direct.perSecond())
+            .build());
   }
 
   HotSlotDetector hotSlots() {
@@ -64,7 +74,18 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
     reporter.heard(caller, report);
   }
 
+  @Override
+  public void heardDirectly(RequestBatch batch) {
+    direct.count(batch);
+  }
+
+  LoadBoard board() {
+    return board;
+  }
+
   void addTo(MetricsPage page) {
+    page.counter(
+        "node_direct_requests", "Requests of clients that pass no balancer.", direct.total());
     HealthReport report = reporter.report();
     page.gauge(
         "node_paused_ratio",

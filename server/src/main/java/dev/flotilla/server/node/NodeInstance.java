@@ -143,6 +143,7 @@ public final class NodeInstance {
                   config.adminFromAnywhere(),
                   new MetaRules(layout.current().config().meta().id(), layout::state),
                   health,
+                  new LoadBoardService(config.clusterId(), health.board()),
                   backups.source(),
                   backups.cuts(),
                   recovery,

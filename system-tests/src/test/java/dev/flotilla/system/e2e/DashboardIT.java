@@ -217,11 +217,10 @@ final class DashboardIT {
     Object total =
         browser.executeScript(
             """
-            const rates = {
-              get: 1, add: 2, touch: 4, mvcc_command: 8, mvcc_query: 16, probe: 32, mvcc_watch: 64
-            };
+            const load = { reads: 1, writes: 2, direct: 28, failed: 1 };
+            const balancer = { rates: { get: 64, probe: 128 } };
             return import('/ui/state.js').then(({ normalise, totalRate }) =>
-              totalRate(normalise({ balancer: { rates } }).balancer.rates));
+              totalRate(normalise({ load, balancer }).load.rates));
             """);
     assertThat(total).isEqualTo(31L);
   }

@@ -323,17 +323,19 @@ final class DashboardTourIT {
     assertThat(window.roomBelowOverview()).isPositive();
     tour(
         "admin",
-        Map.of(
-            "overview", "3 replicas",
-            "groups", "Quorum: 3 of 3 answer",
-            "nodes", "Repair and balance",
-            "backups", "The newest restore point is",
-            "events", "leads g1",
-            "keys", "session/",
-            "sizes", "Largest keys",
-            "etcd", "config/region",
-            "access", "redis/0/shop:*",
-            "api", "The HTTP API"));
+        Map.ofEntries(
+            Map.entry("overview", "3 replicas"),
+            Map.entry("groups", "Quorum: 3 of 3 answer"),
+            Map.entry("nodes", "Repair and balance"),
+            Map.entry("backups", "The newest restore point is"),
+            Map.entry("events", "leads g1"),
+            Map.entry("keys", "session/"),
+            Map.entry("sizes", "Largest keys"),
+            Map.entry("etcd", "config/region"),
+            Map.entry("access", "redis/0/shop:*"),
+            Map.entry("api", "The HTTP API"),
+            Map.entry("load", "Keys by calls"),
+            Map.entry("slow", "100 ms or more")));
   }
 
   @Test
@@ -344,27 +346,19 @@ final class DashboardTourIT {
     logIn(userToken, "ann");
     tour(
         "user",
-        Map.of(
-            "overview",
-            FOR_OPERATORS,
-            "groups",
-            FOR_OPERATORS,
-            "nodes",
-            FOR_OPERATORS,
-            "backups",
-            FOR_OPERATORS,
-            "events",
-            FOR_OPERATORS,
-            "keys",
-            "Your keys",
-            "sizes",
-            "Only the keys that you may read",
-            "etcd",
-            "redis/0/shop:open",
-            "access",
-            "redis/0/shop:*",
-            "api",
-            "The HTTP API"));
+        Map.ofEntries(
+            Map.entry("overview", FOR_OPERATORS),
+            Map.entry("groups", FOR_OPERATORS),
+            Map.entry("nodes", FOR_OPERATORS),
+            Map.entry("backups", FOR_OPERATORS),
+            Map.entry("events", FOR_OPERATORS),
+            Map.entry("keys", "Your keys"),
+            Map.entry("sizes", "Only the keys that you may read"),
+            Map.entry("etcd", "redis/0/shop:open"),
+            Map.entry("access", "redis/0/shop:*"),
+            Map.entry("api", "The HTTP API"),
+            Map.entry("load", FOR_OPERATORS),
+            Map.entry("slow", FOR_OPERATORS)));
 
     window.open("sizes");
     assertThat(shown()).contains("in 9 keys").doesNotContain("session/", "secret", "only/");

@@ -19,6 +19,8 @@ record DashboardWindow(ChromeDriver browser) {
   static final List<String> PAGES =
       List.of(
           "overview",
+          "load",
+          "slow",
           "groups",
           "nodes",
           "backups",

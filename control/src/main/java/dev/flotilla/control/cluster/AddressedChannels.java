@@ -1,0 +1,57 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.net.Network;
+import dev.flotilla.net.NodeAddress;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+
+/** gRPC channels to nodes, each made on first use. Thread-safe. */
+public final class AddressedChannels implements AutoCloseable {
+  private final Network network;
+
+  // Guarded by this.
+  private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private boolean closed;
+
+  public AddressedChannels(Network network) {
+    this.network = network;
+  }
+
+  /** One that has failed connects again at once, instead of after gRPC's exponential back-off. */
+  public ManagedChannel to(String address) throws StatusException {
+    ManagedChannel channel = channel(address);
+    channel.resetConnectBackoff();
+    return channel;
+  }
+
+  private synchronized ManagedChannel channel(String address) throws StatusException {
+    if (closed) {
+      throw Status.CANCELLED.asException();
+    }
+    try {
+      return channels.computeIfAbsent(
+          address,
+          _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
+    } catch (IllegalArgumentException e) {
+      throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException();
+    }
+  }
+
+  public synchronized void retainOnly(Collection<String> addresses) {
+    Map<String, ManagedChannel> unwanted = new HashMap<>(channels);
+    addresses.forEach(unwanted::remove);
+    channels.keySet().removeAll(unwanted.keySet());
+    unwanted.values().forEach(ManagedChannel::shutdown);
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    channels.values().forEach(ManagedChannel::shutdownNow);
+    channels.clear();
+  }
+}

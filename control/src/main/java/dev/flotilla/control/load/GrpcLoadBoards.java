@@ -1,0 +1,75 @@
+package dev.flotilla.control.load;
+
+import dev.flotilla.control.cluster.AddressedChannels;
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.load.v1.LoadBoardsGrpc;
+import dev.flotilla.proto.load.v1.LoadOfBalancers;
+import dev.flotilla.proto.load.v1.LoadPost;
+import dev.flotilla.proto.load.v1.LoadPostReply;
+import dev.flotilla.proto.load.v1.LoadQuery;
+import io.grpc.StatusException;
+import io.grpc.stub.StreamObserver;
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/** Reaches boards over gRPC. Thread-safe. */
+public final class GrpcLoadBoards implements LoadBoardCalls, AutoCloseable {
+  private static final long TIMEOUT_MILLIS = 2_000;
+
+  private final AddressedChannels channels;
+
+  public GrpcLoadBoards(Network network) {
+    this.channels = new AddressedChannels(network);
+  }
+
+  @Override
+  public CompletableFuture<LoadPostReply> post(String address, LoadPost post) {
+    return call(address, (stub, answer) -> stub.post(post, answer));
+  }
+
+  @Override
+  public CompletableFuture<LoadOfBalancers> read(String address, LoadQuery query) {
+    return call(address, (stub, answer) -> stub.read(query, answer));
+  }
+
+  private <A> CompletableFuture<A> call(
+      String address, BiConsumer<LoadBoardsGrpc.LoadBoardsStub, StreamObserver<A>> method) {
+    CompletableFuture<A> answer = new CompletableFuture<>();
+    try {
+      method.accept(
+          LoadBoardsGrpc.newStub(channels.to(address))
+              .withDeadlineAfter(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS),
+          new StreamObserver<>() {
+            @Override
+            public void onNext(A message) {
+              answer.complete(message);
+            }
+
+            @Override
+            public void onError(Throwable failure) {
+              answer.completeExceptionally(failure);
+            }
+
+            @Override
+            public void onCompleted() {
+              // gRPC reports a call that ends without its message as an error.
+            }
+          });
+    } catch (StatusException e) {
+      answer.completeExceptionally(e);
+    }
+    return answer;
+  }
+
+  @Override
+  public void retainOnly(Collection<String> addresses) {
+    channels.retainOnly(addresses);
+  }
+
+  @Override
+  public void close() {
+    channels.close();
+  }
+}

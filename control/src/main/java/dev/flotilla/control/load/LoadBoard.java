@@ -1,0 +1,119 @@
+package dev.flotilla.control.load;
+
+import dev.flotilla.proto.health.v1.HotSlotReport;
+import dev.flotilla.proto.load.v1.LoadKind;
+import dev.flotilla.proto.load.v1.LoadOfBalancers;
+import dev.flotilla.proto.load.v1.LoadPost;
+import dev.flotilla.proto.load.v1.LoadPostReply;
+import dev.flotilla.proto.load.v1.LoadQuery;
+import dev.flotilla.proto.load.v1.LoadSummary;
+import dev.flotilla.proto.load.v1.SlowEntry;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** What the balancers have posted to one node. It does nothing by itself. Thread-safe. */
+public final class LoadBoard {
+  static final int MAX_BALANCERS = 256;
+
+  /** After so long without a post, a balancer's figures no longer count. */
+  public static final long MISSING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  static final long FORGOTTEN_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** Hot slots are part of each status, which many ask for. */
+  private static final long HOT_SLOTS_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
+   * @param post without its slow entries
+   */
+  private record Posted(LoadPost post, long atNanos, long newestSlowId) {}
+
+  private final LongSupplier nanoTime;
+
+  /** By balancer, the one that has been silent for longest first. */
+  private final SequencedMap<String, Posted> posts = new LinkedHashMap<>();
+
+  private final SlowEntries slow = new SlowEntries();
+
+  private @Nullable List<HotSlotReport> hotSlots;
+  private long hotSlotsNanos;
+
+  public LoadBoard(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
+  public synchronized LoadPostReply post(LoadPost post) {
+    Posted before = posts.remove(post.getBalancer());
+    boolean goesOn = before != null && before.post.getIncarnation() == post.getIncarnation();
+    long newestSlowId = before != null && goesOn ? before.newestSlowId : 0;
+    boolean isCurrent = slow.follow(post.getSettings());
+    // The entries continue what this node had, unless it has been restarted since its last reply.
+    boolean continues = post.getSlowAfter() <= newestSlowId;
+    for (SlowEntry entry : post.getSlowList()) {
+      if (isCurrent) {
+        slow.add(entry);
+      }
+      newestSlowId = continues ? Math.max(newestSlowId, entry.getId()) : newestSlowId;
+    }
+    LoadOfBalancers others = others(post.getBalancer(), LoadPost::getLatest).build();
+    if (!post.getLeaving()) {
+      if (posts.size() == MAX_BALANCERS) {
+        posts.pollFirstEntry();
+      }
+      LoadPost kept = post.toBuilder().clearSlow().build();
+      posts.put(post.getBalancer(), new Posted(kept, nanoTime.getAsLong(), newestSlowId));
+    }
+    return LoadPostReply.newBuilder()
+        .setOthers(others.getOthers())
+        .addAllReporting(others.getReportingList())
+        .addAllMissing(others.getMissingList())
+        .setNewestSlowId(newestSlowId)
+        .build();
+  }
+
+  public synchronized LoadOfBalancers read(LoadQuery query) {
+    return others(query.getBalancer(), LoadPost::getWindow)
+        .addAllSlow(slow.oldestFirst())
+        .setSlowGeneration(slow.generation())
+        .build();
+  }
+
+  /** Of all balancers together. */
+  public synchronized List<HotSlotReport> hotSlots() {
+    long now = nanoTime.getAsLong();
+    if (hotSlots == null || now - hotSlotsNanos >= HOT_SLOTS_NANOS) {
+      LoadTable all = new LoadTable();
+      posts.values().stream()
+          .filter(posted -> now - posted.atNanos < MISSING_NANOS)
+          .forEach(posted -> all.add(posted.post.getWindow()));
+      hotSlots = all.hotSlots();
+      hotSlotsNanos = now;
+    }
+    return hotSlots;
+  }
+
+  private LoadOfBalancers.Builder others(String asking, Function<LoadPost, LoadSummary> part) {
+    long now = nanoTime.getAsLong();
+    posts.values().removeIf(posted -> now - posted.atNanos >= FORGOTTEN_NANOS);
+    LoadOfBalancers.Builder others = LoadOfBalancers.newBuilder();
+    LoadTable sum = new LoadTable();
+    for (Posted posted : posts.values()) {
+      if (posted.post.getBalancer().equals(asking)) {
+        continue;
+      }
+      if (now - posted.atNanos < MISSING_NANOS) {
+        others.addReporting(posted.post.getName());
+        sum.add(part.apply(posted.post));
+      } else {
+        others.addMissing(posted.post.getName());
+      }
+    }
+    sum.keepBusiest(LoadKind.LOAD_KIND_KEY, 2 * TopReport.MAX_ROWS);
+    return others.setOthers(sum.toProto());
+  }
+}

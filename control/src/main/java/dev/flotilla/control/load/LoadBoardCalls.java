@@ -1,0 +1,18 @@
+package dev.flotilla.control.load;
+
+import dev.flotilla.proto.load.v1.LoadOfBalancers;
+import dev.flotilla.proto.load.v1.LoadPost;
+import dev.flotilla.proto.load.v1.LoadPostReply;
+import dev.flotilla.proto.load.v1.LoadQuery;
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+
+/** Reaches the boards of nodes. Each future completes within two seconds, on any thread. */
+public interface LoadBoardCalls {
+  CompletableFuture<LoadPostReply> post(String address, LoadPost post);
+
+  CompletableFuture<LoadOfBalancers> read(String address, LoadQuery query);
+
+  /** Closes the connections to all other addresses. */
+  void retainOnly(Collection<String> addresses);
+}

@@ -1,0 +1,218 @@
+package dev.flotilla.control.load;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.control.cluster.HotSlot;
+import dev.flotilla.proto.health.v1.HotSlotReport;
+import dev.flotilla.proto.load.v1.LoadKind;
+import dev.flotilla.proto.load.v1.LoadRow;
+import dev.flotilla.proto.load.v1.LoadSummary;
+import dev.flotilla.slot.Slots;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.TreeMap;
+
+/** Calls, bytes and time of keys, commands, users and so on. Not thread-safe. */
+public final class LoadTable {
+  /** A name with more bytes than these is kept with just one more, which shows that it was cut. */
+  public static final int MAX_NAME_BYTES = 512;
+
+  /** What rows are ranked by. */
+  public enum Measure {
+    CALLS,
+    BYTES,
+    TIME;
+
+    public double of(Sums sums) {
+      return switch (this) {
+        case CALLS -> sums.calls;
+        case BYTES -> sums.bytes;
+        case TIME -> sums.nanos;
+      };
+    }
+  }
+
+  /** See {@link LoadKind}. It is comparable so that names with equal hashes slow no map. */
+  public record Subject(int scope, ByteString name) implements Comparable<Subject> {
+    private static final Comparator<Subject> ORDER =
+        Comparator.comparingInt(Subject::scope)
+            .thenComparing(Subject::name, ByteString.unsignedLexicographicalComparator());
+
+    public static Subject named(String name) {
+      return new Subject(0, ByteString.copyFromUtf8(name));
+    }
+
+    public static Subject ofGroup(int group) {
+      return new Subject(group, ByteString.EMPTY);
+    }
+
+    public String text() {
+      return name.toStringUtf8();
+    }
+
+    @Override
+    public int compareTo(Subject other) {
+      return ORDER.compare(this, other);
+    }
+  }
+
+  /** The figures of one subject; see {@link LoadRow}. */
+  public static final class Sums {
+    public double calls;
+    public double writes;
+    public double failed;
+    public double rejected;
+    public double bytes;
+    public double nanos;
+
+    public void add(Sums other, double factor) {
+      calls += factor * other.calls;
+      writes += factor * other.writes;
+      failed += factor * other.failed;
+      rejected += factor * other.rejected;
+      bytes += factor * other.bytes;
+      nanos += factor * other.nanos;
+    }
+  }
+
+  private final EnumMap<LoadKind, Map<Subject, Sums>> kinds = new EnumMap<>(LoadKind.class);
+  private double[] latencies = {};
+
+  /** A copy that holds on to no larger buffer. */
+  public static ByteString cut(ByteString name) {
+    return UnsafeByteOperations.unsafeWrap(
+        name.substring(0, Math.min(name.size(), MAX_NAME_BYTES + 1)).toByteArray());
+  }
+
+  /** Adds the row if it is new. */
+  public Sums row(LoadKind kind, Subject subject) {
+    return rows(kind).computeIfAbsent(subject, _ -> new Sums());
+  }
+
+  public Map<Subject, Sums> rows(LoadKind kind) {
+    return kinds.computeIfAbsent(kind, _ -> new HashMap<>());
+  }
+
+  /** Of all operations. */
+  public Sums total() {
+    Sums total = new Sums();
+    rows(LoadKind.LOAD_KIND_PROTOCOL).values().forEach(sums -> total.add(sums, 1));
+    return total;
+  }
+
+  public double[] latencies() {
+    return latencies.clone();
+  }
+
+  public void addLatency(int bucket, double operations) {
+    latencies = bucket < latencies.length ? latencies : Arrays.copyOf(latencies, bucket + 1);
+    latencies[bucket] += operations;
+  }
+
+  public void add(LoadTable other, double factor) {
+    other.kinds.forEach(
+        (kind, rows) -> rows.forEach((subject, sums) -> row(kind, subject).add(sums, factor)));
+    for (int i = 0; i < other.latencies.length; i++) {
+      addLatency(i, factor * other.latencies[i]);
+    }
+  }
+
+  /** Rows of kinds that a later release has added are left out. */
+  public void add(LoadSummary summary) {
+    for (LoadRow row : summary.getRowsList()) {
+      if (row.getKind() != LoadKind.UNRECOGNIZED) {
+        Sums sums = row(row.getKind(), new Subject(row.getScope(), row.getName()));
+        sums.calls += row.getCalls();
+        sums.writes += row.getWrites();
+        sums.failed += row.getFailed();
+        sums.rejected += row.getRejected();
+        sums.bytes += row.getBytes();
+        sums.nanos += row.getNanos();
+      }
+    }
+    for (int i = summary.getLatenciesCount() - 1; i >= 0; i--) {
+      addLatency(i, summary.getLatencies(i));
+    }
+  }
+
+  /** The rows that have the most of a measure, in descending order. None has nothing of it. */
+  public List<Map.Entry<Subject, Sums>> busiest(LoadKind kind, Measure measure, int limit) {
+    Comparator<Map.Entry<Subject, Sums>> ascending =
+        Comparator.comparingDouble(row -> measure.of(row.getValue()));
+    PriorityQueue<Map.Entry<Subject, Sums>> best = new PriorityQueue<>(ascending);
+    for (Map.Entry<Subject, Sums> row : rows(kind).entrySet()) {
+      double least = best.size() < limit ? 0 : measure.of(best.element().getValue());
+      if (measure.of(row.getValue()) > least) {
+        best.add(row);
+        if (best.size() > limit) {
+          best.remove();
+        }
+      }
+    }
+    return best.stream().sorted(ascending.reversed().thenComparing(Map.Entry::getKey)).toList();
+  }
+
+  /** Drops the rows that are not among so many busiest by any measure, and cuts long names. */
+  public void keepBusiest(LoadKind kind, int limit) {
+    Map<Subject, Sums> busiest = new HashMap<>();
+    for (Measure measure : Measure.values()) {
+      busiest(kind, measure, limit).forEach(row -> busiest.put(row.getKey(), row.getValue()));
+    }
+    kinds.remove(kind);
+    busiest.forEach(
+        (subject, sums) -> row(kind, new Subject(subject.scope, cut(subject.name))).add(sums, 1));
+  }
+
+  /** The latencies and the rows of these kinds. */
+  public LoadSummary toProto(LoadKind... wanted) {
+    LoadSummary.Builder summary = LoadSummary.newBuilder();
+    for (LoadKind kind : wanted) {
+      kinds
+          .getOrDefault(kind, Map.of())
+          .forEach((subject, sums) ->
+              summary.addRows(
+                  LoadRow.newBuilder()
+                      .setKind(kind)
+                      .setScope(subject.scope)
+                      .setName(subject.name)
+                      .setCalls(sums.calls)
+                      .setWrites(sums.writes)
+                      .setFailed(sums.failed)
+                      .setRejected(sums.rejected)
+                      .setBytes(sums.bytes)
+                      .setNanos(sums.nanos)));
+    }
+    Arrays.stream(latencies).forEach(summary::addLatencies);
+    return summary.build();
+  }
+
+  public LoadSummary toProto() {
+    return toProto(kinds.keySet().toArray(LoadKind[]::new));
+  }
+
+  /** At most one for each group. The figures must be per second. */
+  public List<HotSlotReport> hotSlots() {
+    Map<Integer, HotSlotReport> byGroup = new TreeMap<>();
+    for (var slot : busiest(LoadKind.LOAD_KIND_SLOT, Measure.CALLS, Slots.COUNT)) {
+      int group = slot.getKey().scope;
+      double rate = row(LoadKind.LOAD_KIND_GROUP, Subject.ofGroup(group)).calls;
+      double share = slot.getValue().calls / rate;
+      if (HotSlot.isHot(share, rate) && slot.getKey().text().matches("[0-9]{1,5}")) {
+        byGroup.putIfAbsent(
+            group,
+            HotSlotReport.newBuilder()
+                .setGroup(group)
+                .setSlot(Integer.parseInt(slot.getKey().text()))
+                .setShare((float) share)
+                .setGroupRequestsPerSecond((float) rate)
+                .build());
+      }
+    }
+    return List.copyOf(byGroup.values());
+  }
+}

@@ -1,0 +1,41 @@
+package dev.flotilla.launcher.connect;
+
+import dev.flotilla.control.load.SlowReport;
+import dev.flotilla.control.load.TopReport;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** {@code /api/top} and {@code /api/slow} of a balancer. */
+public record LoadApi(HttpApi http) {
+  private static final String SLOW = "/api/slow";
+
+  public TopReport top(int rows) {
+    return read(http.send("GET", "/api/top?limit=" + rows), TopReport.class);
+  }
+
+  public SlowReport slow(int entries) {
+    return read(http.send("GET", SLOW + "?limit=" + entries), SlowReport.class);
+  }
+
+  /** A null leaves its setting as it is. */
+  public SlowReport setSlow(@Nullable String slowerThan, @Nullable Integer maxEntries) {
+    Map<String, String> settings = new HashMap<>();
+    if (slowerThan != null) {
+      settings.put("slowerThan", slowerThan);
+    }
+    if (maxEntries != null) {
+      settings.put("maxEntries", maxEntries.toString());
+    }
+    return read(http.post(SLOW, settings), SlowReport.class);
+  }
+
+  public SlowReport resetSlow() {
+    return read(http.send("DELETE", SLOW), SlowReport.class);
+  }
+
+  /** Only a balancer of an earlier release answers 404. */
+  private static <T> T read(HttpApi.Response response, Class<T> type) {
+    return TopologyApi.read(response.status() == 404 ? response.orFail("") : response, type);
+  }
+}

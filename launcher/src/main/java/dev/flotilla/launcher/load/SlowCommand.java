@@ -1,0 +1,163 @@
+package dev.flotilla.launcher.load;
+
+import dev.flotilla.control.load.SlowEntries;
+import dev.flotilla.control.load.SlowReport;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.LoadApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Amounts;
+import dev.flotilla.launcher.terminal.OneLine;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code flotilla slow}. */
+@Command(
+    name = "slow",
+    description = {
+      "Shows the newest slow operations, and where their time went.",
+      "It covers all balancers and protocols, and keeps names of keys but no values."
+    },
+    commandListHeading = "%nTo control it:%n",
+    footer = {
+      "  flotilla slow --limit 50                 more of them",
+      "  flotilla slow set --slower-than 20ms     keeps faster ones too",
+      "  flotilla slow reset                      forgets all"
+    })
+public final class SlowCommand implements Callable<Integer> {
+  @Mixin private ClientOptions options = new ClientOptions();
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "Operations to show, up to 1024. Default: 20.")
+  private int limit = 20;
+
+  private final Terminal terminal;
+
+  public SlowCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    if (limit < 1 || limit > SlowEntries.MAX_ENTRIES) {
+      throw CommandFailure.usage("--limit: expected 1 to " + SlowEntries.MAX_ENTRIES, "");
+    }
+    SlowReport report = new LoadApi(options.client()).slow(limit);
+    options.print(terminal, report, text(terminal, report, System.currentTimeMillis()));
+    return ExitCode.DONE;
+  }
+
+  @Command(name = "set", description = "Changes what all balancers keep.")
+  int set(
+      @Mixin ClientOptions own,
+      @Option(
+              names = "--slower-than",
+              paramLabel = "TIME",
+              description =
+                  "Keeps operations from this time on, or none with off. At first: 100ms.")
+          @Nullable String slowerThan,
+      @Option(
+              names = "--max-entries",
+              paramLabel = "N",
+              description = "Keeps so many, up to 1024. At first: 128.")
+          @Nullable Integer maxEntries) {
+    if (slowerThan == null && maxEntries == null) {
+      throw CommandFailure.usage(
+          "Give --slower-than, --max-entries or both.",
+          "As in: flotilla slow set --slower-than 20ms");
+    }
+    SlowReport report = new LoadApi(own.client()).setSlow(slowerThan, maxEntries);
+    own.print(terminal, report, settings(report));
+    return ExitCode.DONE;
+  }
+
+  @Command(name = "reset", description = "Forgets the slow operations of all balancers.")
+  int reset(@Mixin ClientOptions own) {
+    own.print(terminal, new LoadApi(own.client()).resetSlow(), "The slow log is empty.");
+    return ExitCode.DONE;
+  }
+
+  private static String settings(SlowReport report) {
+    return report.slowerThanMicros() < 0
+        ? "The slow log is off. To turn it on: flotilla slow set --slower-than 100ms"
+        : "The slow log keeps the newest %s of %s or more."
+            .formatted(
+                LoadText.count(report.maxEntries(), "operation"),
+                LoadText.time(report.slowerThanMicros()));
+  }
+
+  static String text(Terminal terminal, SlowReport report, long nowMillis) {
+    List<String> lines = new ArrayList<>();
+    lines.add(settings(report));
+    lines.add(
+        report.kept() == 0
+            ? "It has none."
+            : report.causes().stream()
+                .map(cause -> cause.cause() + " " + cause.entries())
+                .collect(
+                    Collectors.joining(
+                        ", ", "It has " + report.kept() + ". By their largest part: ", ".")));
+    LoadText.warning(terminal, report.sources()).ifPresent(lines::add);
+    for (SlowReport.Entry entry : report.entries()) {
+      lines.add("");
+      lines.add(
+          terminal.bold("%8s".formatted(LoadText.time(entry.micros()))) + "  " + subject(entry));
+      String indent = " ".repeat(10);
+      lines.add(indent + OneLine.printable(entry.explanation()) + failure(terminal, entry));
+      lines.add(indent + terminal.dim(parts(entry)));
+      lines.add(indent + terminal.dim(origin(entry, nowMillis)));
+    }
+    if (report.kept() > report.entries().size()) {
+      lines.add("");
+      lines.add(
+          "%d older ones follow; see --limit.".formatted(report.kept() - report.entries().size()));
+    }
+    return String.join("\n", lines);
+  }
+
+  private static String subject(SlowReport.Entry entry) {
+    StringJoiner words = new StringJoiner(" ").add(entry.protocol()).add(entry.command());
+    if (entry.script() != null) {
+      words.add(LoadText.name(entry.script()));
+    }
+    entry.keys().forEach(key -> words.add(LoadText.key(key)));
+    if (entry.keyCount() > entry.keys().size()) {
+      words.add("and " + LoadText.count(entry.keyCount() - entry.keys().size(), "more key"));
+    }
+    return words.toString();
+  }
+
+  private static String failure(Terminal terminal, SlowReport.Entry entry) {
+    return entry.error() == null
+        ? ""
+        : " " + terminal.red("It ended with " + LoadText.name(entry.error()) + ".");
+  }
+
+  private static String parts(SlowReport.Entry entry) {
+    return entry.partMicros().entrySet().stream()
+        .filter(part -> part.getValue() >= entry.micros() / 100)
+        .map(part -> part.getKey() + " " + LoadText.time(part.getValue()))
+        .collect(Collectors.joining(", "));
+  }
+
+  private static String origin(SlowReport.Entry entry, long nowMillis) {
+    return OneLine.printable(
+        "%s ago, from %s%s%s, through %s"
+            .formatted(
+                Amounts.seconds(Math.max(0, nowMillis - entry.atMillis()) / 1_000),
+                entry.user() == null ? "" : entry.user() + " at ",
+                entry.connection(),
+                entry.connectionName() == null ? "" : " (" + entry.connectionName() + ")",
+                entry.balancer()));
+  }
+}

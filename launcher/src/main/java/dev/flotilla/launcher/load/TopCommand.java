@@ -1,0 +1,149 @@
+package dev.flotilla.launcher.load;
+
+import dev.flotilla.control.load.TopReport;
+import dev.flotilla.control.load.TopReport.Rates;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.LoadApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Amounts;
+import dev.flotilla.launcher.terminal.OneLine;
+import dev.flotilla.launcher.terminal.Table;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code flotilla top}. */
+@Command(
+    name = "top",
+    description = {
+      "Shows the busiest keys, commands, scripts and users of the last ten seconds.",
+      "On a terminal, it updates in place until Ctrl-C. Otherwise it prints once."
+    },
+    footer = {
+      "  flotilla top                      of all balancers and protocols",
+      "  flotilla top --limit 20 --once    more rows, printed once",
+      "  flotilla top -o json              with whole names and more figures"
+    })
+public final class TopCommand implements Callable<Integer> {
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final String HOME_AND_CLEAR = "\u001b[H\u001b[2J";
+
+  @Mixin private ClientOptions options = new ClientOptions();
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "Rows of each table, up to 50. Default: 5.")
+  private int limit = 5;
+
+  @Option(names = "--once", description = "Prints once, also on a terminal.")
+  private boolean once;
+
+  private final Terminal terminal;
+
+  public TopCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (limit < 1 || limit > TopReport.MAX_ROWS) {
+      throw CommandFailure.usage("--limit: expected 1 to " + TopReport.MAX_ROWS, "");
+    }
+    LoadApi api = new LoadApi(options.client());
+    TopReport first = api.top(limit);
+    if (once || options.json() || !terminal.isInteractive()) {
+      options.print(terminal, first, text(terminal, first));
+      return ExitCode.DONE;
+    }
+    for (String page = text(terminal, first); ; page = nextPage(api)) {
+      terminal.line(HOME_AND_CLEAR + page + "\n" + terminal.dim("Ctrl-C ends"));
+      Thread.sleep(PAUSE);
+    }
+  }
+
+  /** A balancer that restarts during an incident does not end the display. */
+  private String nextPage(LoadApi api) {
+    try {
+      return text(terminal, api.top(limit));
+    } catch (CommandFailure failure) {
+      return terminal.red(OneLine.printable(failure.text()));
+    }
+  }
+
+  static String text(Terminal terminal, TopReport report) {
+    List<String> parts = new ArrayList<>();
+    parts.add(String.join("\n", head(terminal, report)));
+    keys(parts, terminal, "KEYS BY CALLS", report.keysByCalls());
+    keys(parts, terminal, "KEYS BY BYTES", report.keysByBytes());
+    keys(parts, terminal, "KEYS BY TIME", report.keysByTime());
+    named(parts, terminal, "COMMANDS", report.commands());
+    named(parts, terminal, "SCRIPTS", report.scripts());
+    named(parts, terminal, "USERS", report.users());
+    return String.join("\n\n", parts);
+  }
+
+  private static List<String> head(Terminal terminal, TopReport report) {
+    Rates total = report.total();
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "%s operations a second at %s: %s write, %s fail, %s are rejected. %s a second."
+            .formatted(
+                terminal.bold(LoadText.rate(total.calls())),
+                LoadText.count(report.sources().balancers().size(), "balancer"),
+                LoadText.rate(total.writes()),
+                LoadText.rate(total.failed()),
+                LoadText.rate(total.rejected()),
+                Amounts.bytes(total.bytes())));
+    if (report.directPerSecond() > 0) {
+      lines.add(
+          "Clients send %s more requests a second straight to the nodes, whose keys are not known."
+              .formatted(LoadText.rate(report.directPerSecond())));
+    }
+    LoadText.warning(terminal, report.sources()).ifPresent(lines::add);
+    report.findings().forEach(finding -> lines.add(terminal.yellow(OneLine.printable(finding))));
+    return lines;
+  }
+
+  private static void keys(
+      List<String> parts, Terminal terminal, String title, List<TopReport.Key> rows) {
+    Table table = table(title, "GROUP");
+    rows.forEach(row -> add(table, row.rates(), LoadText.key(row.name()), row.name().group()));
+    if (!rows.isEmpty()) {
+      parts.add(table.text(terminal));
+    }
+  }
+
+  private static void named(
+      List<String> parts, Terminal terminal, String title, List<TopReport.Named> rows) {
+    Table table = table(title, "");
+    rows.forEach(row -> add(table, row.rates(), LoadText.name(row.name()), null));
+    if (!rows.isEmpty()) {
+      parts.add(table.text(terminal));
+    }
+  }
+
+  /** The figures come first and have fixed widths, so that those of all tables line up. */
+  private static Table table(String title, String last) {
+    return new Table(
+        ">  CALLS/S", "> WRITES/S", "> ERRORS/S", ">  BYTES/S", ">MEAN TIME", title, last);
+  }
+
+  private static void add(Table table, Rates rates, String name, @Nullable String group) {
+    table.row(
+        LoadText.rate(rates.calls()),
+        LoadText.rate(rates.writes()),
+        LoadText.rate(rates.failed() + rates.rejected()),
+        Amounts.bytes(rates.bytes()),
+        LoadText.time(rates.meanMicros()),
+        name,
+        group);
+  }
+}

@@ -1,0 +1,152 @@
+package dev.flotilla.balancer.load;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.load.LoadBoard;
+import dev.flotilla.control.load.LoadBoardCalls;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.load.v1.LoadOfBalancers;
+import dev.flotilla.proto.load.v1.LoadPost;
+import dev.flotilla.proto.load.v1.LoadPostReply;
+import dev.flotilla.proto.load.v1.LoadQuery;
+import dev.flotilla.proto.load.v1.SlowEntry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** A balancer's posts to the boards of the voters of {@code meta}, and its reads. Thread-safe. */
+final class BoardLinks {
+  /** Of one post. A board that has been restarted gets the rest in the next seconds. */
+  private static final int MAX_SLOW_ENTRIES = 256;
+
+  private static final class Link {
+    boolean isPosting;
+
+    /** Null unless the last post was answered. */
+    @Nullable LoadPostReply reply;
+
+    long repliedNanos;
+
+    /** Since when it has answered every post. */
+    long sinceNanos;
+  }
+
+  private final LoadBoardCalls calls;
+  private final LongSupplier nanoTime;
+
+  // Guarded by this.
+  private final Map<String, Link> links = new TreeMap<>();
+  private @Nullable CompletableFuture<Optional<LoadOfBalancers>> reading;
+
+  BoardLinks(LoadBoardCalls calls, LongSupplier nanoTime) {
+    this.calls = calls;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Below level 6 a node may run a release that has no board. */
+  static List<String> addresses(Layout layout) {
+    return layout.groups().stream()
+        .filter(group -> group.isMeta() && layout.level() >= Levels.V0_5)
+        .flatMap(group -> group.members().stream())
+        .filter(GroupView.Member::voter)
+        .map(GroupView.Member::address)
+        .toList();
+  }
+
+  /**
+   * A board that has not answered the last post yet gets none, unless this is the last.
+   *
+   * @param slow the oldest first
+   * @return completes normally when all have answered or failed
+   */
+  CompletableFuture<?> post(List<String> addresses, LoadPost post, List<SlowEntry> slow) {
+    Map<String, Long> cursors = new TreeMap<>();
+    synchronized (this) {
+      links.keySet().retainAll(addresses);
+      for (String address : addresses) {
+        Link link = links.computeIfAbsent(address, _ -> new Link());
+        if (!link.isPosting || post.getLeaving()) {
+          link.isPosting = true;
+          cursors.put(address, link.reply == null ? 0 : link.reply.getNewestSlowId());
+        }
+      }
+    }
+    calls.retainOnly(addresses);
+    List<CompletableFuture<?>> posts = new ArrayList<>();
+    cursors.forEach((address, after) -> {
+      LoadPost.Builder own = post.toBuilder().setSlowAfter(after);
+      slow.stream()
+          .filter(entry -> entry.getId() > after)
+          .limit(MAX_SLOW_ENTRIES)
+          .forEach(own::addSlow);
+      posts.add(calls.post(address, own.build()).handle((reply, _) -> answered(address, reply)));
+    });
+    return CompletableFuture.allOf(posts.toArray(CompletableFuture[]::new));
+  }
+
+  private synchronized boolean answered(String address, @Nullable LoadPostReply reply) {
+    Link link = links.get(address);
+    if (link != null) {
+      link.repliedNanos = nanoTime.getAsLong();
+      link.sinceNanos = link.reply == null ? link.repliedNanos : link.sinceNanos;
+      link.reply = reply;
+      link.isPosting = false;
+    }
+    return reply != null;
+  }
+
+  /** The one that has answered for longest comes first, because it knows the most. */
+  private synchronized List<Map.Entry<String, Link>> answering() {
+    long now = nanoTime.getAsLong();
+    return links.entrySet().stream()
+        .filter(link -> link.getValue().reply != null)
+        .filter(link -> now - link.getValue().repliedNanos < LoadBoard.MISSING_NANOS)
+        .sorted(Comparator.comparingLong(link -> link.getValue().sinceNanos - now))
+        .toList();
+  }
+
+  /** What the best board has last said of the other balancers; empty if none answers. */
+  synchronized Optional<LoadPostReply> latest() {
+    return answering().stream().findFirst().map(link -> link.getValue().reply);
+  }
+
+  /** Empty if no board answers. Callers that ask meanwhile share the answer. */
+  CompletableFuture<Optional<LoadOfBalancers>> read(LoadQuery query) {
+    CompletableFuture<Optional<LoadOfBalancers>> answer = new CompletableFuture<>();
+    List<String> boards;
+    synchronized (this) {
+      if (reading != null && !reading.isDone()) {
+        return reading;
+      }
+      reading = answer;
+      // Two are enough to get past one that has just failed, within a caller's patience.
+      boards = answering().stream().map(Map.Entry::getKey).limit(2).toList();
+    }
+    readFirst(boards, query, answer);
+    return answer;
+  }
+
+  private void readFirst(
+      List<String> boards, LoadQuery query, CompletableFuture<Optional<LoadOfBalancers>> answer) {
+    if (boards.isEmpty()) {
+      answer.complete(Optional.empty());
+      return;
+    }
+    var _ =
+        calls
+            .read(boards.getFirst(), query)
+            .whenComplete((read, _) -> {
+              if (read != null) {
+                answer.complete(Optional.of(read));
+              } else {
+                readFirst(boards.subList(1, boards.size()), query, answer);
+              }
+            });
+  }
+}

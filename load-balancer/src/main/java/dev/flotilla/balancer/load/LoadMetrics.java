@@ -1,0 +1,146 @@
+package dev.flotilla.balancer.load;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.control.load.LoadTable.Sums;
+import dev.flotilla.proto.health.v1.HotSlotReport;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.model.registry.Collector;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The metrics of this balancer's own operations. They are up to a second old. */
+public final class LoadMetrics {
+  private static final String PREFIX = "flotilla_balancer_";
+
+  private final LoadCounter counter;
+  private final Supplier<Layout> layout;
+  private final PrometheusRegistry registry;
+
+  private LoadMetrics(LoadCounter counter, Supplier<Layout> layout, PrometheusRegistry registry) {
+    this.counter = counter;
+    this.layout = layout;
+    this.registry = registry;
+  }
+
+  /** Each scrape reads the counts, so an operation pays for no meter. */
+  public static void register(
+      ClusterLoad load, Supplier<Layout> layout, PrometheusRegistry registry) {
+    LoadMetrics metrics = new LoadMetrics(load.counter, layout, registry);
+    metrics.registerProtocols();
+    metrics.registerGroups();
+    metrics
+        .counter(
+            "slow_operations", "Operations beyond the slow log's limit, by their largest part.")
+        .labelNames("cause")
+        .callback(row ->
+            Stream.of(TimePart.values())
+                .forEach(cause -> row.call(load.slow.total(cause), cause.text())))
+        .register(registry);
+  }
+
+  private CounterWithCallback.Builder counter(String name, String help) {
+    return CounterWithCallback.builder().name(PREFIX + name).help(help);
+  }
+
+  private void eachProtocol(BiConsumer<String, ProtocolCounts> action) {
+    for (CallerProtocol protocol : CallerProtocol.values()) {
+      action.accept(protocol.text(), counter.total(protocol));
+    }
+  }
+
+  private void registerProtocols() {
+    counter("operations", "Operations as their callers sent them.")
+        .labelNames("protocol", "kind", "outcome")
+        .callback(row ->
+            eachProtocol((protocol, counts) -> {
+              for (OperationOutcome outcome : OperationOutcome.values()) {
+                row.call(counts.calls(false, outcome), protocol, "read", outcome.text());
+                row.call(counts.calls(true, outcome), protocol, "write", outcome.text());
+              }
+            }))
+        .register(registry);
+    counter("operation_bytes", "About the bytes of operations and their answers.")
+        .labelNames("protocol", "direction")
+        .callback(row ->
+            eachProtocol((protocol, counts) -> {
+              row.call(counts.receivedBytes, protocol, "received");
+              row.call(counts.sentBytes, protocol, "sent");
+            }))
+        .register(registry);
+    registry.register((Collector) this::durations);
+  }
+
+  private HistogramSnapshot durations() {
+    HistogramSnapshot.Builder histogram =
+        HistogramSnapshot.builder()
+            .name(PREFIX + "operation_duration_seconds")
+            .help("From an operation's arrival to its answer, without a blocking command's wait.");
+    double[] bounds =
+        IntStream.range(0, LatencyBuckets.COUNT)
+            .mapToDouble(LatencyBuckets::boundSeconds)
+            .toArray();
+    eachProtocol((protocol, counts) ->
+        histogram.dataPoint(
+            HistogramSnapshot.HistogramDataPointSnapshot.builder()
+                .labels(Labels.of("protocol", protocol))
+                .classicHistogramBuckets(ClassicHistogramBuckets.of(bounds, counts.latencies))
+                .sum(counts.nanos() / 1e9)
+                .build()));
+    return histogram.build();
+  }
+
+  private List<GroupView> groups() {
+    return layout.get().groups().stream().filter(group -> !group.isMeta()).toList();
+  }
+
+  private void registerGroups() {
+    counter("key_operations", "Operations on a group's keys, one for each key; sampled under load.")
+        .labelNames("group", "kind")
+        .callback(row -> {
+          for (GroupView group : groups()) {
+            Sums sums = counter.total(group.id());
+            row.call(Math.max(0, Math.round(sums.calls - sums.writes)), group.name(), "read");
+            row.call(Math.round(sums.writes), group.name(), "write");
+          }
+        })
+        .register(registry);
+    hotSlot(
+        "hot_slot",
+        "The number of a group's hot slot; -1 without one.",
+        HotSlotReport::getSlot,
+        -1);
+    hotSlot(
+        "hot_slot_ratio",
+        "Share of a group's operations that go to its hot slot; 0 without one.",
+        HotSlotReport::getShare,
+        0);
+  }
+
+  private void hotSlot(
+      String name, String help, ToDoubleFunction<HotSlotReport> value, double none) {
+    GaugeWithCallback.builder()
+        .name(PREFIX + name)
+        .help(help)
+        .labelNames("group")
+        .callback(row -> {
+          Map<Integer, Double> values =
+              counter.window().hotSlots().stream()
+                  .collect(Collectors.toMap(HotSlotReport::getGroup, value::applyAsDouble));
+          groups().forEach(group -> row.call(values.getOrDefault(group.id(), none), group.name()));
+        })
+        .register(registry);
+  }
+}

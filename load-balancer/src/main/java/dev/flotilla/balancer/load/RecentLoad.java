@@ -1,0 +1,39 @@
+package dev.flotilla.balancer.load;
+
+import dev.flotilla.control.load.LoadSources;
+import dev.flotilla.control.load.LoadTable;
+import dev.flotilla.control.load.TopReport.Rates;
+import dev.flotilla.proto.load.v1.LoadKind;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The totals of all balancers over a few seconds, for the overview. Rates are per second.
+ *
+ * @param byGroup by its id
+ * @param latencies see {@link LatencyBuckets}
+ * @param direct requests of clients that go straight to the nodes
+ */
+public record RecentLoad(
+    Rates total,
+    Map<Integer, Rates> byGroup,
+    double[] latencies,
+    double direct,
+    LoadSources sources) {
+
+  public static final RecentLoad NONE =
+      of(new LoadTable(), 0, new LoadSources(List.of(), List.of(), ""));
+
+  static RecentLoad of(LoadTable table, double direct, LoadSources sources) {
+    Map<Integer, Rates> byGroup = new HashMap<>();
+    table
+        .rows(LoadKind.LOAD_KIND_GROUP)
+        .forEach((group, sums) -> byGroup.put(group.scope(), Rates.of(sums)));
+    return new RecentLoad(Rates.of(table.total()), byGroup, table.latencies(), direct, sources);
+  }
+
+  public Rates ofGroup(int id) {
+    return byGroup.getOrDefault(id, NONE.total);
+  }
+}

@@ -1,0 +1,131 @@
+package dev.flotilla.balancer.load;
+
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.control.load.LoadTable;
+import dev.flotilla.control.load.SlowEntries;
+import dev.flotilla.proto.load.v1.SlowEntry;
+import dev.flotilla.proto.load.v1.SlowSettings;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The slow operations of one balancer. It keeps names of keys, and no value. Thread-safe. */
+final class SlowLog implements OperationListener {
+  static final SlowSettings DEFAULTS =
+      SlowSettings.newBuilder().setSlowerThanMicros(100_000).setMaxEntries(128).build();
+
+  /**
+   * One slow script delays thousands of commands behind it. They must not push it out of the log,
+   * nor cost much while the balancer is in trouble.
+   */
+  static final int MAX_PER_CAUSE_AND_SECOND = 32;
+
+  private static final int MAX_KEYS = 4;
+  private static final int MAX_TEXT_CHARS = 128;
+  private static final int CAUSES = TimePart.values().length;
+
+  private final Supplier<String> balancer;
+  private final InstantSource clock;
+  private final LongAdder[] totals =
+      Stream.generate(LongAdder::new).limit(CAUSES).toArray(LongAdder[]::new);
+  private final AtomicIntegerArray keptThisSecond = new AtomicIntegerArray(CAUSES);
+
+  private volatile long limitNanos;
+
+  // Guarded by this.
+  private final SlowEntries entries = new SlowEntries();
+  private SlowSettings settings = DEFAULTS;
+  private long lastId;
+
+  /** The entries, the oldest first, and the settings under which they were kept. */
+  record Content(SlowSettings settings, List<SlowEntry> entries) {}
+
+  SlowLog(Supplier<String> balancer, InstantSource clock) {
+    this.balancer = balancer;
+    this.clock = clock;
+    follow(DEFAULTS);
+  }
+
+  synchronized void follow(SlowSettings next) {
+    settings = next;
+    entries.follow(next);
+    long micros = next.getSlowerThanMicros();
+    limitNanos = micros < 0 ? Long.MAX_VALUE : TimeUnit.MICROSECONDS.toNanos(micros);
+  }
+
+  synchronized SlowSettings settings() {
+    return settings;
+  }
+
+  synchronized Content content() {
+    return new Content(settings, entries.oldestFirst());
+  }
+
+  /** Since the start, also those that were not kept. */
+  long total(TimePart cause) {
+    return totals[cause.ordinal()].sum();
+  }
+
+  void beginSecond() {
+    for (int cause = 0; cause < CAUSES; cause++) {
+      keptThisSecond.set(cause, 0);
+    }
+  }
+
+  @Override
+  public void ended(OperationRecord operation) {
+    if (operation.nanos() >= limitNanos) {
+      TimeSpent spent = operation.timeSpent();
+      int cause = spent.largest().ordinal();
+      totals[cause].increment();
+      if (keptThisSecond.get(cause) < MAX_PER_CAUSE_AND_SECOND) {
+        keptThisSecond.incrementAndGet(cause);
+        add(entryOf(operation, spent));
+      }
+    }
+  }
+
+  private synchronized void add(SlowEntry.Builder entry) {
+    lastId = Math.max(lastId + 1, ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+    entries.add(entry.setId(lastId).build());
+  }
+
+  private SlowEntry.Builder entryOf(OperationRecord operation, TimeSpent spent) {
+    SlowEntry.Builder entry =
+        SlowEntry.newBuilder()
+            .setBalancer(balancer.get())
+            .setMicros(operation.nanos() / 1_000)
+            .setProtocol(operation.protocol().text())
+            .setCommand(operation.command().replace('|', ' '))
+            .setScript(Objects.requireNonNullElse(operation.script(), ""))
+            .setArguments(operation.arguments())
+            .setKeyspace(operation.keyspace())
+            .setKeyCount(operation.keyCount())
+            .setConnection(operation.connection())
+            .setConnectionName(shortened(operation.connectionName()))
+            .setOutcome(operation.outcome().text())
+            .setError(operation.error())
+            .setRestarts(spent.restarts())
+            .setGroup(spent.group());
+    String user = operation.user();
+    if (user != null) {
+      entry.setUser(shortened(user));
+    }
+    for (int i = 0; i < Math.min(operation.keyCount(), MAX_KEYS); i++) {
+      entry.addKeys(LoadTable.cut(operation.keyPrefix().concat(operation.key(i))));
+    }
+    spent.nanos().forEach((part, nanos) -> entry.putPartMicros(part.text(), nanos / 1_000));
+    return entry;
+  }
+
+  private static String shortened(String text) {
+    return text.length() > MAX_TEXT_CHARS ? text.substring(0, MAX_TEXT_CHARS) + "..." : text;
+  }
+}

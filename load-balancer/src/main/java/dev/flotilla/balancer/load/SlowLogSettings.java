@@ -1,0 +1,132 @@
+package dev.flotilla.balancer.load;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.client.meta.MetaFollower;
+import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.load.v1.SlowSettings;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The settings of the slow log, which all balancers share through {@code meta}. Thread-safe. */
+public final class SlowLogSettings implements AutoCloseable {
+  private static final String KEY = StateKeys.SLOW_LOG;
+
+  /** Limits retries after conflicts with concurrent changes. */
+  private static final int MAX_ATTEMPTS = 16;
+
+  private final SlowLog log;
+  private final @Nullable MetaStore meta;
+  private final IntSupplier level;
+  private final @Nullable MetaFollower follower;
+
+  /** Of the settings that the log has. Guarded by this. */
+  private long revision;
+
+  /**
+   * @param meta null in a cluster without that group, where each balancer has its own settings
+   */
+  SlowLogSettings(SlowLog log, @Nullable MetaStore meta, IntSupplier level) {
+    this.log = log;
+    this.meta = meta;
+    this.level = level;
+    this.follower = meta == null ? null : meta.follow(KEY, this::adopt);
+  }
+
+  public SlowSettings current() {
+    return log.settings();
+  }
+
+  /** For the audit log. */
+  public static String describe(SlowSettings settings) {
+    return "slower than %d microseconds, %d entries"
+        .formatted(settings.getSlowerThanMicros(), settings.getMaxEntries());
+  }
+
+  private void adopt(MetaCopy copy) {
+    MetaCopy.Entry entry = copy.entries().get(KEY);
+    if (entry != null) {
+      adopt(parse(entry), entry.revision());
+    }
+  }
+
+  private synchronized void adopt(SlowSettings settings, long at) {
+    if (at > revision) {
+      revision = at;
+      log.follow(settings);
+    }
+  }
+
+  private static SlowSettings parse(MetaCopy.Entry entry) {
+    try {
+      return SlowSettings.parseFrom(entry.value());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the stored settings of the slow log cannot be read", e);
+    }
+  }
+
+  /** Empties the logs of all balancers. Fails like {@link #change}. */
+  public CompletableFuture<SlowSettings> reset() {
+    return change(settings -> settings.setGeneration(settings.getGeneration() + 1));
+  }
+
+  /** Fails with a {@link MetaException}, or below level 6 with a {@link RefusedChange}. */
+  public CompletableFuture<SlowSettings> change(Consumer<SlowSettings.Builder> change) {
+    if (meta == null) {
+      return CompletableFuture.completedFuture(changeOwn(change));
+    }
+    if (level.getAsInt() < Levels.V0_5) {
+      return CompletableFuture.failedFuture(
+          RefusedChange.conflict(
+              "changing the slow log needs level %d; once all processes run release %s, run `flotilla upgrade finalize`"
+                  .formatted(Levels.V0_5, Levels.release(Levels.V0_5))));
+    }
+    return store(meta, change, MAX_ATTEMPTS);
+  }
+
+  private synchronized SlowSettings changeOwn(Consumer<SlowSettings.Builder> change) {
+    SlowSettings.Builder next = current().toBuilder();
+    change.accept(next);
+    adopt(next.build(), revision + 1);
+    return current();
+  }
+
+  private CompletableFuture<SlowSettings> store(
+      MetaStore store, Consumer<SlowSettings.Builder> change, int attemptsLeft) {
+    return store
+        .get(KEY)
+        .thenCompose(before -> {
+          SlowSettings.Builder changed =
+              before.map(SlowLogSettings::parse).orElse(SlowLog.DEFAULTS).toBuilder();
+          change.accept(changed);
+          SlowSettings next = changed.build();
+          long seen = before.map(MetaCopy.Entry::revision).orElse(0L);
+          return store
+              .commit(new MetaTransaction().ifRevision(KEY, seen).put(KEY, next.toByteString()))
+              .thenCompose(written -> {
+                if (written.isPresent()) {
+                  adopt(next, written.getAsLong());
+                  return CompletableFuture.completedFuture(next);
+                }
+                return attemptsLeft > 1
+                    ? store(store, change, attemptsLeft - 1)
+                    : CompletableFuture.failedFuture(
+                        new MetaException(false, "others keep changing the slow log"));
+              });
+        });
+  }
+
+  @Override
+  public void close() {
+    if (follower != null) {
+      follower.close();
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package dev.flotilla.balancer.load;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.control.load.SlowReport;
+import dev.flotilla.proto.load.v1.SlowEntry;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Explains slow operations to one reader. */
+record SlowReports(KeyNames names) {
+
+  SlowReport of(ClusterLoad.Slow slow, int limit) {
+    Map<TimePart, LongSummaryStatistics> byCause = new EnumMap<>(TimePart.class);
+    for (SlowEntry entry : slow.entries()) {
+      byCause
+          .computeIfAbsent(causeOf(entry), _ -> new LongSummaryStatistics())
+          .accept(entry.getMicros());
+    }
+    return new SlowReport(
+        slow.settings().getSlowerThanMicros(),
+        slow.settings().getMaxEntries(),
+        slow.entries().size(),
+        byCause.entrySet().stream()
+            .map(cause ->
+                new SlowReport.Cause(
+                    cause.getKey().text(),
+                    (int) cause.getValue().getCount(),
+                    cause.getValue().getSum()))
+            .sorted(Comparator.comparingLong(SlowReport.Cause::micros).reversed())
+            .toList(),
+        slow.entries().stream().limit(limit).map(this::show).toList(),
+        slow.sources());
+  }
+
+  private static long microsOf(SlowEntry entry, TimePart part) {
+    return entry.getPartMicrosOrDefault(part.text(), 0);
+  }
+
+  private static TimePart causeOf(SlowEntry entry) {
+    return Collections.max(
+        List.of(TimePart.values()), Comparator.comparingLong(part -> microsOf(entry, part)));
+  }
+
+  private SlowReport.Entry show(SlowEntry entry) {
+    Map<String, Long> parts = new LinkedHashMap<>();
+    for (TimePart part : TimePart.values()) {
+      if (microsOf(entry, part) > 0) {
+        parts.put(part.text(), microsOf(entry, part));
+      }
+    }
+    return new SlowReport.Entry(
+        entry.getId(),
+        entry.getId() / 1_000,
+        entry.getMicros(),
+        entry.getProtocol(),
+        entry.getCommand(),
+        unlessEmpty(entry.getScript()),
+        entry.getKeysList().stream().map(key -> names.show(entry.getKeyspace(), key)).toList(),
+        entry.getKeyCount(),
+        entry.hasUser() ? entry.getUser() : null,
+        entry.getConnection(),
+        unlessEmpty(entry.getConnectionName()),
+        entry.getBalancer(),
+        entry.getOutcome(),
+        unlessEmpty(entry.getError()),
+        parts,
+        causeOf(entry).text(),
+        entry.getRestarts(),
+        explain(entry));
+  }
+
+  private static @Nullable String unlessEmpty(String text) {
+    return text.isEmpty() ? null : text;
+  }
+
+  private String explain(SlowEntry entry) {
+    TimePart cause = causeOf(entry);
+    String group = names.group(entry.getGroup()).map(GroupView::name).orElse("its group");
+    String activity =
+        switch (cause) {
+          case QUEUED -> "waiting behind other commands";
+          case READING -> "reading";
+          case COMPUTING -> entry.getScript().isEmpty() ? "computing" : "running its script";
+          case LOCK -> "waiting for a key that others had locked or kept changing";
+          case LEADER -> "waiting for a leader of " + group;
+          case MOVE -> "waiting for its slot to move";
+          case COMMITTING -> "committing";
+        };
+    int restarts = entry.getRestarts();
+    return String.format(
+        Locale.ROOT,
+        "It spent %d %% %s%s.",
+        Math.round(100.0 * microsOf(entry, cause) / Math.max(1, entry.getMicros())),
+        activity,
+        restarts == 0 ? "" : ", and began again " + (restarts == 1 ? "once" : restarts + " times"));
+  }
+}

@@ -1,0 +1,186 @@
+package dev.flotilla.balancer.redis;
+
+import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.NO_AUTH;
+import static dev.flotilla.redis.command.CommandFlag.NO_MULTI;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.RedisKeys;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * MONITOR, which shows the commands of this balancer as they start. Their values are in it, and a
+ * script may use any key, so it takes the right to read all of Redis's keys. Thread-safe.
+ */
+final class CommandMonitors {
+  private static final int MAX_MONITORS = 16;
+
+  /** A monitor that is further behind is closed. */
+  static final int MAX_UNREAD_BYTES = 8 << 20;
+
+  private static final int MAX_ARGUMENT_BYTES = 4 << 10;
+  private static final int MAX_LINE_CHARS = 64 << 10;
+
+  /** About what a line takes in memory beside its text. */
+  private static final int LINE_OVERHEAD_BYTES = 128;
+
+  private static final KeyInterval ALL_KEYS = KeyInterval.ofPrefix(RedisKeys.ROOT);
+
+  /**
+   * @param queuedBytes of the lines that are on their way to its loop
+   */
+  private record Monitor(RedisClient client, AtomicLong queuedBytes) {}
+
+  private final InstantSource clock;
+  private final List<Monitor> monitors = new CopyOnWriteArrayList<>();
+
+  CommandMonitors(InstantSource clock) {
+    this.clock = clock;
+  }
+
+  void register(LocalCommands local) {
+    local.table().group(CommandGroup.SERVER);
+    local.add(
+        "MONITOR",
+        1,
+        "Shows each command that this balancer starts.",
+        (client, _) -> begin(client),
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE,
+        NO_MULTI);
+  }
+
+  private static boolean mayWatch(RedisClient client) {
+    return client.identity().has(Level.OBSERVE)
+        && client.identity().permit().permissions().mayRead(ALL_KEYS);
+  }
+
+  private synchronized Reply begin(RedisClient client) {
+    Permit permit = client.identity().permit();
+    if (!mayWatch(client)) {
+      permit.audit().denied(permit.caller(), "redis monitor", List.of());
+      throw new CommandError(
+          "NOPERM this user has no permissions to run the 'monitor' command; it needs the level"
+              + " observe and the right to read redis/");
+    }
+    if (permit.audit().refuses()) {
+      throw new CommandError("TRYAGAIN the audit log cannot be written");
+    }
+    if (!isMonitor(client)) {
+      if (monitors.size() == MAX_MONITORS) {
+        throw new CommandError("ERR this balancer has " + MAX_MONITORS + " monitors already");
+      }
+      permit.audit().admin(permit.caller(), "redis monitor", "began");
+      monitors.add(new Monitor(client, new AtomicLong()));
+    }
+    return Reply.OK;
+  }
+
+  boolean isMonitor(RedisClient client) {
+    return monitors.stream().anyMatch(monitor -> monitor.client.equals(client));
+  }
+
+  /** The client has been reset or closed. */
+  void end(RedisClient client) {
+    if (!monitors.isEmpty()) {
+      monitors.removeIf(monitor -> monitor.client.equals(client));
+    }
+  }
+
+  /** As in Redis, commands of administration are left out. */
+  void started(RedisClient sender, CommandSpec command, List<ByteString> words) {
+    if (monitors.isEmpty() || command.has(ADMIN)) {
+      return;
+    }
+    String line = line(sender, command, words);
+    Reply reply = Reply.status(line);
+    long bytes = line.length() + LINE_OVERHEAD_BYTES;
+    for (Monitor monitor : monitors) {
+      if (monitor.queuedBytes.addAndGet(bytes) <= MAX_UNREAD_BYTES) {
+        onLoop(monitor, () -> deliver(monitor, reply, bytes));
+      } else if (monitors.remove(monitor)) {
+        onLoop(monitor, () -> monitor.client.connection().drop(CloseReason.MONITOR_UNREAD));
+      }
+    }
+  }
+
+  /** Never at once, because the sender may be that connection, or share its loop. */
+  private static void onLoop(Monitor monitor, Runnable task) {
+    RedisConnection connection = monitor.client.connection();
+    connection.home().execute(() -> connection.act(_ -> task.run()));
+  }
+
+  private void deliver(Monitor monitor, Reply line, long bytes) {
+    RedisClient client = monitor.client;
+    monitor.queuedBytes.addAndGet(-bytes);
+    if (!monitors.contains(monitor)) {
+      return; // no line may follow the reply to RESET
+    }
+    if (!mayWatch(client)) {
+      end(client);
+      client.connection().drop(CloseReason.MONITOR_RIGHT_LOST);
+    } else if (client.unreadBytes() > MAX_UNREAD_BYTES) {
+      end(client);
+      client.connection().drop(CloseReason.MONITOR_UNREAD);
+    } else {
+      client.push(line);
+    }
+  }
+
+  /** As in {@code 1767225600.000001 [0 127.0.0.1:50312] "get" "a"}. */
+  private String line(RedisClient sender, CommandSpec command, List<ByteString> words) {
+    Instant now = clock.instant();
+    String micros = Integer.toString(1_000_000 + now.getNano() / 1_000).substring(1);
+    StringBuilder line = new StringBuilder();
+    line.append(now.getEpochSecond()).append('.').append(micros);
+    line.append(" [").append(sender.session().database()).append(' ');
+    line.append(sender.address()).append(']');
+    for (int i = 0; i < words.size(); i++) {
+      if (line.length() > MAX_LINE_CHARS) {
+        return line + " \"... (" + (words.size() - i) + " more arguments)\"";
+      }
+      line.append(" \"");
+      if (i > 0 && command.has(NO_AUTH)) { // all that may carry a password
+        line.append("(redacted)");
+      } else {
+        escape(words.get(i), line);
+      }
+      line.append('"');
+    }
+    return line.toString();
+  }
+
+  private static void escape(ByteString word, StringBuilder line) {
+    for (int i = 0; i < Math.min(word.size(), MAX_ARGUMENT_BYTES); i++) {
+      byte next = word.byteAt(i);
+      int named = "\\\"\n\r\t\u0007\b".indexOf(next);
+      if (named >= 0) {
+        line.append('\\').append("\\\"nrtab".charAt(named));
+      } else if (next >= ' ' && next <= '~') {
+        line.append((char) next);
+      } else {
+        line.append("\\x").append(HexFormat.of().toHexDigits(next));
+      }
+    }
+    if (word.size() > MAX_ARGUMENT_BYTES) {
+      line.append("... (").append(word.size() - MAX_ARGUMENT_BYTES).append(" more bytes)");
+    }
+  }
+}

@@ -1,0 +1,218 @@
+package dev.flotilla.balancer.redis;
+
+import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.LOADING;
+import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.STALE;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.balancer.load.ClusterLoad;
+import dev.flotilla.balancer.load.KeyNames;
+import dev.flotilla.balancer.load.SlowLogSettings;
+import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.control.load.SlowEntries;
+import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.proto.load.v1.SlowEntry;
+import dev.flotilla.proto.load.v1.SlowSettings;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * SLOWLOG and its settings, for Redis's commands at all balancers. A user sees its own. Seeing the
+ * others takes the level {@code OBSERVE}, and any change {@code OPERATE}.
+ */
+final class SlowLogCommands {
+  private static final String SLOWER_THAN = "slowlog-log-slower-than";
+  private static final String MAX_LENGTH = "slowlog-max-len";
+  private static final int USUAL_COUNT = 10;
+  private static final CommandFlag[] FLAGS = {ADMIN, NOSCRIPT, LOADING, STALE};
+
+  private final ClusterLoad load;
+
+  SlowLogCommands(ClusterLoad load) {
+    this.load = load;
+  }
+
+  void register(LocalCommands local) {
+    local.table().group(CommandGroup.SERVER).container("SLOWLOG", "Shows slow commands.");
+    local.addWaiting(
+        "SLOWLOG|GET [count]",
+        -2,
+        "Returns the newest slow commands of all balancers, with their keys and without values.",
+        this::get,
+        FLAGS);
+    local.addWaiting(
+        "SLOWLOG|LEN",
+        2,
+        "Returns the number of slow commands that are kept.",
+        (client, _) -> entriesFor(client).thenApply(entries -> Reply.integer(entries.size())),
+        FLAGS);
+    local.addWaiting(
+        "SLOWLOG|RESET",
+        2,
+        "Empties the slow log of all balancers.",
+        (client, _) -> change(client, "slowlog|reset", load.settings()::reset),
+        FLAGS);
+  }
+
+  private CompletableFuture<Reply> get(RedisClient client, List<ByteString> words) {
+    if (words.size() > 3) {
+      throw Errors.subcommandSyntax(words);
+    }
+    long count =
+        words.size() == 2
+            ? USUAL_COUNT
+            : Arguments.integer(
+                words.get(2),
+                -1,
+                Long.MAX_VALUE,
+                "ERR count should be greater than or equal to -1");
+    Permissions reader = client.identity().permit().permissions();
+    return entriesFor(client)
+        .thenApply(entries ->
+            Reply.array(
+                entries.stream()
+                    .limit(count < 0 ? Long.MAX_VALUE : count)
+                    .map(entry -> replyOf(entry, reader))
+                    .toList()));
+  }
+
+  private CompletableFuture<List<SlowEntry>> entriesFor(RedisClient client) {
+    boolean seesAll = client.identity().has(Level.OBSERVE);
+    String user = client.identity().user();
+    return load.slow()
+        .thenApply(slow ->
+            slow.entries().stream()
+                .filter(entry -> entry.getProtocol().equals(CallerProtocol.REDIS.text()))
+                .filter(entry -> seesAll || (entry.hasUser() && entry.getUser().equals(user)))
+                .toList());
+  }
+
+  /** Libraries expect exactly these six fields. */
+  private static Reply replyOf(SlowEntry entry, Permissions reader) {
+    List<Reply> words = new ArrayList<>();
+    for (String word : entry.getCommand().toUpperCase(Locale.ROOT).split(" ", 2)) {
+      words.add(Reply.bulk(word));
+    }
+    if (!entry.getScript().isEmpty()) {
+      words.add(Reply.bulk(entry.getScript()));
+      words.add(Reply.bulk(Integer.toString(entry.getKeyCount())));
+    }
+    for (ByteString key : entry.getKeysList()) {
+      words.add(
+          KeyNames.mayRead(reader, key) ? Reply.bulk(inDatabase(key)) : Reply.bulk("(hidden)"));
+    }
+    if (entry.getArguments() > words.size()) {
+      words.add(Reply.bulk("... (" + (entry.getArguments() - words.size()) + " more arguments)"));
+    }
+    return Reply.array(
+        Reply.integer(entry.getId()),
+        Reply.integer(TimeUnit.MICROSECONDS.toSeconds(entry.getId())),
+        Reply.integer(entry.getMicros()),
+        Reply.array(words),
+        Reply.bulk(entry.getConnection()),
+        Reply.bulk(entry.getConnectionName()));
+  }
+
+  /** A stored name without the prefix of its database. */
+  private static ByteString inDatabase(ByteString stored) {
+    int slash = RedisKeys.ROOT.size();
+    while (slash < stored.size() && stored.byteAt(slash) != '/') {
+      slash++;
+    }
+    return stored.substring(Math.min(slash + 1, stored.size()));
+  }
+
+  /** For CONFIG GET. */
+  Map<String, String> settings() {
+    SlowSettings now = load.settings().current();
+    return Map.of(
+        SLOWER_THAN, Long.toString(now.getSlowerThanMicros()),
+        MAX_LENGTH, Integer.toString(now.getMaxEntries()));
+  }
+
+  /**
+   * For CONFIG SET.
+   *
+   * @param wanted by the names of {@link #settings}
+   */
+  CompletableFuture<Reply> set(RedisClient client, Map<String, ByteString> wanted) {
+    Optional<Long> micros = number(wanted, SLOWER_THAN, -1, Long.MAX_VALUE);
+    Optional<Long> length = number(wanted, MAX_LENGTH, 0, SlowEntries.MAX_ENTRIES);
+    return change(
+        client,
+        "config|set",
+        () ->
+            load.settings()
+                .change(settings -> {
+                  micros.ifPresent(settings::setSlowerThanMicros);
+                  length.map(Long::intValue).ifPresent(settings::setMaxEntries);
+                }));
+  }
+
+  private static Optional<Long> number(
+      Map<String, ByteString> wanted, String name, long min, long max) {
+    String failed = "ERR CONFIG SET failed (possibly related to argument '" + name + "') - ";
+    return Optional.ofNullable(wanted.get(name))
+        .map(word -> {
+          long value =
+              Arguments.integer(word, failed + "argument couldn't be parsed into an integer");
+          if (value < min || value > max) {
+            throw new CommandError(
+                failed + "argument must be between " + min + " and " + max + " inclusive");
+          }
+          return value;
+        });
+  }
+
+  private static CompletableFuture<Reply> change(
+      RedisClient client, String command, Supplier<CompletableFuture<SlowSettings>> change) {
+    Permit permit = client.identity().permit();
+    String audited = "redis " + command.replace('|', ' ');
+    if (!client.identity().has(Level.OPERATE)) {
+      permit.audit().denied(permit.caller(), audited, List.of());
+      throw new CommandError(
+          "NOPERM this user has no permissions to run the '%s' command; it needs the level operate"
+              .formatted(command));
+    }
+    if (permit.audit().refuses()) {
+      throw new CommandError("TRYAGAIN the audit log cannot be written");
+    }
+    return change
+        .get()
+        .handle((settings, failure) -> {
+          Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          String outcome =
+              cause == null
+                  ? SlowLogSettings.describe(settings)
+                  : String.valueOf(cause.getMessage());
+          permit.audit().admin(permit.caller(), audited, outcome);
+          return switch (cause) {
+            case null -> Reply.OK;
+            case MetaException meta when meta.isUnknown() -> EngineErrors.timeout(outcome);
+            case MetaException _ -> EngineErrors.tryAgain(outcome);
+            case RefusedChange _ -> Reply.error("ERR " + outcome);
+            default -> throw new CompletionException(cause);
+          };
+        });
+  }
+}

@@ -1,0 +1,215 @@
+package dev.flotilla.balancer.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.load.LoadBoard;
+import dev.flotilla.control.load.LoadSources;
+import dev.flotilla.control.load.SlowReport;
+import dev.flotilla.control.load.TopReport;
+import dev.flotilla.proto.health.v1.HotSlotReport;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.load.v1.LoadQuery;
+import dev.flotilla.slot.Slots;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Two balancers, and the boards of two voters of meta. */
+final class ClusterLoadTest {
+  private final AtomicLong nanos = new AtomicLong();
+  private final MemoryBoards boards = new MemoryBoards();
+  private int level = Levels.V0_5;
+
+  private final KvService cluster =
+      new NoGroups() {
+        @Override
+        public List<GroupView> groups() {
+          List<GroupView.Member> members =
+              List.of(new GroupView.Member(1, "n1"), new GroupView.Member(2, "n2"));
+          return List.of(
+              new GroupView(1, "g1", GroupKind.KV, members),
+              new GroupView(9, GroupView.META, GroupKind.MVCC, members));
+        }
+
+        @Override
+        public Layout layout() {
+          return new Layout("test", slots, groups(), level, true);
+        }
+
+        private final SlotTable slots = new NoGroups().slots();
+      };
+
+  private final LoneLoad one = new LoneLoad("one", cluster, boards, nanos);
+  private final LoneLoad two = new LoneLoad("two", cluster, boards, nanos);
+
+  @BeforeEach
+  void startBoards() {
+    startBoard("n1");
+    startBoard("n2");
+  }
+
+  private void startBoard(String address) {
+    boards.running.put(address, new LoadBoard(nanos::get));
+  }
+
+  private void pass(int seconds, LoneLoad... running) {
+    for (int i = 0; i < seconds; i++) {
+      nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+      Stream.of(running).forEach(LoneLoad::endSecond);
+    }
+  }
+
+  private static void send(LoneLoad balancer, int count, FakeOperation operation) {
+    IntStream.range(0, count).forEach(_ -> balancer.load.ended(operation));
+  }
+
+  private TopReport top() {
+    return one.load.top(Permissions.ALL, 5).join();
+  }
+
+  private List<String> slowKeys(LoneLoad balancer) {
+    return balancer.load.slow(Permissions.ALL, 1_000).join().entries().stream()
+        .map(entry -> entry.keys().getFirst().key())
+        .toList();
+  }
+
+  @Test
+  void aKeyThatIsHotOnlyAtBothBalancersTogetherIsNamedByEither() {
+    Supplier<RecentLoad> meter = one.load.meter();
+    for (int second = 0; second < 4; second++) {
+      send(one, 60, new FakeOperation("hot"));
+      send(two, 70, new FakeOperation("hot"));
+      send(two, 10, new FakeOperation("other"));
+      var _ = meter.get();
+      pass(1, one, two);
+    }
+
+    assertThat(top().findings())
+        .containsExactly("The key hot is hot: it is in 93 % of all operations, 130 a second.");
+    assertThat(two.load.top(Permissions.ALL, 5).join().keysByCalls())
+        .isEqualTo(top().keysByCalls());
+    assertThat(top().sources()).isEqualTo(new LoadSources(List.of("one", "two"), List.of(), ""));
+    assertThat(meter.get().ofGroup(1).calls()).isEqualTo(140);
+    assertThat(boards.running.get("n2").hotSlots())
+        .extracting(HotSlotReport::getSlot)
+        .containsExactly(Slots.of(ByteString.copyFromUtf8("hot")));
+  }
+
+  @Test
+  void aSilentBalancerIsMissedForAWhileAndOneThatHasStoppedIsNot() {
+    LoneLoad three = new LoneLoad("three", cluster, boards, nanos);
+    send(two, 100, new FakeOperation("a"));
+    pass(1, one, two, three);
+    three.load.close();
+
+    pass(5, one);
+    assertThat(top().total().calls()).isZero();
+    assertThat(top().sources().missing()).containsExactly("two");
+    assertThat(top().sources().warning()).contains("two is missing");
+
+    pass(600, one);
+    assertThat(top().sources()).isEqualTo(new LoadSources(List.of("one"), List.of(), ""));
+  }
+
+  @Test
+  void oneBoardIsEnoughAndWithoutAnyTheReportSaysSo() {
+    send(one, 1, new FakeOperation("a"));
+    send(two, 2, new FakeOperation("a"));
+    pass(1, one, two);
+
+    boards.running.remove("n1");
+    assertThat(top().total().calls()).isEqualTo(3);
+
+    boards.running.remove("n2");
+    assertThat(top().total().calls()).isEqualTo(1);
+    assertThat(top().sources().warning()).contains("no node of meta has answered");
+  }
+
+  @Test
+  void nothingIsSentBelowLevelSix() {
+    level = Levels.V0_4;
+    pass(1, one, two);
+
+    assertThat(boards.running.get("n1").read(LoadQuery.getDefaultInstance()).getReportingList())
+        .isEmpty();
+    assertThat(top().sources().warning()).contains("flotilla upgrade finalize");
+  }
+
+  @Test
+  void boardsThatWereRestartedGetTheOlderSlowEntriesAgain() {
+    send(two, 1, new FakeOperation("old").taking(100, TimePart.LOCK));
+    send(two, 1, new FakeOperation("fast").taking(99, TimePart.LOCK));
+    pass(1, one, two);
+    startBoards();
+    send(two, 1, new FakeOperation("new").taking(100, TimePart.LOCK));
+
+    pass(2, one, two);
+    send(one, 1, new FakeOperation("own").taking(100, TimePart.LOCK));
+
+    assertThat(slowKeys(one)).containsExactly("own", "new", "old");
+  }
+
+  @Test
+  void aBalancerThatHasNotHeardOfAResetBringsNoEntryBack() {
+    send(two, 1, new FakeOperation("old").taking(100, TimePart.LOCK));
+    pass(1, one, two);
+
+    one.load.settings().reset().join();
+    assertThat(slowKeys(one)).isEmpty();
+    startBoards();
+    pass(3, one, two);
+
+    assertThat(slowKeys(one)).isEmpty();
+  }
+
+  @Test
+  void theCommandsBehindASlowScriptDoNotPushItOut() {
+    FakeOperation script = new FakeOperation("jobs").taking(900, TimePart.COMPUTING);
+    script.script = "abc";
+    send(one, 1, script);
+    send(one, 5_000, new FakeOperation("jobs").taking(800, TimePart.QUEUED));
+
+    SlowReport slow = one.load.slow(Permissions.ALL, 1_000).join();
+
+    assertThat(slow.entries().getLast().explanation())
+        .isEqualTo("It spent 100 % running its script.");
+    assertThat(slow.kept()).isEqualTo(1 + SlowLog.MAX_PER_CAUSE_AND_SECOND);
+    assertThat(one.load.slow.total(TimePart.QUEUED)).isEqualTo(5_000);
+  }
+
+  @Test
+  void aLargeValueASlowScriptAndAFailingGroupStandOut() {
+    FakeOperation large = new FakeOperation("large");
+    large.bytes = 1 << 20;
+    FakeOperation script = new FakeOperation("jobs").taking(900, TimePart.COMPUTING);
+    script.script = "abc";
+    FakeOperation failed = new FakeOperation("lost");
+    failed.outcome = OperationOutcome.FAILED;
+    send(one, 10, large);
+    send(two, 1, script);
+    send(two, 39, failed);
+    IntStream.range(0, 50).forEach(i -> send(one, 1, new FakeOperation("key" + i)));
+    pass(1, one, two);
+
+    assertThat(top().findings())
+        .containsExactly(
+            "39 % of the operations on g1 have failed, and it has no leader.",
+            "The key large is large: at 1,024 KiB a call, it makes 100 % of all bytes.",
+            "The script abc is slow: a call takes 900 ms on average.",
+            "The key jobs is slow: a call takes 900 ms on average.");
+  }
+}

@@ -1,0 +1,20 @@
+package dev.flotilla.net;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** This machine. */
+public final class LocalHost {
+  private LocalHost() {}
+
+  /** Its name, without asking DNS. */
+  public static Optional<String> name() {
+    try {
+      return Optional.of(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());
+    } catch (IOException e) {
+      return Optional.ofNullable(System.getenv("HOSTNAME"));
+    }
+  }
+}
