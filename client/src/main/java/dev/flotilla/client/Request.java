@@ -1,8 +1,9 @@
 package dev.flotilla.client;
 
+import java.time.Instant;
+import dev.flotilla.proto.operation.TxnLimits;
 import static dev.flotilla.client.KeyMessages.millis;
 import static dev.flotilla.client.Utf8.bytes;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -309,7 +310,21 @@ public abstract sealed class Request<T>
      * }
      */
     public Put ttl(Duration timeToLive) {
-      return new Put(put.toBuilder().setTtlMillis(millis(timeToLive)).build());
+      return new Put(put.toBuilder().clearExpiresAtMillis().setTtlMillis(millis(timeToLive)).build());
+    }
+
+    /**
+     * For imports: sets the instant of the expiry, on the clock of the key's group, in place of a
+     * {@link #ttl}. The cluster needs level 5.
+     *
+     * {@snippet :
+     * var end = java.time.Instant.parse("2100-01-01T00:00:00Z");
+     * client.execute(Request.put("offer", "two for one").expireAt(end));
+     * }
+     */
+    public Put expireAt(Instant time) {
+      long millis = Math.clamp(time.toEpochMilli(), 1, TxnLimits.MAX_EXPIRES_AT_MILLIS);
+      return new Put(put.toBuilder().clearTtlMillis().setExpiresAtMillis(millis).build());
     }
 
     /**

@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
+import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.TextFormat;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
@@ -23,6 +23,14 @@ final class RequestTest {
     sends(
         Request.put("k", "v").restoreRevision(9).ttl(TTL).ifAbsent(),
         "put { key: 'k' value: 'v' ttl_millis: 5 restored_revision: 9 condition { absent: true } }");
+  }
+
+  @Test
+  void aPutHasTheExpiryThatItWasGivenLast() throws Exception {
+    Request.Put put = Request.put("k", "v").ttl(TTL).expireAt(Instant.ofEpochMilli(7));
+    sends(put, "put { key: 'k' value: 'v' expires_at_millis: 7 }");
+    sends(put.ttl(TTL), "put { key: 'k' value: 'v' ttl_millis: 5 }");
+    sends(put.expireAt(Instant.EPOCH), "put { key: 'k' value: 'v' expires_at_millis: 1 }");
   }
 
   @Test

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /** Recognises the files that people give in place of a text, by their first bytes. */
 public final class ForeignFormats {
   /** Every mark lies within so many bytes. */
-  public static final int HEAD_BYTES = 264;
+  public static final int HEAD_BYTES = 265;
 
   /** The description of the one format that Flotilla itself writes. */
   public static final String SNAPSHOT = "a snapshot of a keyspace, which flotilla restore reads";
@@ -28,7 +28,11 @@ public final class ForeignFormats {
           format(
               "PK\\x03\\x04", "a compressed ZIP archive or a workbook; unpack or convert it first"),
           format(".{257}ustar(\\x00|  \\x00)", "a tar archive; unpack it first"),
-          format("(REDIS\\d{4}|VALKEY\\d{3})[\\xf5-\\xff]", "a dump of Redis (RDB). " + FROM_REDIS),
+          format("(REDIS\\d{4}|VALKEY\\d{3})[\\xf5-\\xff]", "a dump of Redis (RDB), which flotilla import reads"),
+          format(
+              "\\xef\\xbb\\xbfREDIS00\\d\\d|\\xff\\xfeR\\x00E\\x00D\\x00I\\x00S\\x000\\x000\\x00",
+              "a dump of Redis (RDB) that was saved as text, as by > in PowerShell, which has"
+                  + " damaged it"),
           format(
               "file \\S+\\.(rdb|aof) seq \\d+ type [bhi]",
               "the manifest of Redis's append-only files. " + FROM_REDIS),

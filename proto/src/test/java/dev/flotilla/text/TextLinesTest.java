@@ -71,6 +71,7 @@ final class TextLinesTest {
   @ParameterizedTest
   @CsvSource({
     "0, 524544495330303131fa09, RDB",
+    "0, fffe52004500440049005300300030003100, saved as text",
     "0, 56414c4b4559303830fa0a, RDB",
     "0, 2a320d0a24360d0a53454c4543540d0a, redis-cli --pipe",
     "0, 1f8b0800, gzip",

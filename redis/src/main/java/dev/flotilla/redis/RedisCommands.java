@@ -1,5 +1,6 @@
 package dev.flotilla.redis;
 
+import dev.flotilla.redis.rdb.DumpCommands;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.geo.GeoCommands;
 import dev.flotilla.redis.hash.HashCommands;
@@ -38,6 +39,7 @@ public final class RedisCommands {
     GenericCommands.register(table);
     ObjectCommands.register(table);
     LifetimeCommands.register(table);
+    DumpCommands.register(table);
 
     // Collections
     HashCommands.register(table);

@@ -1,5 +1,11 @@
 package dev.flotilla.launcher.connect;
+import java.io.IOException;
 
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.client.history.KeyWatch;
+import java.util.Optional;
+import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.exchange.BalancerService;
 import dev.flotilla.client.exchange.Balancers;
@@ -48,6 +54,36 @@ public final class ExchangeConnection implements AutoCloseable {
   public synchronized int level() {
     BalancerService service = service();
     return refusal == null ? service.layout().level() : Levels.NEWEST;
+  }
+
+  /**
+   * Watches sharded keys from now on.
+   *
+   * @return ends the watch
+   * @throws IOException if it cannot begin
+   */
+  public synchronized Runnable watch(KeyInterval keys, KeyWatch.Listener listener)
+      throws IOException {
+    BalancerService service = service();
+    CompletableFuture<WatchPosition> position = new CompletableFuture<>();
+    KvAnswer.Failed failure =
+        refusal != null
+            ? refusal
+            : service
+                .position(
+                    keys,
+                    options,
+                    now -> {
+                      position.complete(now);
+                      return Optional.<KvAnswer.Failed>empty();
+                    },
+                    Optional::of)
+                .join()
+                .orElse(null);
+    if (failure != null) {
+      throw new IOException("this cluster's changes cannot be watched: " + failure.message());
+    }
+    return service.watch(keys, position.join(), listener)::close;
   }
 
   private BalancerService service() {

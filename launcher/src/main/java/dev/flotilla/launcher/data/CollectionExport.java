@@ -24,14 +24,10 @@ record CollectionExport(
     ExportMarks.Writer out,
     Consumer<String> warn) {
 
-  /** Begins to read a key. Give the answer to {@link #write}. */
-  CompletableFuture<KvAnswer> begin(ByteString key) {
-    return cluster.apply(CollectionReader.request(key));
-  }
-
   /**
    * The key may have been deleted, or have become a string, since it was listed.
    *
+   * @param begun the answer to {@link CollectionReader#request}
    * @param afterLine may throw, to end the export
    * @throws CommandFailure when it cannot be read
    */

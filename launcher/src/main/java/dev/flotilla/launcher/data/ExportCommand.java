@@ -1,57 +1,54 @@
 package dev.flotilla.launcher.data;
-
-import com.google.protobuf.ByteString;
-import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.client.KeyPage;
-import dev.flotilla.client.Outcome;
-import dev.flotilla.client.Request;
-import dev.flotilla.client.StoredKey;
-import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.launcher.connect.ClientOptions;
-import dev.flotilla.launcher.connect.ExchangeConnection;
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.terminal.Terminal;
-import java.io.BufferedOutputStream;
-import java.io.IOException;
-import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Command;
+
+import dev.flotilla.launcher.migration.RedisExport;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.connect.ExchangeConnection;
+import java.util.concurrent.ExecutionException;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.client.FlotillaClient;
+import org.jspecify.annotations.Nullable;
+import dev.flotilla.launcher.migration.OwnRedisPort;
+import java.nio.file.Path;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
 
 @Command(
     name = "export",
     description = {
-      "Prints the sharded keys with values, revisions and expiry times as JSON lines.",
-      "flotilla import reads them, into this cluster or any other. A Redis collection has a line",
-      "for every 1,000 elements.",
+      "Prints the sharded keys as JSON lines or as an RDB file, or copies them into a Redis.",
+      "",
+      "JSON lines have values, revisions and expiry times. flotilla import reads them, into this",
+      "cluster or any other. A Redis collection has a line for every 1,000 elements. The last line",
+      "has the number of keys, so that flotilla import can tell whether it has all of them.",
+      "",
+      "An RDB file has the keys and functions of the Redis port. Redis 7.0 and later load it.",
       "",
       "The etcd keyspace is not included. The export is not a point-in-time snapshot.",
-      "It is complete only if the exit code is 0. Its last line has the number of keys, so that",
-      "flotilla import can tell."
+      "It is complete only if the exit code is 0.",
+      "",
+      "With --redis: copies the keys of the Redis port with their expiry, then copies again those",
+      "that change. Stop the writers and press Ctrl-C: it compares both sides, and names each key",
+      "that it could not copy. Then its exit code is 1."
     },
     footer = {
       "  flotilla export > all.jsonl",
       "  flotilla export user/ | gzip > users.jsonl.gz",
-      "  flotilla export | flotilla import --cluster http://other:8080"
+      "  flotilla export | flotilla import --cluster http://other:8080",
+      "  flotilla export --format rdb > dump.rdb",
+      "  flotilla export --redis redis://10.0.0.5:6379"
     })
 public final class ExportCommand implements Callable<Integer> {
-  private static final int CHECK_EVERY = 1_000;
-
-  /** Each collection needs a read of its own, so those of so many keys run together. */
-  private static final int READ_AHEAD = 64;
-
-  /**
-   * @param read null for a string
-   */
-  private record Listed(StoredKey key, @Nullable CompletableFuture<KvAnswer> read) {}
+  private enum Format {
+    JSONL,
+    RDB
+  }
 
   @Mixin private ClientOptions options = new ClientOptions();
 
@@ -61,6 +58,11 @@ public final class ExportCommand implements Callable<Integer> {
       description = "The key prefix. Default: all keys.")
   private String prefix = "";
 
+  @Option(names = "--format", paramLabel = "FORMAT", description = "jsonl or rdb. Default: jsonl.")
+  private @Nullable Format format;
+
+  @Mixin private RedisExport redis = new RedisExport();
+
   private final Terminal terminal;
 
   public ExportCommand(Terminal terminal) {
@@ -69,82 +71,70 @@ public final class ExportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
+    if (redis.isGiven()) {
+      return copyToRedis();
+    }
+    if (format == Format.RDB && terminal.isInteractive()) {
+      throw CommandFailure.usage("An RDB file is not text.", "Add > dump.rdb to the command.");
+    }
     try (FlotillaClient client = options.connect();
         ExchangeConnection exchange = options.exchange()) {
       terminal.whenInterrupted("The export is incomplete.");
-      ExportMarks.Writer out =
-          new ExportMarks.Writer(new BufferedOutputStream(terminal.out(), 64 << 10));
-      CollectionExport collections = new CollectionExport(exchange::send, out, terminal::problem);
-      Queue<Listed> ahead = new ArrayDeque<>();
-      Request.Scan scan = Request.scan(prefix).withValues();
-      for (CompletableFuture<Outcome<KeyPage>> next = client.submit(scan); next != null; ) {
-        if (Thread.interrupted()) { // the shell's Ctrl-C, which a page that has come would hide
-          throw new InterruptedException();
-        }
-        KeyPage page = next.get().orElseThrow();
-        // The nodes read the next page while this one is written.
-        next = page.cursor().map(cursor -> client.submit(scan.after(cursor))).orElse(null);
-        for (StoredKey key : page.keys()) {
-          boolean isString = key.type().equals("string");
-          ahead.add(new Listed(key, isString ? null : collections.begin(nameOf(key))));
-          if (ahead.size() == READ_AHEAD) {
-            write(ahead.remove(), client, collections);
-          }
-        }
-      }
-      for (Listed rest : ahead) {
-        write(rest, client, collections);
-      }
-      out.finish();
-      checkOutput(out.count());
-      terminal.problem("%,d keys exported".formatted(out.count()));
-      if (out.count() == 0) {
-        PatternHint.print(prefix, terminal, options);
-      }
+      return format == Format.RDB ? printRdb(client, exchange) : printLines(client, exchange);
+    }
+  }
+
+  private int printLines(FlotillaClient client, ExchangeConnection exchange)
+      throws IOException, InterruptedException, ExecutionException {
+    JsonExport lines = new JsonExport(client, exchange, terminal);
+    ExportListing.visitAll(client, exchange, prefix, lines);
+    report(lines.finish());
+    return ExitCode.DONE;
+  }
+
+  private int printRdb(FlotillaClient client, ExchangeConnection exchange)
+      throws IOException, InterruptedException, ExecutionException {
+    String folder = System.getenv().getOrDefault("TMPDIR", "");
+    RdbExport file =
+        new RdbExport(
+            request -> exchange.send(request).join(),
+            terminal.out(),
+            Path.of(folder.isEmpty() ? System.getProperty("java.io.tmpdir") : folder),
+            terminal::problem);
+    ExportListing.visitAll(client, exchange, prefix, file);
+    report(file.finish());
+    if (file.inexact() > 0) {
+      throw CommandFailure.failed(
+          "%,d keys are missing, or are not of one instant.".formatted(file.inexact()),
+          "Redis loads the file all the same. For an exact one, stop the writers and export again.");
     }
     return ExitCode.DONE;
   }
 
-  private static ByteString nameOf(StoredKey key) {
-    return ByteString.copyFrom(key.bytes());
-  }
-
-  private void write(Listed listed, FlotillaClient client, CollectionExport collections)
-      throws IOException {
-    ExportMarks.Writer out = collections.out();
-    if (listed.read != null) {
-      collections.write(nameOf(listed.key), listed.read.join(), () -> checkOutput(out.count()));
-      return;
-    }
-    Optional<ExportedKey> whole = withValue(client, listed.key);
-    if (whole.isPresent()) {
-      out.add(whole.get());
-    }
-    if (out.count() % CHECK_EVERY == 0) {
-      checkOutput(out.count());
+  private void report(long keys) {
+    terminal.problem("%,d keys exported".formatted(keys));
+    if (keys == 0) {
+      PatternHint.print(prefix, terminal, options);
     }
   }
 
-  /** A PrintStream fails silently. */
-  private void checkOutput(long keys) {
-    if (terminal.out().checkError()) {
-      throw CommandFailure.failed(
-          "The output cannot be written, after %,d keys.".formatted(keys), "");
+  private int copyToRedis() throws InterruptedException {
+    if (!redis.hasTarget()) {
+      throw CommandFailure.usage("The options for a copy into a Redis need --redis.", "");
     }
-  }
-
-  /** Empty when the key was deleted after it was listed. */
-  private Optional<ExportedKey> withValue(FlotillaClient client, StoredKey key) {
-    Optional<byte[]> value = key.value();
-    return value.isPresent()
-        ? Optional.of(ExportedKey.of(key.bytes(), value.get(), key.revision(), key.expiresAt()))
-        : client
-            .execute(Request.get(key.bytes())) // scans omit large values
-            .map(found ->
-                ExportedKey.of(
-                    key.bytes(),
-                    found.bytes(),
-                    found.revision(),
-                    found.timeToLive().map(left -> Instant.now().plus(left))));
+    if (format != null || !prefix.isEmpty()) {
+      throw CommandFailure.usage(
+          "--redis takes no --format and no PREFIX.",
+          "Choose keys with --prefix, and a database with /N at the end of the URL.");
+    }
+    String given = redis.from();
+    OwnRedisPort port =
+        new OwnRedisPort(
+            given == null ? RedisPortUrl.of(options.cluster(), "--from") : given,
+            options::sslContext,
+            options.token());
+    try (ExchangeConnection exchange = options.exchange()) {
+      return redis.run(port, exchange::watch, terminal, options.json(), StopSignals::install);
+    }
   }
 }

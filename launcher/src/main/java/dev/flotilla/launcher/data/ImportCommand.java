@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import dev.flotilla.launcher.migration.OwnRedisPort;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.connect.ClientOptions;
@@ -29,12 +30,15 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Imports the output of flotilla export, or copies keys from etcd or Redis.",
+      "Imports an export or an RDB file, or copies keys from etcd or Redis.",
       "",
       "From an export: restores each key's value, revision and remaining TTL, and skips expired",
       "keys. Repeating an import is safe; existing keys then get newer revisions. An incomplete",
       "export is refused. The lines of flotilla scan --values -o json are read too.",
-      "Redis collections keep their type, elements and expiry.",
+      "Redis collections keep their type, elements and expiry. The input may be gzipped.",
+      "",
+      "From an RDB file of Redis or Valkey: tests its checksum, imports its keys and functions, and",
+      "names each one that cannot come. Then its exit code is 1.",
       "",
       "With --etcd: copies all keys, then replicates changes while clients migrate. Ctrl-C",
       "copies the last changes and exits. Keys with a lease are skipped; their owners recreate",
@@ -42,11 +46,13 @@ import picocli.CommandLine.Parameters;
       "",
       "With --redis: copies all keys with their expiry, then copies again those that keyspace",
       "notifications name. Stop the writers and press Ctrl-C: it compares both sides, and names",
-      "each key that it could not copy. Then its exit code is 1. It only reads the source."
+      "each key that it could not copy. Then its exit code is 1. It only reads the source.",
+      "Of a Redis Cluster, name any node: it finds all masters."
     },
     footer = {
       "  flotilla import all.jsonl",
-      "  zcat users.jsonl.gz | flotilla import --if-absent",
+      "  flotilla import users.jsonl.gz --if-absent",
+      "  flotilla import dump.rdb",
       "  flotilla import --etcd http://10.0.0.5:2379",
       "  flotilla import --etcd http://10.0.0.5:2379 --prefix config/ --once",
       "  flotilla import --redis redis://10.0.0.5:6379",
@@ -58,7 +64,7 @@ public final class ImportCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
-      description = "An export. Default, and for -: standard input.")
+      description = "An export or an RDB file. Default, and for -: standard input.")
   private @Nullable Path file;
 
   @Option(names = "--if-absent", description = "Leaves keys that exist as they are.")
@@ -94,21 +100,42 @@ public final class ImportCommand implements Callable<Integer> {
   private int readFile() throws IOException {
     try (FlotillaClient client = options.connect();
         ExchangeConnection exchange = options.exchange();
-        LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
+        ImportSource source = ImportSource.open(file, ValueInput::standardInput, !partial)) {
       terminal.whenInterrupted("Some keys may be written. The same command may run again.");
-      FileImport.Counts keys =
-          new FileImport(client::executeAll, exchange::send, exchange::level, ifAbsent, warnings)
-              .read(file, ValueInput::standardInput, partial);
-      options.print(
-          terminal,
-          keys,
-          "%,d keys written%s%s"
-              .formatted(
-                  keys.written(),
-                  keys.kept() == 0 ? "" : ", %,d kept as they were".formatted(keys.kept()),
-                  keys.expired() == 0 ? "" : ", %,d expired".formatted(keys.expired())));
+      ImportTarget cluster =
+          new ImportTarget(client::executeAll, exchange::send, exchange::level, ifAbsent);
+      return source.isRdb() ? readRdb(source, cluster) : readLines(source, cluster);
+    }
+  }
+
+  private int readLines(ImportSource source, ImportTarget cluster) {
+    try (LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
+      FileImport.Counts keys = new FileImport(cluster, warnings).read(source, partial);
+      options.print(terminal, keys, summary(keys.written(), keys.kept(), keys.expired()));
       return ExitCode.DONE;
     }
+  }
+
+  private int readRdb(ImportSource source, ImportTarget cluster) {
+    RdbImport.Counts counts =
+        new RdbImport(cluster, System::currentTimeMillis, terminal::problem).read(source);
+    options.print(
+        terminal,
+        counts,
+        summary(counts.written(), counts.kept(), counts.expired())
+            + count(counts.libraries(), "libraries loaded")
+            + count(counts.notImported(), "not imported"));
+    return counts.notImported() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+  }
+
+  private static String summary(long written, long kept, long expired) {
+    return "%,d keys written".formatted(written)
+        + count(kept, "kept as they were")
+        + count(expired, "expired");
+  }
+
+  private static String count(long number, String what) {
+    return number == 0 ? "" : ", %,d %s".formatted(number, what);
   }
 
   private int copyEtcd(EtcdImport from) throws InterruptedException {
@@ -130,32 +157,10 @@ public final class ImportCommand implements Callable<Integer> {
       throw CommandFailure.usage("--redis takes no file, --if-absent, --partial or --etcd.", "");
     }
     String given = copy.to();
-    RedisImport.Target target =
-        new RedisImport.Target(
-            given == null ? defaultRedisPort() : given, options::sslContext, options.token());
+    OwnRedisPort target =
+        new OwnRedisPort(
+            given == null ? RedisPortUrl.of(options.cluster(), "--to") : given, options::sslContext, options.token());
     return redis.run(copy, target, terminal, options.json(), StopSignals::install);
-  }
-
-  private String defaultRedisPort() {
-    ClusterOption cluster = options.cluster();
-    if (cluster.balancer().isPresent()) {
-      throw CommandFailure.usage(
-          "A balancer's URL does not tell its Redis port.", "Add --to redis://HOST:PORT.");
-    }
-    ClusterConfig config = cluster.config();
-    ClusterConfig.Endpoint named = config.balancer().redis();
-    // The port that flotilla up opens by itself is not in the cluster file.
-    Optional<ProcessFile> running =
-        cluster.file().isPresent() ? Optional.empty() : ProcessFile.read(cluster.directory());
-    Object address =
-        running.isPresent()
-            ? running.get().balancer().redis()
-            : named == null ? null : named.advertise();
-    if (address == null) {
-      throw CommandFailure.failed(
-          "This cluster has no port for Redis's clients.", "The setting balancer.redis opens it.");
-    }
-    return (config.security().tls() == null ? "redis://" : "rediss://") + address;
   }
 
   private String defaultTarget() {

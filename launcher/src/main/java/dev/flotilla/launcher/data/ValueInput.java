@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Values from arguments: the text itself, or - for standard input. */
 final class ValueInput {
   /** No cluster accepts larger values. */
-  private static final int MAX_BYTES = 4 << 20;
+  static final int MAX_BYTES = 4 << 20;
 
   private static final Path DESCRIPTOR = Path.of("/proc/self/fd/0");
 

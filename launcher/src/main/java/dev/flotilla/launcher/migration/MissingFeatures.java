@@ -22,25 +22,9 @@ final class MissingFeatures {
 
   private MissingFeatures() {}
 
-  /** What belongs to no key, each as a name and a reason. */
-  static List<String> ofServer(RedisLink source, SourceState state)
-      throws IOException, CopyException {
+  /** The search indexes, each as a name and a reason. */
+  static List<String> ofServer(RedisLink source) throws IOException, CopyException {
     List<String> found = new ArrayList<>();
-    long functions = state.number("number_of_functions").orElse(0);
-    if (source.ask("FUNCTION", "LIST") instanceof Reply.Array libraries) {
-      for (Reply each : libraries.items()) {
-        Map<String, Reply> library = fields(each);
-        for (Reply function : RedisReplies.items(library.getOrDefault("functions", each))) {
-          found.add(
-              "the function %s of the library %s: there are no functions here"
-                  .formatted(text(fields(function), "name"), text(library, "library_name")));
-        }
-      }
-    } else if (functions > 0) {
-      found.add(
-          "%,d functions, whose names FUNCTION LIST does not give this user: there are no functions here"
-              .formatted(functions));
-    }
     if (source.ask("FT._LIST") instanceof Reply.Array indexes) {
       for (Reply index : indexes.items()) {
         found.add("the search index " + RedisReplies.text(index) + ": there is no search here");
@@ -58,9 +42,7 @@ final class MissingFeatures {
     return fields;
   }
 
-  private static String text(Map<String, Reply> fields, String name) {
-    return RedisReplies.text(fields.getOrDefault(name, Reply.NULL));
-  }
+  
 
   /** Whether {@link #expiringFields} is worth its reads in this database. */
   static boolean mayExpireFields(RedisLink source, SourceState state, int database)

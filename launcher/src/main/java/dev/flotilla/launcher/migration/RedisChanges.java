@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.migration;
 
+import dev.flotilla.proto.kv.v1.Batch;
 import static dev.flotilla.launcher.migration.RedisLink.command;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import java.io.IOException;
@@ -20,23 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Collects the keys that the source's notifications name. A thread reads them as they come, because
  * Redis disconnects a subscriber that falls behind.
  */
-final class RedisChanges implements AutoCloseable {
-  private static final long MAX_BYTES = 16 << 20;
-  private static final int ENTRY_BYTES = 96;
+final class RedisChanges implements ChangeFeed {
   private static final Pattern CHANNEL = Pattern.compile("__key(space|event)@(\\d{1,9})__:");
-
-  /** What has changed between two calls of {@link #take}. */
-  static final class Batch {
-    final Map<Integer, Set<ByteString>> keys = new TreeMap<>();
-
-    /** Whether keys are missing, so that only a comparison finds all changes. */
-    boolean isIncomplete;
-
-    /** Whether a client has changed a key; expiry does not count. */
-    boolean hasWrites;
-
-    private long bytes;
-  }
 
   private final RedisEndpoint source;
   private final RedisScope scope;
@@ -54,7 +39,8 @@ final class RedisChanges implements AutoCloseable {
         && (flags.contains("A") || "g$lshzt".chars().allMatch(flag -> flags.indexOf(flag) >= 0));
   }
 
-  void subscribe() throws IOException, CopyException {
+  @Override
+  public void subscribe() throws IOException, CopyException {
     RedisLink link = source.connect();
     try {
       link.call("PSUBSCRIBE", "__key*@*__:*");
@@ -69,7 +55,8 @@ final class RedisChanges implements AutoCloseable {
   }
 
   /** All changes that the source has made before this call, and has not reported earlier. */
-  Batch take() throws IOException, CopyException, InterruptedException {
+  @Override
+  public Batch take() throws IOException, CopyException, InterruptedException {
     boolean isLost = subscription == null || !subscription.catchUp();
     if (isLost) {
       close();
@@ -95,12 +82,7 @@ final class RedisChanges implements AutoCloseable {
     if (!scope.has(database, key) || event.toStringUtf8().equals("keymiss")) {
       return;
     }
-    batch.hasWrites |= !event.toStringUtf8().equals("expired");
-    if (batch.bytes > MAX_BYTES) {
-      batch.isIncomplete = true;
-    } else if (batch.keys.computeIfAbsent(database, _ -> new LinkedHashSet<>()).add(key)) {
-      batch.bytes += key.size() + ENTRY_BYTES;
-    }
+    batch.add(database, key, event.toStringUtf8().equals("expired"));
   }
 
   @Override

@@ -18,7 +18,7 @@ import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
-/** Copies and compares the keys of a Redis, a batch at a time. It only reads the source. */
+/** Copies and compares the keys of one server, a batch at a time. It only reads the source. */
 final class RedisCopy {
   private static final int BATCH_KEYS = 200;
   private static final int MAX_SHOWN_KEY_BYTES = 4 << 10;
@@ -73,8 +73,8 @@ final class RedisCopy {
 
   private final RedisEndpoint source;
   private final RedisEndpoint target;
-  private final RedisScope scope;
-  private final int maxValueBytes;
+  final CopyTarget into;
+  final RedisScope scope;
   private final Consumer<String> notes;
   private final RedisSource inspector;
 
@@ -87,19 +87,13 @@ final class RedisCopy {
   /** Whether the source has turned out to be another one since then. */
   private boolean isReplaced;
 
-  RedisCopy(
-      RedisEndpoint source,
-      RedisEndpoint target,
-      RedisScope scope,
-      SourceState first,
-      int maxValueBytes,
-      Consumer<String> notes) {
-    this.source = source;
-    this.target = target;
-    this.scope = scope;
-    this.maxValueBytes = maxValueBytes;
+  RedisCopy(RedisSource inspector, SourceState first, CopyTarget into, Consumer<String> notes) {
+    this.source = inspector.server;
+    this.target = into.server();
+    this.into = into;
+    this.scope = inspector.scope;
     this.notes = notes;
-    this.inspector = new RedisSource(source, scope);
+    this.inspector = inspector;
     this.first = first;
     this.naming = first;
   }
@@ -111,8 +105,7 @@ final class RedisCopy {
       try {
         return step.run();
       } catch (IOException e) {
-        source.close();
-        target.close();
+        disconnect();
         if (attempt == 1) {
           firstFailure = System.nanoTime();
           notes.accept(
@@ -128,7 +121,7 @@ final class RedisCopy {
 
   /** The first database in which the target has a key of the scope, or -1. */
   int usedDatabase() throws CopyException, InterruptedException {
-    for (int database : scope.targetDatabases()) {
+    for (int database : scope.databasesBelow(into.databases())) {
       if (scan(target, database, keys -> false) < 0) {
         return database;
       }
@@ -136,9 +129,24 @@ final class RedisCopy {
     return -1;
   }
 
-  /** What the source has beside its keys, and this cluster lacks. */
-  List<String> missingFeatures() throws CopyException, InterruptedException {
-    return patiently(() -> MissingFeatures.ofServer(source.in(0), inspector.state()));
+  /**
+   * What the source has beside its keys, and the target lacks.
+   *
+   * @param loads whether libraries are copied, and not only named
+   */
+  List<String> missingFeatures(CopiedLibraries libraries, boolean loads)
+      throws CopyException, InterruptedException {
+    return patiently(() -> {
+      List<String> missing =
+          new ArrayList<>(libraries.copy(source.in(0), inspector.state(), target.in(0), loads));
+      missing.addAll(MissingFeatures.ofServer(source.in(0)));
+      return missing;
+    });
+  }
+
+  void disconnect() {
+    source.close();
+    target.close();
   }
 
   Span copyAll(Pass pass) throws CopyException, InterruptedException {
@@ -186,7 +194,7 @@ final class RedisCopy {
               });
       patiently(() -> inspector.doubtOfScan(database, seen, before)).ifPresent(pass.doubts::add);
     }
-    for (int database : scope.targetDatabases()) {
+    for (int database : scope.databasesBelow(into.databases())) {
       scan(
           target,
           database,
@@ -213,13 +221,14 @@ final class RedisCopy {
     return naming;
   }
 
-  private SourceState inspect(Pass pass) throws CopyException, InterruptedException {
+  /** The source now. Its doubts go to the pass. */
+  SourceState inspect(Pass pass) throws CopyException, InterruptedException {
     SourceState now = patiently(inspector::state);
     patiently(() -> inspector.doubt(now)).ifPresent(pass.doubts::add);
     return now;
   }
 
-  /** After a restart or a failover, this cluster may have the only copy of a key. */
+  /** After a restart or a failover, the target may have the only copy of a key. */
   private boolean mayDelete(Pass pass) throws CopyException, InterruptedException {
     return inspect(pass).continues(first) && pass.doubts.isEmpty();
   }
@@ -251,8 +260,7 @@ final class RedisCopy {
       throws CopyException, InterruptedException {
     List<ByteString> wrong =
         new ArrayList<>(
-            database < CommandContext.DATABASES
-                ? patiently(() -> differing(database, keys))
+            database < into.databases() ? patiently(() -> differing(database, keys))
                 : keys);
     if (wrong.isEmpty()) {
       return Map.of();
@@ -269,8 +277,8 @@ final class RedisCopy {
 
   private Map<ByteString, String> write(int database, List<ByteString> keys)
       throws CopyException, InterruptedException {
-    if (database >= CommandContext.DATABASES) {
-      String reason = "this cluster has the databases 0 to " + (CommandContext.DATABASES - 1);
+    if (database >= into.databases()) {
+      String reason = into.lacksDatabase();
       return keys.stream().distinct().collect(Collectors.toMap(key -> key, _ -> reason));
     }
     return patiently(() -> {
@@ -280,7 +288,7 @@ final class RedisCopy {
         isReplaced = true;
         read = read.stream().filter(key -> !key.isAbsent()).toList();
       }
-      return RedisWrites.copy(read, target.in(database), maxValueBytes);
+      return RedisWrites.copy(read, target.in(database), into.maxValueBytes());
     });
   }
 
@@ -329,8 +337,8 @@ final class RedisCopy {
   }
 
   private static String shown(ByteString key) {
-    byte[] start = key.substring(0, Math.min(key.size(), MAX_SHOWN_KEY_BYTES)).toByteArray();
-    return OneLine.of(OneLine.utf8(start).orElse(null), Base64.getEncoder().encodeToString(start));
+    return OneLine.ofBytes(
+        key.substring(0, Math.min(key.size(), MAX_SHOWN_KEY_BYTES)).toByteArray());
   }
 
   /** Returns how many keys the server has shown; -1 if the visitor has ended the scan. */

@@ -25,6 +25,18 @@ final class RedisEndpoint implements AutoCloseable {
     this.tls = tls;
   }
 
+  RedisAddress address() {
+    return address;
+  }
+
+  /** Another server, with the same login. */
+  RedisEndpoint at(String host, int port) {
+    return new RedisEndpoint(
+        new RedisAddress(
+            address.tls(), host, port, address.user(), address.password(), address.database()),
+        tls);
+  }
+
   void expectStringsOf(int bytes) {
     if (bytes > maxStringBytes) {
       maxStringBytes = bytes;

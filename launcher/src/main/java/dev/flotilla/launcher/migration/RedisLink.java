@@ -168,6 +168,11 @@ final class RedisLink implements AutoCloseable {
     }
   }
 
+  @Override
+  public String toString() {
+    return address.toString();
+  }
+
   /** A subscriber may hear nothing for any time. */
   void waitWithoutTimeout() throws IOException {
     socket.setSoTimeout(0);

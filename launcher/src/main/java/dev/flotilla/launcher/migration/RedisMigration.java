@@ -1,5 +1,11 @@
 package dev.flotilla.launcher.migration;
+import java.io.IOException;
 
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.util.stream.IntStream;
+import java.util.LinkedHashSet;
+import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.RedisCopy.Omission;
 import dev.flotilla.launcher.migration.RedisCopy.Pass;
@@ -15,15 +21,20 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** The stages of a copy of a Redis, and what each tells the operator. */
-final class RedisMigration {
+/**
+ * The stages of a copy from a Redis or into one, and what each tells the operator. A Redis Cluster
+ * has a part for each master, and the parts take turns.
+ */
+final class RedisMigration implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
   private static final int MAX_REMEMBERED = 1_000;
   private static final int MAX_COMPARISONS = 3;
 
-  private final RedisCopy copy;
-  private final RedisScope scope;
+  private record Part(RedisCopy copy, ChangeFeed changes, CopiedLibraries libraries) {}
+
+  private final List<Part> parts = new ArrayList<>();
+  private final boolean overwrite;
   private final boolean prune;
   private final Terminal terminal;
   private final boolean json;
@@ -40,80 +51,168 @@ final class RedisMigration {
   /** Whether the source came back with fewer keys before all had been copied once. */
   private boolean hasLostKeys;
 
-  RedisMigration(RedisCopy copy, RedisScope scope, boolean prune, Terminal terminal, boolean json) {
-    this.copy = copy;
-    this.scope = scope;
+  /**
+   * @param overwrite whether the target may have keys
+   * @param prune the same, and those that the source lacks are deleted
+   */
+  RedisMigration(boolean overwrite, boolean prune, Terminal terminal, boolean json) {
+    this.overwrite = overwrite || prune;
     this.prune = prune;
     this.terminal = terminal;
     this.json = json;
     this.text = json ? terminal.withoutText() : terminal;
   }
 
+  /** All parts have one kind of target, and one scope but for their slots. */
+  void add(RedisCopy copy, ChangeFeed changes) {
+    parts.add(new Part(copy, changes, new CopiedLibraries(overwrite)));
+  }
+
+  private CopyTarget target() {
+    return parts.getFirst().copy().into;
+  }
+
+  private boolean isWhole() {
+    return parts.getFirst().copy().scope.isWhole();
+  }
+
   /**
-   * @param announce whether keys that cannot be copied are named now, and not only at the end
+   * @param signals is called when only changes remain to be copied; null = none follow
+   * @return the exit code
    */
-  void copyAll(boolean announce) throws CopyException, InterruptedException {
+  int run(@Nullable Supplier<StopSignals> signals)
+      throws IOException, CopyException, InterruptedException {
+    boolean hadKeys = checkTarget();
+    terminal.whenInterrupted("Some keys may be copied. To begin again, add --overwrite.");
+    for (Part part : parts) {
+      part.changes().subscribe();
+    }
+    copyAll(signals != null);
+    if (signals != null) {
+      follow(signals.get());
+    }
+    return finish(hadKeys);
+  }
+
+  /** Returns whether it has keys. */
+  private boolean checkTarget() throws CopyException, InterruptedException {
+    for (Part part : parts) {
+      int used = part.copy().usedDatabase();
+      if (used >= 0 && !overwrite) {
+        throw CommandFailure.failed(
+            "%s has keys in database %d already."
+                .formatted(target().isOurs() ? "This cluster" : part.copy().into.server(), used),
+            "--overwrite replaces those that the source has too. --prune also deletes the others.");
+      }
+      if (used >= 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * @param announce whether what cannot be copied is named now, and not only at the end
+   */
+  private void copyAll(boolean announce) throws CopyException, InterruptedException {
     Pass pass = pass("copied", announce ? this::announce : _ -> {});
     if (announce) {
-      copy.missingFeatures()
+      missingFeatures(isWhole())
           .forEach(missing -> terminal.problem("warning: cannot copy " + missing));
     }
-    SourceState after = copy.copyAll(pass).after();
-    hasLostKeys = !after.continues(copy.first) && after.keys() < copy.first.lastingKeys();
+    for (Part part : parts) {
+      RedisCopy copy = part.copy();
+      SourceState after = copy.copyAll(pass).after();
+      hasLostKeys |= !after.continues(copy.first) && after.keys() < copy.first.lastingKeys();
+    }
     copied = pass.keys - pass.omitted;
     text.line("%,d keys copied".formatted(copied));
   }
 
-  void follow(RedisChanges source, StopSignals signals) throws CopyException, InterruptedException {
+  private Set<String> missingFeatures(boolean loads) throws CopyException, InterruptedException {
+    Set<String> missing = new LinkedHashSet<>();
+    for (Part part : parts) {
+      missing.addAll(part.copy().missingFeatures(part.libraries(), loads));
+    }
+    return missing;
+  }
+
+  private void follow(StopSignals signals) throws CopyException, InterruptedException {
     text.line("Changes follow. Stop the source's writers, then press Ctrl-C.");
     while (!signals.isRequested()) {
-      RedisChanges.Batch batch = copy.patiently(source::take);
-      apply(batch);
-      if (batch.isIncomplete) {
-        terminal.problem("Notifications were lost, so all keys are compared.");
-        copy.compareAll(pass("compared", this::announce), prune);
+      for (Part part : parts) {
+        if (!applyChanges(part)) {
+          terminal.problem("Notifications were lost, so all keys are compared.");
+          part.copy().compareAll(pass("compared", this::announce), prune);
+        }
       }
       Thread.sleep(PAUSE);
     }
-    apply(copy.patiently(source::take));
+    for (Part part : parts) {
+      applyChanges(part);
+    }
   }
 
-  private void apply(RedisChanges.Batch batch) throws CopyException, InterruptedException {
+  /** Returns whether they were all. */
+  private boolean applyChanges(Part part) throws CopyException, InterruptedException {
+    ChangeFeed.Batch batch = part.copy().patiently(part.changes()::take);
     Pass pass = new Pass(this::announce, keys -> report("changes: %,d".formatted(changes + keys)));
-    copy.copyChanges(batch.keys, pass);
+    part.copy().copyChanges(batch.keys, pass);
     changes += pass.keys;
+    return !batch.isIncomplete;
   }
 
   /**
    * Compares both sides until a comparison counts, and tells the result.
    *
-   * @param notified gives the changes that the source has reported since the last call
-   * @param hadKeys whether this cluster may have keys of its own
-   * @return the exit code
+   * @param hadKeys whether the target may have keys of its own
    */
-  int finish(Step<RedisChanges.Batch> notified, boolean hadKeys)
-      throws CopyException, InterruptedException {
+  private int finish(boolean hadKeys) throws CopyException, InterruptedException {
     text.line("Comparing both sides.");
+    for (Part part : parts) {
+      part.copy()
+          .patiently(() -> {
+            part.changes().beginComparison();
+            return part;
+          });
+    }
     for (int round = 1; ; round++) {
       Pass pass = pass("compared", this::remember);
-      Span span = copy.compareAll(pass, prune);
+      List<Span> spans = compareAll(pass);
       repaired += pass.repaired;
       deleted += pass.deleted;
-      RedisChanges.Batch late = copy.patiently(notified);
-      isStillWritten = late.hasWrites;
-      boolean isUnbroken = span.after().continues(span.before()) && !late.isIncomplete;
-      if (isStillWritten || pass.omitted > 0 || (isUnbroken && hasRested(pass, span, round))) {
-        return conclude(pass, span.after(), hadKeys);
+      boolean isUnbroken = true;
+      boolean hasRested = true;
+      for (int i = 0; i < parts.size(); i++) {
+        ChangeFeed.Batch late = parts.get(i).copy().patiently(parts.get(i).changes()::take);
+        isStillWritten |= late.hasWrites;
+        isUnbroken &= spans.get(i).after().continues(spans.get(i).before()) && !late.isIncomplete;
+        hasRested &= hasRested(pass, spans.get(i), round);
+      }
+      if (isStillWritten || pass.omitted > 0 || (isUnbroken && hasRested)) {
+        return conclude(pass, spans, hadKeys);
       }
       if (round == MAX_COMPARISONS) {
         isStillWritten = isUnbroken;
         if (!isUnbroken) {
           pass.doubts.add("The source was lost during the comparison. Copy again.");
         }
-        return conclude(pass, span.after(), hadKeys);
+        return conclude(pass, spans, hadKeys);
       }
       text.line("The source may have changed meanwhile. Comparing again.");
     }
+  }
+
+  /** A part's span lasts until the last part is compared. */
+  private List<Span> compareAll(Pass pass) throws CopyException, InterruptedException {
+    List<Span> spans = new ArrayList<>();
+    for (Part part : parts) {
+      spans.add(part.copy().compareAll(pass, prune));
+    }
+    for (int i = 0; i < parts.size() - 1; i++) {
+      spans.set(i, new Span(spans.get(i).before(), parts.get(i).copy().inspect(pass)));
+    }
+    return spans;
   }
 
   /**
@@ -126,7 +225,7 @@ final class RedisMigration {
     if (!span.after().wasWrittenSince(span.before())) {
       return span.after().countsWrites() || foundNothing;
     }
-    return foundNothing && round > 1 && (!scope.isWhole() || span.after().isReplica());
+    return foundNothing && round > 1 && (!isWhole() || span.after().isReplica());
   }
 
   private void remember(Omission omission) {
@@ -137,10 +236,11 @@ final class RedisMigration {
   }
 
   /** Why the result is not Equal, apart from single keys and writers. */
-  private List<String> obstacles(Pass last, SourceState source)
+  private List<String> obstacles(Pass last, List<Span> spans)
       throws CopyException, InterruptedException {
     List<String> obstacles = new ArrayList<>(last.doubts);
-    if (!source.continues(copy.first)) {
+    if (IntStream.range(0, parts.size())
+        .anyMatch(i -> !spans.get(i).after().continues(parts.get(i).copy().first))) {
       String restart = "The source may have restarted or failed over during the copy";
       if (hasLostKeys || last.onlyHere > 0) {
         obstacles.add(restart + ", and lost keys. If it has all of them, copy again with --prune.");
@@ -149,8 +249,9 @@ final class RedisMigration {
       }
     }
     // These serve a whole server. Where keys stay behind, they may be another program's.
-    boolean leavesKeys = !scope.isWhole() && source.keys() > last.keys;
-    for (String missing : copy.missingFeatures()) {
+    long sourceKeys = spans.stream().mapToLong(span -> span.after().keys()).sum();
+    boolean leavesKeys = !isWhole() && (sourceKeys > last.keys || !target().isOurs());
+    for (String missing : missingFeatures(!leavesKeys)) {
       if (leavesKeys) {
         terminal.problem("warning: not copied: " + missing);
       } else {
@@ -160,9 +261,9 @@ final class RedisMigration {
     return obstacles;
   }
 
-  private int conclude(Pass last, SourceState source, boolean hadKeys)
+  private int conclude(Pass last, List<Span> spans, boolean hadKeys)
       throws CopyException, InterruptedException {
-    List<String> obstacles = obstacles(last, source);
+    List<String> obstacles = obstacles(last, spans);
     obstacles.forEach(terminal::problem);
     boolean isEqual =
         last.omitted == 0
@@ -175,13 +276,14 @@ final class RedisMigration {
                 isEqual ? "Equal:" : "Not equal:",
                 last.keys,
                 count(repaired, "copied again"),
-                count(deleted, "deleted here"),
+                count(deleted, target().isOurs() ? "deleted here" : "deleted there"),
                 count(last.omitted, "not copied")));
     if (last.onlyHere > 0) {
       terminal.problem(
-          "warning: %,d keys are only in this cluster. %s"
+          "warning: %,d keys are only in %s. %s"
               .formatted(
                   last.onlyHere,
+                  target().name(),
                   prune
                       ? "They stay, because the source may not be whole."
                       : "A copy with --prune deletes them."));
@@ -205,7 +307,7 @@ final class RedisMigration {
                   repaired,
                   "deleted",
                   deleted,
-                  "onlyHere",
+                  target().isOurs() ? "onlyHere" : "onlyThere",
                   last.onlyHere,
                   "notCopied",
                   last.omitted,
@@ -219,6 +321,14 @@ final class RedisMigration {
                   isEqual)));
     }
     return isEqual ? ExitCode.DONE : ExitCode.FAILED;
+  }
+
+  @Override
+  public void close() {
+    for (Part part : parts) {
+      part.changes().close();
+      part.copy().disconnect();
+    }
   }
 
   private static Object document(Omission omission) {

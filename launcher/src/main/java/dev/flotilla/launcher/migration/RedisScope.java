@@ -15,13 +15,18 @@ import org.jspecify.annotations.Nullable;
  * @param slots those of one master of a Redis Cluster; null = all
  */
 record RedisScope(@Nullable Integer database, String prefix, @Nullable BitSet slots) {
-  private static final int SLOTS = 16_384;
+  static final int SLOTS = 16_384;
   private static final int CRC_POLYNOMIAL = 0x1021;
 
   /** The slots of the node that has answered CLUSTER NODES with this text. */
   static BitSet ownSlots(String nodes) {
+    return slots(ownWords(nodes));
+  }
+
+  /** The slots that these words of a node's line name. */
+  static BitSet slots(Stream<String> words) {
     BitSet slots = new BitSet(SLOTS);
-    ownWords(nodes)
+    words
         .filter(word -> word.matches("\\d{1,5}(-\\d{1,5})?"))
         .map(range -> range.split("-", -1))
         .forEach(ends ->
@@ -81,8 +86,8 @@ record RedisScope(@Nullable Integer database, String prefix, @Nullable BitSet sl
         && (slots == null || slots.get(slot(key)));
   }
 
-  List<Integer> targetDatabases() {
-    return IntStream.range(0, CommandContext.DATABASES).filter(this::has).boxed().toList();
+  List<Integer> databasesBelow(int count) {
+    return IntStream.range(0, count).filter(this::has).boxed().toList();
   }
 
   /** For SCAN. */

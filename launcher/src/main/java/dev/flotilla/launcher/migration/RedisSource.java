@@ -13,7 +13,7 @@ import java.util.SortedSet;
  * Finds out what there is to read in a source, and whether what was read is whole and current.
  * Where that is not proven, a method returns a <em>doubt</em>: sentences with the cause and advice.
  */
-final class RedisSource {
+sealed class RedisSource permits OwnSource {
   static final String NO_MASTER =
       "The source is a replica that does not hear its master, so its keys may be outdated.";
   static final String NO_MASTER_ADVICE =
@@ -25,8 +25,8 @@ final class RedisSource {
   /** A minute, after which a replica itself gives its master up, unless told otherwise. */
   private static final int MAX_POLLS = 240;
 
-  private final RedisEndpoint server;
-  private final RedisScope scope;
+  final RedisEndpoint server;
+  final RedisScope scope;
 
   RedisSource(RedisEndpoint server, RedisScope scope) {
     this.server = server;

@@ -1,7 +1,9 @@
 package dev.flotilla.launcher.migration;
 
+import java.time.Duration;
+import dev.flotilla.redis.syntax.Integers;
+import java.util.OptionalLong;
 import static dev.flotilla.launcher.migration.RedisLink.command;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import java.io.IOException;
@@ -27,6 +29,9 @@ final class RedisWrites {
   private final Map<ByteString, String> withoutGroups = new LinkedHashMap<>();
 
   private long pendingBytes;
+  private boolean hasAskedTime;
+  private OptionalLong timeMillis = OptionalLong.empty();
+  private long timeAtNanos;
 
   private RedisWrites(RedisLink target, int maxValueBytes) {
     this.target = target;
@@ -99,8 +104,26 @@ final class RedisWrites {
       return;
     }
     if (key.expires()) {
-      add(command("PEXPIRE", name, key.millisLeft()));
+      add(key.expiry(targetMillis()));
     }
+  }
+
+  /** The target's time now; empty if it does not tell. */
+  private OptionalLong targetMillis() throws IOException, CopyException {
+    if (!hasAskedTime) {
+      hasAskedTime = true;
+      if (target.ask("TIME") instanceof Reply.Array time && time.items().size() == 2) {
+        timeMillis =
+            OptionalLong.of(number(time, 0) * 1_000 + number(time, 1) / 1_000);
+        timeAtNanos = System.nanoTime();
+      }
+    }
+    long passed = Duration.ofNanos(System.nanoTime() - timeAtNanos).toMillis();
+    return timeMillis.stream().map(millis -> millis + passed).findAny();
+  }
+
+  private static long number(Reply time, int index) throws CopyException {
+    return Integers.parse(RedisReplies.bytes(RedisReplies.item(time, index))).orElse(0);
   }
 
   private void add(List<ByteString> write) throws IOException, CopyException {
@@ -117,7 +140,7 @@ final class RedisWrites {
       if (replies.get(i) instanceof Reply.Failure failure) {
         String text = RedisReplies.text(failure);
         if (text.startsWith("NOPERM")) {
-          throw new CopyException("this cluster answered " + text);
+          throw new CopyException(target + " answered " + text);
         }
         List<ByteString> write = pending.get(i);
         ByteString key = write.get(write.getFirst().equals(XGROUP) ? 2 : 1);

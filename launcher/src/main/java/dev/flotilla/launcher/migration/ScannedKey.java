@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.migration;
 
+import java.util.OptionalLong;
 import static dev.flotilla.launcher.migration.RedisLink.command;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One key of a server, which is read once from its start to its end. */
 final class ScannedKey {
-  /** Times to live are copied, not instants, so they differ by the time that a write takes. */
+  /** Where times to live are copied, not instants, they differ by the time that a write takes. */
   private static final Duration EXPIRY_TOLERANCE = Duration.ofSeconds(5);
 
   private static final int FIRST_PAGE = 100;
@@ -32,6 +32,10 @@ final class ScannedKey {
   private @Nullable String problem;
   private @Nullable ScannedGroups groups;
   private long ttlMillis = -1;
+
+  /** 0 unless the server tells it, as Redis does from 7.0 on. */
+  private long expiresAtMillis;
+
   private @Nullable String position = CopiedType.START;
   private int pageSize = FIRST_PAGE;
   private Reply readAhead = RedisLink.NO_ROOM;
@@ -62,9 +66,15 @@ final class ScannedKey {
         commands.add(key.type.read(key.name, CopiedType.START, FIRST_PAGE, key.lastId()));
       }
     }
+    List<ScannedKey> expiring = present.stream().filter(ScannedKey::expires).toList();
+    expiring.forEach(key -> commands.add(command("PEXPIRETIME", key.name)));
     replies = link.pipeline(commands);
     for (int i = 0; i < present.size(); i++) {
       present.get(i).readAhead = replies.get(i);
+    }
+    for (int i = 0; i < expiring.size(); i++) {
+      expiring.get(i).expiresAtMillis =
+          replies.get(present.size() + i) instanceof Reply.Int at ? Math.max(0, at.value()) : 0;
     }
     return keys;
   }
@@ -132,6 +142,19 @@ final class ScannedKey {
     return ttlMillis - Duration.ofNanos(System.nanoTime() - readAtNanos).toMillis();
   }
 
+  /**
+   * The command that gives a copy its expiry: the same instant if both clocks agree, and otherwise
+   * the same time to live.
+   */
+  List<ByteString> expiry(OptionalLong targetMillis) {
+    long sourceMillis = expiresAtMillis - millisLeft();
+    return expiresAtMillis > 0
+            && targetMillis.isPresent()
+            && Math.abs(sourceMillis - targetMillis.getAsLong()) < EXPIRY_TOLERANCE.toMillis() / 2
+        ? command("PEXPIREAT", name, expiresAtMillis)
+        : command("PEXPIRE", name, millisLeft());
+  }
+
   /** Whether it is right for the other server not to have this key. */
   boolean isGoneOrAboutTo() {
     return type == null || (expires() && millisLeft() <= EXPIRY_TOLERANCE.toMillis());
@@ -156,7 +179,7 @@ final class ScannedKey {
     }
     Reply reply = readAhead;
     readAhead = RedisLink.NO_ROOM;
-    for (boolean smaller = false; reply.equals(RedisLink.NO_ROOM); smaller = true) {
+    for (boolean smaller = false; isTooLarge(reply); smaller = true) {
       if (smaller && pageSize == 1) {
         break;
       }
@@ -171,6 +194,13 @@ final class ScannedKey {
     CopiedType.Page page = kind.page(reply, from, pageSize);
     position = page.next();
     return page.elements();
+  }
+
+  /** For this program, or for a port of Flotilla. */
+  private static boolean isTooLarge(Reply page) {
+    return page.equals(RedisLink.NO_ROOM)
+        || (page instanceof Reply.Failure
+            && RedisReplies.text(page).matches(".*(exceeds the limit|reply takes more than).*"));
   }
 
   /** The command that gives a stream its last id and its counters. */

@@ -55,6 +55,11 @@ public final class OneLine {
     return word.length() > MAX_SHOWN ? word.substring(0, MAX_SHOWN) + "..." : word;
   }
 
+  /** Bytes as {@link #of} shows them, such as a key of Redis. */
+  public static String ofBytes(byte[] bytes) {
+    return of(utf8(bytes).orElse(null), Base64.getEncoder().encodeToString(bytes));
+  }
+
   /** What the JSON parser found wrong, without its remarks on its own options. */
   public static String jsonProblem(JacksonException failure) {
     return printable(

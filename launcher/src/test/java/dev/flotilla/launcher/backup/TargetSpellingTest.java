@@ -140,7 +140,7 @@ final class TargetSpellingTest {
 
     assertThat(run.run("restore", "--describe", dump.toString())).isEqualTo(ExitCode.FAILED);
 
-    assertThat(run.err()).contains("RDB", "import --redis").doesNotContain("etcd");
+    assertThat(run.err()).contains("RDB", "flotilla import reads").doesNotContain("etcd");
   }
 
   @Test

@@ -1,10 +1,13 @@
 package dev.flotilla.launcher.data;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
+import java.util.function.Consumer;
+import dev.flotilla.redis.rdb.RdbFileReader.Key;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
+import java.util.zip.GZIPOutputStream;
+
+import java.io.OutputStream;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -42,28 +45,32 @@ class FileImportTest {
 
   private static void importOneKey(Outcome<WriteResult> outcome) throws IOException {
     byte[] line = "{\"key\":\"a\",\"value\":\"b\"}".getBytes(StandardCharsets.UTF_8);
-    new FileImport(
-            _ -> List.of(outcome),
-            NO_EXCHANGE,
-            () -> Levels.NEWEST,
-            false,
-            new LineWarnings(_ -> {}))
-        .read(null, () -> new ByteArrayInputStream(line), false);
+    read(importer(_ -> List.of(outcome), _ -> {}), line, false);
+  }
+
+  private static FileImport importer(
+      Function<List<Request<WriteResult>>, List<Outcome<WriteResult>>> executeAll,
+      Consumer<String> warnings) {
+    return new FileImport(
+        new ImportTarget(executeAll, NO_EXCHANGE, () -> Levels.NEWEST, false),
+        new LineWarnings(warnings));
+  }
+
+  private static FileImport.Counts read(FileImport importer, byte[] input, boolean partial)
+      throws IOException {
+    return importer.read(
+        ImportSource.open(null, () -> new ByteArrayInputStream(input), !partial), partial);
   }
 
   private long written(byte[] input, boolean partial) throws IOException {
     FileImport importer =
-        new FileImport(
-            batch -> {
+        importer(batch -> {
               sent.addAll(batch);
               return Collections.nCopies(
                   batch.size(), new Outcome.Applied<>(new WriteResult(1, false)));
             },
-            NO_EXCHANGE,
-            () -> Levels.NEWEST,
-            false,
-            new LineWarnings(warnings::add));
-    return importer.read(null, () -> new ByteArrayInputStream(input), partial).written();
+            warnings::add);
+    return read(importer, input, partial).written();
   }
 
   private long written(String input) throws IOException {
@@ -174,13 +181,25 @@ class FileImportTest {
   }
 
   @Test
-  void aDumpOfRedisIsNamedAndNothingIsSaidToBeWritten() {
+  void anExportMayBeGzipped() throws IOException {
+    ByteArrayOutputStream packed = new ByteArrayOutputStream();
+    try (OutputStream out = new GZIPOutputStream(packed)) {
+      out.write(export(3, 10).getBytes(StandardCharsets.UTF_8));
+    }
+    assertThat(written(packed.toByteArray(), false)).isEqualTo(3);
+  }
+
+  @Test
+  void aDumpOfRedisThatIsCutOffIsNamedAndNothingIsSaidToBeWritten() {
     byte[] dump = "REDIS0011\u00fa\tredis-ver\u00057.2.4".getBytes(StandardCharsets.ISO_8859_1);
-    assertThatThrownBy(() -> written(dump, false))
-        .hasMessageContainingAll("RDB", "flotilla import --redis")
+    ImportTarget untouched = new ImportTarget(_ -> List.of(), NO_EXCHANGE, () -> 0, false);
+    assertThatThrownBy(() ->
+            new RdbImport(untouched, () -> 0, warnings::add)
+                .read(ImportSource.open(null, () -> new ByteArrayInputStream(dump), true)))
+        .hasMessageContainingAll("RDB", "cut off, at byte 26")
         .hasMessageNotContaining("UTF-8")
         .isInstanceOfSatisfying(
-            CommandFailure.class, e -> assertThat(e.advice()).isEqualTo("Nothing was written."));
+            CommandFailure.class, e -> assertThat(e.advice()).startsWith("Nothing was written."));
   }
 
   @Test
@@ -195,13 +214,11 @@ class FileImportTest {
 
   @Test
   void aSourceThatIsNoFileLeadsToItsCommand() {
-    FileImport importer =
-        new FileImport(
-            _ -> List.of(), NO_EXCHANGE, () -> Levels.NEWEST, false, new LineWarnings(_ -> {}));
+    
     Map.of(".", "flotilla restore", "redis://127.0.0.1:1", "--redis")
         .forEach((source, advice) ->
             assertThatThrownBy(
-                    () -> importer.read(Path.of(source), InputStream::nullInputStream, false))
+                    () -> ImportSource.open(Path.of(source), InputStream::nullInputStream, true))
                 .isInstanceOfSatisfying(
                     CommandFailure.class, e -> assertThat(e.advice()).contains(advice)));
   }
@@ -223,19 +240,15 @@ class FileImportTest {
   void nothingIsSentAfterABatchThatFailed() {
     byte[] input = "{\"key\":\"a\",\"value\":\"b\"}\n".repeat(4).getBytes(StandardCharsets.UTF_8);
     FileImport importer =
-        new FileImport(
-            batch -> {
+        importer(batch -> {
               sent.addAll(batch);
               return List.of(
                   sent.size() == 2
                       ? new Outcome.Unknown<>("no answer")
                       : new Outcome.Applied<>(new WriteResult(1, false)));
             },
-            NO_EXCHANGE,
-            () -> Levels.NEWEST,
-            false,
-            new LineWarnings(warnings::add));
-    assertThatThrownBy(() -> importer.read(null, () -> new ByteArrayInputStream(input), false))
+            warnings::add);
+    assertThatThrownBy(() -> read(importer, input, false))
         .hasMessageStartingWith("The key of line 2 may or may not");
     assertThat(sent).hasSize(2);
   }

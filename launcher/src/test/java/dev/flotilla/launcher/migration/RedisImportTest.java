@@ -238,7 +238,7 @@ final class RedisImportTest {
     write("ACL SETUSER ann on >secret ~* &* +@read +info +select +psubscribe +ping");
     String url = redis.url().replace("//", "//ann:secret@");
     RedisImport command = CommandLine.populateCommand(new RedisImport(), "--redis", url);
-    RedisImport.Target into = new RedisImport.Target("redis://127.0.0.1:" + port, () -> null, null);
+    OwnRedisPort into = new OwnRedisPort("redis://127.0.0.1:" + port, () -> null, null);
     StopSignals signals = new StopSignals();
     CommandRun run = new CommandRun();
     FutureTask<Integer> copy =

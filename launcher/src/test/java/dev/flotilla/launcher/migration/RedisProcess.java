@@ -11,13 +11,18 @@ import java.util.List;
 import org.awaitility.Awaitility;
 
 /** A real Redis on a port of loopback. */
-final class RedisProcess implements AutoCloseable {
-  final int port;
+public final class RedisProcess implements AutoCloseable {
+  public final int port;
+
+  /** Where it saves its keys. */
+  public final Path dump;
+
   private final Process process;
 
-  RedisProcess(Path parent, int port, String... settings) throws IOException {
+  public RedisProcess(Path parent, int port, String... settings) throws IOException {
     this.port = port;
     Path folder = Files.createTempDirectory(parent, "redis");
+    dump = folder.resolve("dump.rdb");
     Path log = folder.resolve("log");
     List<String> command = new ArrayList<>(List.of("redis-server", "--bind", "127.0.0.1"));
     command.addAll(List.of("--port", "" + port, "--save", "", "--dir", folder.toString()));
@@ -32,11 +37,11 @@ final class RedisProcess implements AutoCloseable {
     }
   }
 
-  String url() {
+  public String url() {
     return "redis://127.0.0.1:" + port;
   }
 
-  RespSocket connect() throws IOException {
+  public RespSocket connect() throws IOException {
     return new RespSocket(new Socket(), port);
   }
 

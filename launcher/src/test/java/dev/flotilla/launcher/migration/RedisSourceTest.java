@@ -351,7 +351,7 @@ final class RedisSourceTest {
     write(source, "CONFIG SET notify-keyspace-events EA", "MSET a 1 b 2");
     RedisImport command = CommandLine.populateCommand(new RedisImport(), "--redis", redis.url());
     CopyOptions prune = CommandLine.populateCommand(new CopyOptions(), "--prune");
-    RedisImport.Target into = new RedisImport.Target("redis://127.0.0.1:" + port, () -> null, null);
+    OwnRedisPort into = new OwnRedisPort("redis://127.0.0.1:" + port, () -> null, null);
     StopSignals signals = new StopSignals();
     CommandRun run = new CommandRun();
     FutureTask<Integer> copy =
@@ -412,20 +412,22 @@ final class RedisSourceTest {
   }
 
   @Test
-  void functionsAreNamedAndFailACopyOfAllKeys() throws IOException {
-    write(source, "SET app:a 1", "ACL SETUSER ann on >secret ~* +@read +info +select");
+  void functionsComeWithACopyOfAllKeysOrAreNamed() throws IOException {
+    write(source, "SET app:a 1", "SET other 1", "ACL SETUSER ann on >secret ~* +@read +info +select");
     source.write(RespSocket.command("FUNCTION", "LOAD", LIBRARY)).read();
+    write(target, "FUNCTION FLUSH");
 
-    assertThat(copy(FAILED, redis.url()).err())
-        .contains("not copied: the function charge", "billing");
-    assertThat(copy(FAILED, redis.url() + "/0", "--prune", "-o=json").out())
-        .contains("the function charge", "\"equal\":false");
+    assertThat(copy(DONE, redis.url(), "--prefix=app:").err())
+        .contains("warning: not copied: the library billing");
     assertThat(copy(FAILED, redis.url().replace("//", "//ann:secret@"), "--prune").err())
         .contains("1 functions", "FUNCTION LIST");
 
-    write(source, "SET other 1");
-    assertThat(copy(DONE, redis.url(), "--prune", "--prefix=app:").err())
-        .contains("warning: ", "the function charge");
+    write(target, "FLUSHALL");
+    target.write(RespSocket.command("FUNCTION", "LOAD", LIBRARY.replace("1", "2"))).read();
+    assertThat(copy(FAILED, redis.url() + "/0", "-o=json").out())
+        .contains("the library billing: another one has that name", "\"equal\":false");
+    copy(DONE, redis.url(), "--overwrite");
+    assertThat(target.call("FCALL charge 0")).isEqualTo(":1");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.dump;
 
+import dev.flotilla.redis.tree.StoredCollection;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * a list that {@linkplain #hasShifted shifts}. All methods may throw {@link DumpException}.
  */
 public final class CollectionReader {
+  private final ByteString key;
   private final Item first;
   private final long revision;
   private final RemoteKey view;
@@ -31,9 +33,11 @@ public final class CollectionReader {
   private @Nullable Supplier<Step> rest;
   private boolean begun;
   private boolean shifted;
+  private boolean replaced;
 
   private CollectionReader(
       Function<KvRequest, KvAnswer> cluster, ByteString key, Item first, long revision) {
+    this.key = key;
     this.first = first;
     this.revision = revision;
     this.view =
@@ -94,12 +98,23 @@ public final class CollectionReader {
     return shifted;
   }
 
+  /** Whether the pieces may not be of one instant. */
+  public boolean hasChanged() {
+    return view.newRoots() > 0;
+  }
+
+  /** Whether the key was deleted or made anew, so that elements may be missing or repeated. */
+  public boolean wasReplaced() {
+    return replaced;
+  }
+
   /** The next piece; empty after the last. A string is one piece with its value. */
   public List<Element> next() {
     while (rest != null && Element.firstPiece(unread) == unread.size()) {
       int rootsBefore = view.newRoots();
       Step step = view.run(rest);
       shifted |= begun && view.newRoots() > rootsBefore && isByPosition();
+      replaced |= view.newRoots() > rootsBefore && !view.run(this::isSameCollection);
       begun = true;
       unread.addAll(step.elements());
       rest = step.rest();
@@ -113,6 +128,11 @@ public final class CollectionReader {
   /** Whether another piece follows the one that {@link #next} has given. */
   public boolean hasMore() {
     return !unread.isEmpty();
+  }
+
+  private boolean isSameCollection() {
+    Item now = view.get(key);
+    return now != null && StoredCollection.haveOneOrder(first, now);
   }
 
   private boolean isByPosition() {

@@ -1,4 +1,7 @@
 package dev.flotilla.redis.dump;
+import java.util.Comparator;
+import java.util.function.ToLongFunction;
+import dev.flotilla.redis.tree.StoredCollection;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -74,12 +77,21 @@ public final class CollectionWriter {
   }
 
   /**
+   * Many pieces at once are cheaper for a type with a tree by hash: they are sorted, so that each
+   * changes neighbouring pages, and not a page for every element.
+   *
    * @param header after these elements; null = it follows from them
    * @return false if the key exists although it should not, or has changed or expired meanwhile
    */
   public boolean append(List<Element> elements, @Nullable CollectionHeader header) {
     List<Element> rest = elements;
+    boolean isSorted = false;
     do {
+      ToLongFunction<ByteString> places = isSorted ? null : places();
+      if (places != null) {
+        rest = sorted(rest, places);
+        isSorted = true;
+      }
       int count = Element.firstPiece(rest);
       KvRequest.Txn txn = transaction(rest, count, header);
       // Elements that fit a piece may still split too many pages.
@@ -93,6 +105,29 @@ public final class CollectionWriter {
       rest = rest.subList(count, rest.size());
     } while (!rest.isEmpty());
     return true;
+  }
+
+  private @Nullable ToLongFunction<ByteString> places() {
+    Item root = view.get(key);
+    return root == null || !type.isByHash() ? null : StoredCollection.placesIn(root);
+  }
+
+  /** Elements of one name keep their order, so the last one still wins. */
+  private static List<Element> sorted(List<Element> elements, ToLongFunction<ByteString> places) {
+    record Placed(long place, Element element) {}
+    return elements.stream()
+        .map(element -> new Placed(places.applyAsLong(name(element)), element))
+        .sorted(Comparator.comparingLong(Placed::place))
+        .map(Placed::element)
+        .toList();
+  }
+
+  private static ByteString name(Element element) {
+    return switch (element) {
+      case Element.Field field -> field.name();
+      case Element.Scored scored -> scored.member();
+      default -> ((Element.Value) element).value();
+    };
   }
 
   /** Whether a piece is stored. */
@@ -121,7 +156,7 @@ public final class CollectionWriter {
     if (DumpException.cause(answer) instanceof KvAnswer.ConditionFailed) {
       return false;
     }
-    throw new DumpException(DumpException.reason(answer));
+    throw new DumpException(answer);
   }
 
   private KvRequest.Txn transaction(

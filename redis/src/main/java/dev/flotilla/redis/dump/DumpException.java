@@ -9,20 +9,31 @@ import org.jspecify.annotations.Nullable;
 public final class DumpException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
+  private final boolean isOfCluster;
+
   DumpException(String message) {
     super(message);
+    this.isOfCluster = false;
   }
 
-  /** The reason in the answer to a request of one operation, which has failed. */
-  static String reason(KvAnswer answer) {
-    return Refusals.reason(cause(answer));
+  /** For the answer to a request of one operation, which has failed. */
+  DumpException(KvAnswer answer) {
+    super(Refusals.reason(cause(answer)));
+    this.isOfCluster = !isTooLarge(answer);
   }
+
+  /** Whether the cause is not this key's content, so that other keys would fail too. */
+  public boolean isOfCluster() {
+    return isOfCluster;
+  }
+
+  
 
   static KvAnswer cause(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
   }
 
-  static boolean isTooLarge(@Nullable KvAnswer answer) {
+  public static boolean isTooLarge(@Nullable KvAnswer answer) {
     return answer != null
         && cause(answer) instanceof KvAnswer.Failed failed
         && failed.code() == FailureCode.TOO_LARGE;

@@ -77,7 +77,7 @@ final class RemoteKey implements KeyView {
     if (answer instanceof KvAnswer.Committed read) {
       return read.results().getFirst();
     }
-    throw new DumpException(DumpException.reason(answer));
+    throw new DumpException(answer);
   }
 
   /** Null if the key is absent. */

@@ -32,6 +32,11 @@ public final class FunctionLibraries {
         .toList();
   }
 
+  /** Whether a library has the name that this text gives. */
+  public static boolean hasNamesake(KeyView view, ByteString key, ByteString text) {
+    return FunctionCatalog.open(view, key).source(LibrarySource.of(text).name()) != null;
+  }
+
   /**
    * Does what FUNCTION LOAD REPLACE does, and returns the library's name. It needs level 6.
    *

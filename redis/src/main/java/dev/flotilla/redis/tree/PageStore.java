@@ -79,8 +79,16 @@ final class PageStore {
       while (root.seed == 0) {
         root.seed = view.newStamp();
       }
-      hasher = Hashing.xxh3_64(root.seed);
+      hasher = hasher(root.seed);
     }
+    return hash(hasher, bytes, from, to);
+  }
+
+  static Hasher64 hasher(long seed) {
+    return Hashing.xxh3_64(seed);
+  }
+
+  static long hash(Hasher64 hasher, byte[] bytes, int from, int to) {
     return hasher.hashBytesToLong(bytes, from, to - from) >>> (Long.SIZE - HASH_BITS);
   }
 

@@ -1,4 +1,7 @@
 package dev.flotilla.redis.tree;
+import org.jspecify.annotations.Nullable;
+import java.util.function.ToLongFunction;
+import com.dynatrace.hash4j.hashing.Hasher64;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.size.KeyBytes;
@@ -69,6 +72,22 @@ public abstract sealed class StoredCollection<T>
   public static long storedBytes(Item item) {
     var _ = RootRecord.decode(item.knownType(), item.value()); // refuses an unknown form
     return KeyBytes.ofCollection(item.value());
+  }
+
+  /** Gives the place of a member or a field in the tree by hash; null while there is none. */
+  public static @Nullable ToLongFunction<ByteString> placesIn(Item item) {
+    long seed = RootRecord.decode(item.type(), item.value()).seed;
+    if (seed == 0) {
+      return null;
+    }
+    Hasher64 hasher = PageStore.hasher(seed);
+    return name -> PageStore.hash(hasher, name.toByteArray(), 0, name.size());
+  }
+
+  /** Whether a scan that began in one of two roots of a type may go on in the other. */
+  public static boolean haveOneOrder(Item one, Item other) {
+    return RootRecord.decode(one.type(), one.value()).seed
+        == RootRecord.decode(other.type(), other.value()).seed;
   }
 
   public final KeyType type() {

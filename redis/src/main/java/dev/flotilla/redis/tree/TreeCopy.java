@@ -45,6 +45,25 @@ public final class TreeCopy {
     return true;
   }
 
+  /**
+   * Asks for all pages of a collection, a level of its trees in each run.
+   *
+   * @return whether all are read
+   * @throws LimitExceeded if the collection passes the {@link ReplyLimit}
+   */
+  public static boolean readAll(KeyView view, ByteString key, KeyType type) {
+    PageStore store = PageStore.open(view, key, type, PageSizes.STANDARD);
+    long bytes = 0;
+    for (Page top : store.root.tops) {
+      bytes += top.leafBytes();
+    }
+    ReplyLimit.require(new Tree(store, 0).size(), bytes);
+    for (int slot = 0; slot < store.root.tops.length; slot++) {
+      collect(new Tree(store, slot), store.root.tops[slot], new ArrayList<>());
+    }
+    return !store.incomplete();
+  }
+
   private static void collect(Tree tree, Page parent, List<Page> pages) {
     for (int i = 0; !parent.isLeaf() && i < parent.count(); i++) {
       Page child = tree.peek(parent, i);

@@ -152,6 +152,11 @@ public enum KeyType {
     return headerBytes > 0;
   }
 
+  /** Whether its elements lie all over a tree, in whatever order they come. */
+  public boolean isByHash() {
+    return !trees.isEmpty() && trees.getFirst().order() == Order.HASH;
+  }
+
   /** In the order in which a root has them. The first has every element. */
   public List<TreeForm> trees() {
     return trees;

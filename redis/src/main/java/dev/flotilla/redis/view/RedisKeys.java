@@ -31,6 +31,16 @@ public final class RedisKeys {
     return DATABASES[database];
   }
 
+  /** The database of a stored key; -1 if it has none. */
+  public static int databaseOf(ByteString stored) {
+    for (int number = 0; number < DATABASES.length; number++) {
+      if (stored.startsWith(DATABASES[number])) {
+        return number;
+      }
+    }
+    return -1;
+  }
+
   /** The name under which a key is stored. */
   public static ByteString of(int database, ByteString key) {
     return DATABASES[database].concat(key);

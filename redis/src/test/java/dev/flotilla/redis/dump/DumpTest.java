@@ -1,4 +1,5 @@
 package dev.flotilla.redis.dump;
+import java.util.function.Function;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -105,6 +106,22 @@ class DumpTest {
     assertThat(redis.call(length, "k")).isEqualTo(Reply.integer(2_300));
     assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(60));
     assertSame(type, rest(reader()), all);
+  }
+
+  @Test
+  void manyPiecesAtOnceWriteEachPageAboutOnce() {
+    List<Element> all = elements(KeyType.SET, 10_000, 200);
+    int[] edits = {0};
+    Function<KvRequest, KvAnswer> counting =
+        request -> {
+          edits[0] += ((KvRequest.Txn) request).ops().getFirst().getPut().getEditsCount();
+          return send(request);
+        };
+    new CollectionWriter(counting, new Random(7), KEY, KeyType.SET, 0, false, Levels.NEWEST)
+        .append(all, null);
+
+    assertThat((long) edits[0]).isLessThan(redis.storedParts() * 3 / 2);
+    assertSame(KeyType.SET, rest(reader()), all);
   }
 
   @ParameterizedTest

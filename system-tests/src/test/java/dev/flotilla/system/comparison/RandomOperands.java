@@ -1,5 +1,8 @@
 package dev.flotilla.system.comparison;
 
+import java.util.HexFormat;
+import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -67,6 +70,12 @@ final class RandomOperands {
           "redis.call('SET', 'string0', #ARGV / 3) error('stop')",
           "return unknown");
 
+  /** What Redis 7.0 dumps for a small key of each type, and one with a wrong checksum. */
+  private static final List<String> PAYLOADS =
+      Stream.of("00c00c0a003c2af8515c04bcd5", "1201020f0f00000003008178020101817902ff0a003ad76e2ecb3d3066", "0b0e02000000030000000100020003000a00a5025ce26d6e4d1b", "10121200000004008161020101816202817802ff0a0078074c6bd9d7051f", "1114140000000400816102010181620283322e3504ff0a00d44c6ea4f644d9d7", "130110000000000000000100000000000000011d1d0000000a0001010001010181610200010201000100018162020401ff0101010101000001000a006f4334ecd7fa5aec", "00c00c0a003c2af8515c04bc00")
+          .map(hex -> new String(HexFormat.of().parseHex(hex), StandardCharsets.ISO_8859_1))
+          .toList();
+
   private final SplittableRandom random;
   private final boolean large;
   private long lastId;
@@ -119,6 +128,7 @@ final class RandomOperands {
       case "function" -> pick("f0", "f1", "F1", "f2");
       case "database" -> pick("0", "1", "15", "16");
       case "odd" -> pick(ODD);
+      case "payload" -> pick(PAYLOADS);
       case "value" -> pick(one("integer"), one("integer"), one("float"), one("member"), bytes());
       case "member" -> member();
       case "pattern" -> pattern();

@@ -1,0 +1,44 @@
+package dev.flotilla.launcher.data;
+
+import com.google.protobuf.ByteString;
+import java.util.function.Function;
+import dev.flotilla.redis.lua.FunctionLibraries;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.dump.RemoteSteps;
+import java.security.SecureRandom;
+
+/** The cluster's libraries of functions. Methods throw {@link DumpException}. */
+final class StoredLibraries {
+  static final ByteString KEY = RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS);
+
+  private final Function<KvRequest, KvAnswer> cluster;
+  private final RandomGenerator stamps = new SecureRandom();
+  private final FunctionLibraries compiler = new FunctionLibraries();
+
+  StoredLibraries(Function<KvRequest, KvAnswer> cluster) {
+    this.cluster = cluster;
+  }
+
+  List<ByteString> sources() {
+    return RemoteSteps.run(cluster, stamps, KEY, view -> FunctionLibraries.sources(view, KEY));
+  }
+
+  /** Returns false if it has left a library of that name as it is. */
+  boolean load(ByteString source, boolean keepsExisting) {
+    return RemoteSteps.run(
+        cluster,
+        stamps,
+        KEY,
+        view -> {
+          if (keepsExisting && FunctionLibraries.hasNamesake(view, KEY, source)) {
+            return false;
+          }
+          compiler.replace(view, KEY, source);
+          return true;
+        });
+  }
+}

@@ -1,0 +1,150 @@
+package dev.flotilla.launcher.migration;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import java.io.IOException;
+
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.client.history.KeyWatch;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import dev.flotilla.launcher.terminal.StopSignals;
+import java.util.function.Supplier;
+import dev.flotilla.launcher.terminal.Terminal;
+
+/**
+ * The options of {@code flotilla export --redis}, and the checks before it writes. They are no
+ * group of picocli's, whose errors would quote the URL with its password.
+ */
+public final class RedisExport {
+  /** More than any value here has, whatever the cluster's limit was when it was written. */
+  private static final int MAX_VALUE_BYTES = 8 << 20;
+
+  /** Watches this cluster's keys. */
+  public interface Watches {
+    /** Begins now, and returns what ends the watch. */
+    Runnable open(KeyInterval keys, KeyWatch.Listener listener) throws IOException;
+  }
+
+  @Option(
+      names = "--redis",
+      paramLabel = "URL",
+      description =
+          "Where to copy to, as redis://user:password@host:6379, or rediss:// for TLS."
+              + " With /N at its end, only that database is copied.")
+  private @Nullable String url;
+
+  @Mixin private RedisLogin login = new RedisLogin();
+
+  @Option(
+      names = "--from",
+      paramLabel = "URL",
+      description = "This cluster's port for Redis's clients. Default: that of the cluster.")
+  private @Nullable String from;
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description = "Copies only the keys whose names in Redis have this prefix. Default: all.")
+  private String prefix = "";
+
+  @Option(names = "--once", description = "Copies the current keys, compares them, and exits.")
+  private boolean once;
+
+  @Option(
+      names = "--overwrite",
+      description = "Copies into a Redis that has keys, and replaces those of one name.")
+  private boolean overwrite;
+
+  @Option(
+      names = "--prune",
+      description = "Also deletes Redis's keys with the prefix that this cluster does not have.")
+  private boolean prune;
+
+  public boolean hasTarget() {
+    return url != null;
+  }
+
+  public boolean isGiven() {
+    return url != null
+        || from != null
+        || !prefix.isEmpty()
+        || once
+        || overwrite
+        || prune
+        || login.isGiven();
+  }
+
+  /** The URL of {@code --from}; null when it is not given. */
+  public @Nullable String from() {
+    return from;
+  }
+
+  /**
+   * @param signals is called when only changes remain to be copied
+   * @return the exit code
+   * @throws CommandFailure when the copy is refused or cannot go on
+   */
+  public int run(
+      OwnRedisPort port,
+      Watches watches,
+      Terminal terminal,
+      boolean json,
+      Supplier<StopSignals> signals)
+      throws InterruptedException {
+    try (RedisEndpoint named = login.endpoint(Objects.requireNonNull(url));
+        RedisEndpoint source = port.endpoint("--from");
+        RedisMigration migration = new RedisMigration(overwrite, prune, terminal, json)) {
+      Integer database = named.address().database();
+      if (database != null && database >= CommandContext.DATABASES) {
+        throw CommandFailure.usage(
+            "This cluster has the databases 0 to 15.", "Each database keeps its number.");
+      }
+      source.expectStringsOf(MAX_VALUE_BYTES);
+      OwnRedisPort.check(source, "--from");
+      for (RedisShard part : RedisShard.all(named, named.info(), "Give it all its slots first.")) {
+        RedisScope scope = new RedisScope(database, prefix, part.slots());
+        migration.add(
+            new RedisCopy(
+                new OwnSource(source, scope),
+                OwnSource.STATE,
+                target(part.server()),
+                terminal::problem),
+            new OwnChanges(watches, scope));
+      }
+      return migration.run(once ? null : signals);
+    } catch (IOException | CopyException e) {
+      throw RedisLogin.failure(e, RedisExport::advice);
+    }
+  }
+
+  private static String advice(String failure) {
+    if (failure.contains("answered OOM")) {
+      return "Give the Redis more memory, and copy again with --overwrite.";
+    }
+    return failure.contains("cannot be watched") ? "Name the cluster with --cluster." : "";
+  }
+
+  private static CopyTarget target(RedisEndpoint server) throws IOException, CopyException {
+    server.expectStringsOf(MAX_VALUE_BYTES);
+    SourceState state = new SourceState(server.info(), 0);
+    // It may be this very cluster, and a copy deletes each collection before it writes it.
+    if (OwnRedisPort.isFlotilla(state.info())) {
+      throw CommandFailure.failed(
+          server + " is a Redis port of Flotilla.",
+          "Copy keys there with: flotilla export | flotilla import --cluster URL");
+    }
+    if (state.isReplica()) {
+      throw CommandFailure.failed(server + " is a replica.", "Name its master.");
+    }
+    int databases = 1;
+    // Some servers answer OK to any SELECT, and stay in their only database.
+    if (server.select(-1).isPresent()) {
+      while (databases < CommandContext.DATABASES && server.select(databases).isEmpty()) {
+        databases++;
+      }
+    }
+    return new CopyTarget(server, MAX_VALUE_BYTES, databases, false);
+  }
+}

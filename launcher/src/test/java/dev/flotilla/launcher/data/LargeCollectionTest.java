@@ -1,0 +1,115 @@
+package dev.flotilla.launcher.data;
+import static org.assertj.core.api.Assertions.assertThat;
+import java.io.IOException;
+
+import java.util.ArrayList;
+import java.nio.file.Files;
+import java.util.List;
+import dev.flotilla.launcher.Main;
+import java.util.Map;
+import java.util.regex.Matcher;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import dev.flotilla.launcher.migration.RedisProcess;
+import dev.flotilla.testing.RespSocket;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * A collection goes both ways through commands that have the start script's heap, and stay within
+ * 512 MiB in all. The long form has {@code -Dflotilla.elements=10000000}, and any of the types in
+ * {@code -Dflotilla.types=list,set,hash,zset,stream}.
+ */
+@Tag("slow")
+final class LargeCollectionTest {
+  private static final int ELEMENTS = Integer.getInteger("flotilla.elements", 60_000);
+  private static final long CAP_KIB = 512 << 10;
+  private static final int STEP = 100_000;
+  private static final Pattern PEAK = Pattern.compile("VmHWM:\\s+(\\d+) kB");
+  private static final Map<String, String> ADD =
+      Map.of(
+          "list", "'rpush', 'k', v",
+          "set", "'sadd', 'k', v",
+          "hash", "'hset', 'k', 'f' .. i, v",
+          "zset", "'zadd', 'k', i, v",
+          "stream", "'xadd', 'k', i .. '-0', 'v', v");
+
+  @TempDir private Path temp;
+
+  static List<String> types() {
+    return List.of(System.getProperty("flotilla.types", "list").split(",", -1));
+  }
+
+  @ParameterizedTest
+  @MethodSource("types")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void itComesAndLeavesWithinTheCap(String type) throws Exception {
+    // Few elements are wider, so that they too pass what an export holds in memory.
+    int padding = 6_000_000 / ELEMENTS;
+    try (CopyRig rig = new CopyRig(temp)) {
+      rig.emptyCluster();
+      RedisProcess redis = rig.redis();
+      RespSocket source = rig.connect(redis);
+      source.socket().setSoTimeout(0);
+      for (int from = 1; from <= ELEMENTS; from += STEP) {
+        CopyRig.script(
+            source,
+            "for i = %d, %d do local v = 'element' .. i .. string.rep('x', %d) redis.call(%s) end"
+                .formatted(from, Math.min(ELEMENTS, from + STEP - 1), padding, ADD.get(type)));
+      }
+      CopyRig.write(source, "SAVE");
+      String digest = source.call("DEBUG DIGEST");
+
+      run(rig.withCluster("import", "" + redis.dump));
+      assertDigest(rig.connect(rig.redisOn(run(rig.withCluster("export", "--format", "rdb")))), digest);
+
+      run(rig.withCluster("import", "--redis", redis.url(), "--once", "--overwrite"));
+      CopyRig.write(source, "FLUSHALL");
+      run(rig.withCluster("export", "--redis", redis.url(), "--once"));
+      assertDigest(source, digest);
+    }
+  }
+
+  private static void assertDigest(RespSocket server, String digest) throws IOException {
+    server.socket().setSoTimeout(0);
+    assertThat(server.call("DEBUG DIGEST")).isEqualTo(digest);
+  }
+
+  /** Returns the file with its output. */
+  private Path run(List<String> words) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(CopyRig.program());
+    command.addAll(words);
+    Path out = Files.createTempFile(temp, "out", "");
+    Path err = Files.createTempFile(temp, "err", "");
+    long start = System.nanoTime();
+    Process process =
+        new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile()).start();
+    long peakKib = 0;
+    try {
+      do {
+        peakKib = Math.max(peakKib, peakKib(process));
+      } while (!process.waitFor(50, TimeUnit.MILLISECONDS));
+    } finally {
+      process.destroyForcibly();
+    }
+    System.out.printf(
+        "%s %s: %,d ms, %d MiB%n",
+        words.get(0), words.get(1), (System.nanoTime() - start) / 1_000_000, peakKib >> 10);
+    assertThat(process.exitValue()).as(Files.readString(err)).isZero();
+    assertThat(peakKib).isBetween(1L, CAP_KIB);
+    return out;
+  }
+
+  private static long peakKib(Process process) {
+    try {
+      Matcher peak = PEAK.matcher(Files.readString(Path.of("/proc/" + process.pid() + "/status")));
+      return peak.find() ? Long.parseLong(peak.group(1)) : 0;
+    } catch (IOException hasEnded) {
+      return 0;
+    }
+  }
+}

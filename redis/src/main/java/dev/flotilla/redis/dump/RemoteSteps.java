@@ -1,0 +1,72 @@
+package dev.flotilla.redis.dump;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Command;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.operation.Conditions;
+import java.util.function.Function;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyView;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.redis.view.LimitExceeded;
+import java.util.List;
+import dev.flotilla.redis.view.NotReadYet;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * Runs code that was written for a command's view on one collection of the cluster, at one instant.
+ * A step may run several times. Methods throw {@link DumpException}, also for a step's {@link
+ * CommandError}.
+ */
+public final class RemoteSteps {
+  private static final int MAX_ATTEMPTS = 10;
+
+  private RemoteSteps() {}
+
+  /**
+   * @param random makes the stamps of the pages that the step writes
+   * @return what the step has returned in the run whose changes, if it has any, are stored
+   */
+  public static <T> T run(
+      Function<KvRequest, KvAnswer> cluster,
+      RandomGenerator random,
+      ByteString key,
+      Function<KeyView, T> step) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      CommandResult read = RemoteKey.resultOf(cluster.apply(CollectionReader.request(key)));
+      Item item = RemoteKey.itemOf(read);
+      RemoteKey view = new RemoteKey(cluster, key, item, random);
+      Optional<T> result = view.run(() -> attempt(step, view));
+      if (view.written().getValue().isEmpty()) {
+        return result.orElseThrow();
+      }
+      Put.Builder put =
+          view.written()
+              .setCondition(
+                  item == null ? Conditions.ABSENT : Conditions.revisionIs(read.getRevision()));
+      KvAnswer answer =
+          cluster.apply(new KvRequest.Txn(List.of(Command.newBuilder().setPut(put).build())));
+      if (answer instanceof KvAnswer.Committed) {
+        return result.orElseThrow();
+      }
+      if (!(DumpException.cause(answer) instanceof KvAnswer.ConditionFailed)) {
+        throw new DumpException(answer);
+      }
+    }
+    throw new DumpException("it changes too often");
+  }
+
+  private static <T> Optional<T> attempt(Function<KeyView, T> step, KeyView view) {
+    try {
+      return Optional.of(step.apply(view));
+    } catch (NotReadYet missingPage) {
+      return Optional.empty();
+    } catch (CommandError | LimitExceeded e) {
+      throw new DumpException(String.valueOf(e.getMessage()).replaceFirst("^ERR ", ""));
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package dev.flotilla.redis.rdb;
+
+import dev.flotilla.redis.command.Arguments;
+import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.CommandTrait;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.view.LimitExceeded;
+import java.util.List;
+import dev.flotilla.redis.view.NeedsMoreTime;
+import dev.flotilla.redis.view.NotReadYet;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.dump.WholeValue;
+
+/** The commands that carry a value in Redis's own format. */
+public final class DumpCommands {
+  /** The work for one element, beside that for its bytes. */
+  private static final int ELEMENT_WORK = 64;
+
+  /** What an element takes in a page beside its bytes, at least. */
+  private static final int ELEMENT_BYTES = 2;
+
+  /** A payload and a reply are smaller, so they reach their own limits first. */
+  private static final long GROUP_BYTES = 128 << 20;
+
+  private DumpCommands() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.GENERIC)
+        .add(
+            "DUMP key",
+            2,
+            KeyPositions.FIRST,
+            "Returns a key's value in the form that RESTORE takes, here and in Redis 7.0 or later.",
+            DumpCommands::dump,
+            CommandFlag.READONLY)
+        .add(
+            "RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
+            -4,
+            KeyPositions.FIRST,
+            "Creates a key from what DUMP has returned, here or in Redis. IDLETIME and FREQ have no effect.",
+            DumpCommands::restore,
+            CommandFlag.WRITE,
+            CommandFlag.DENYOOM,
+            // A payload may have consumer groups.
+            new CommandTrait.Level(Levels.V0_5));
+  }
+
+  private static RdbLimits limits(CommandContext context) {
+    return new RdbLimits(context.maxValueBytes(), GROUP_BYTES);
+  }
+
+  
+
+  private static Reply dump(CommandContext context, List<ByteString> arguments) {
+    ByteString key = arguments.get(1);
+    Item item = context.get(key);
+    if (item == null) {
+      return Reply.NULL;
+    }
+    context.charge(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
+    WholeValue whole = WholeValue.read(context, key, item);
+    try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
+      whole.elements().forEach(value::add);
+      String problem = value.problem();
+      if (problem != null) {
+        throw new LimitExceeded("ERR the key cannot be dumped: " + problem);
+      }
+      return Reply.bulk(
+          RdbPayload.write(out -> value.writeTo(out.u8(value.code()), whole.header())));
+    }
+  }
+
+  private static Reply restore(CommandContext context, List<ByteString> arguments) {
+    boolean replaces = false;
+    boolean isAbsolute = false;
+    boolean hasIdleTime = false;
+    boolean hasFrequency = false;
+    for (Options options = new Options(arguments, 4); options.hasNext(); ) {
+      if (options.take("REPLACE")) {
+        replaces = true;
+      } else if (options.take("ABSTTL")) {
+        isAbsolute = true;
+      } else if (!hasFrequency && options.take("IDLETIME", 1)) {
+        hasIdleTime = true;
+        require(options.integer() >= 0, "ERR Invalid IDLETIME value, must be >= 0");
+      } else if (!hasIdleTime && options.take("FREQ", 1)) {
+        hasFrequency = true;
+        require(options.integer() >>> 8 == 0, "ERR Invalid FREQ value, must be >= 0 and <= 255");
+      } else {
+        throw Errors.syntax();
+      }
+    }
+    ByteString key = arguments.get(1);
+    require(context.peek(key) == null || replaces, "BUSYKEY Target key name already exists.");
+    if (context.isDiscarded()) {
+      throw NotReadYet.INSTANCE;
+    }
+    long ttl = Arguments.integer(arguments.get(2));
+    require(ttl >= 0, "ERR Invalid TTL value, must be >= 0");
+    long expiresAtMillis = ttl == 0 || isAbsolute ? ttl : ttl + context.now();
+    if (expiresAtMillis < 0) {
+      throw Errors.invalidExpireTime("restore");
+    }
+    try {
+      WholeValue value = read(context, arguments.get(3));
+      context.delete(key);
+      value.write(context, key);
+    } catch (RdbException | DumpException e) {
+      throw new CommandError("ERR Bad data format: " + e.getMessage());
+    }
+    if (expiresAtMillis != 0) {
+      context.expire(key, expiresAtMillis);
+    }
+    return Reply.OK;
+  }
+
+  private static WholeValue read(CommandContext context, ByteString bytes) {
+    context.charge(bytes.size());
+    RdbPayload payload =
+        RdbPayload.check(bytes)
+            .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"));
+    RdbInput in = payload.body();
+    RdbValueReader reader =
+        new RdbValueReader(in, payload.version(), limits(context), context.now());
+    int code = in.u8();
+    List<Element> elements = new ArrayList<>();
+    long[] size = {0};
+    RdbValue value =
+        reader.read(
+            code,
+            element -> {
+              if (code != RdbCodes.STRING) {
+                size[0] += element.bytes() + ELEMENT_BYTES;
+                context.charge(element.bytes() + ELEMENT_WORK);
+                // The first is limited as an element.
+                StoredCollection.requireWritable(elements.isEmpty() ? 0 : size[0]);
+              }
+              elements.add(element);
+            });
+    if (value.problem() != null) {
+      throw new CommandError("ERR the value cannot be restored: " + value.problem());
+    }
+    require(!value.hasExpiringFields(), "ERR the value cannot be restored: fields of it expire");
+    if (value.isEmpty() || !in.isAtEnd()) {
+      throw in.damaged(value.isEmpty() ? "it has no elements" : "more follows its end");
+    }
+    return new WholeValue(reader.typeOf(code), elements, value.header());
+  }
+
+  private static void require(boolean holds, String error) {
+    if (!holds) {
+      throw new CommandError(error);
+    }
+  }
+}

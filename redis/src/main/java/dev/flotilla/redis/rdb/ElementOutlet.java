@@ -1,0 +1,63 @@
+package dev.flotilla.redis.rdb;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.tree.CollectionHeader;
+import java.util.function.Consumer;
+import dev.flotilla.redis.dump.Element;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes on the elements of one value. After one that cannot be stored it drops the others, while
+ * the reader goes on to the value's end.
+ */
+final class ElementOutlet {
+  final RdbLimits limits;
+  private final Consumer<Element> receiver;
+  private long count;
+  private @Nullable String problem;
+  private boolean hasExpiringFields;
+
+  ElementOutlet(RdbLimits limits, Consumer<Element> receiver) {
+    this.limits = limits;
+    this.receiver = receiver;
+  }
+
+  ByteString string(RdbInput in) {
+    return checked(in.string(limits.elementBytes()));
+  }
+
+  ByteString next(PackedElements packed) {
+    return checked(packed.next(limits.elementBytes()));
+  }
+
+  private ByteString checked(ByteString text) {
+    if (text.size() > limits.elementBytes()) {
+      refuse(limits.tooLarge());
+    }
+    return text;
+  }
+
+  void add(Element element) {
+    if (problem == null) {
+      count++;
+      receiver.accept(element);
+    }
+  }
+
+  void addWithoutItsExpiry(Element.Field field) {
+    hasExpiringFields = true;
+    add(field);
+  }
+
+  void refuse(String reason) {
+    problem = problem == null ? reason : problem;
+  }
+
+  boolean isRefused() {
+    return problem != null;
+  }
+
+  RdbValue end(@Nullable CollectionHeader header) {
+    return new RdbValue(count, header, problem, hasExpiringFields);
+  }
+}

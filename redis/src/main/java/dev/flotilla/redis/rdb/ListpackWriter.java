@@ -1,0 +1,72 @@
+package dev.flotilla.redis.rdb;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.syntax.Integers;
+import java.util.OptionalLong;
+
+/** Packs elements into a listpack, the only form in which Redis loads a stream's entries. */
+final class ListpackWriter {
+  /** Its size, its count and its end. */
+  private static final int FRAME_BYTES = Integer.BYTES + Short.BYTES + 1;
+
+  private final RdbOutput out = new RdbOutput();
+  private long count;
+
+  ListpackWriter add(long number) {
+    if (number >= 0 && number < 1 << 7) {
+      out.u8((int) number);
+      return end(1);
+    }
+    if (fits(number, 13)) {
+      out.bigEndian(0xC000 | (number & 0x1FFF), 2);
+      return end(2);
+    }
+    int bytes = fits(number, 16) ? 2 : fits(number, 24) ? 3 : fits(number, 32) ? 4 : Long.BYTES;
+    out.u8(bytes == Long.BYTES ? 0xF4 : 0xEF + bytes).littleEndian(number, bytes);
+    return end(1 + bytes);
+  }
+
+  private static boolean fits(long number, int bits) {
+    return number << (Long.SIZE - bits) >> (Long.SIZE - bits) == number;
+  }
+
+  ListpackWriter add(ByteString text) {
+    OptionalLong number = Integers.parse(text);
+    if (number.isPresent()) {
+      return add(number.getAsLong());
+    }
+    int size = text.size();
+    if (size < 1 << 6) {
+      out.u8(0x80 | size).bytes(text);
+      return end(1 + size);
+    }
+    if (size < 1 << 12) {
+      out.bigEndian(0xE000 | size, 2).bytes(text);
+      return end(2 + size);
+    }
+    out.u8(0xF0).littleEndian(size, Integer.BYTES).bytes(text);
+    return end(5 + size);
+  }
+
+  /** The bounds are Redis's, which takes one byte more than it needs for two of the sizes. */
+  private ListpackWriter end(int size) {
+    int bytes = size <= 127 ? 1 : size < 16_383 ? 2 : size < 2_097_151 ? 3 : 4;
+    out.u8(size >> 7 * (bytes - 1));
+    for (int i = bytes - 2; i >= 0; i--) {
+      out.u8(size >> 7 * i | 0x80);
+    }
+    count++;
+    return this;
+  }
+
+  /** As one string. */
+  void writeTo(RdbOutput target) {
+    int size = out.held().size() + FRAME_BYTES;
+    target
+        .number(size)
+        .littleEndian(size, Integer.BYTES)
+        .littleEndian(Math.min(count, 0xFFFF), Short.BYTES)
+        .bytes(out.held())
+        .u8(0xFF);
+  }
+}

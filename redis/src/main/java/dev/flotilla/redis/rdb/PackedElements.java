@@ -1,0 +1,242 @@
+package dev.flotilla.redis.rdb;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.syntax.Integers;
+import org.jspecify.annotations.Nullable;
+
+/** The elements of a small collection, which Redis packs into one string in one of four ways. */
+abstract class PackedElements {
+  private static final int END = 0xFF;
+  private static final int UNCOUNTED = 0xFFFF;
+
+  final RdbInput in;
+
+  /** What the header says; -1 if it does not. */
+  long announced = -1;
+
+  /** Of the present element, unless that is text. */
+  long number;
+
+  private long count;
+
+  private PackedElements(RdbInput outer) {
+    this.in = outer.open();
+  }
+
+  static PackedElements listpack(RdbInput in) {
+    return new Listpack(in);
+  }
+
+  static PackedElements ziplist(RdbInput in) {
+    return new Ziplist(in);
+  }
+
+  static PackedElements intset(RdbInput in) {
+    return new Intset(in);
+  }
+
+  static PackedElements zipmap(RdbInput in) {
+    return new Zipmap(in);
+  }
+
+  /** Reads an element. Returns null if it is a {@link #number}. */
+  abstract @Nullable ByteString read(int maxBytes);
+
+  boolean isAtEnd() {
+    return in.peek() == END;
+  }
+
+  /** After the last element it checks the whole, and must not be called again. */
+  final boolean hasNext() {
+    if (!isAtEnd()) {
+      return true;
+    }
+    in.skip(in.isAtEnd() ? 0 : 1);
+    if (!in.isAtEnd() || (announced >= 0 && announced != count)) {
+      throw in.damaged("packed elements are not as many as their header says");
+    }
+    return false;
+  }
+
+  /** The next element, cut like {@link RdbInput#string}. */
+  final ByteString next(int maxBytes) {
+    ByteString text = advance(maxBytes);
+    return text == null ? Integers.format(number) : text;
+  }
+
+  final long nextNumber() {
+    ByteString text = advance(Byte.MAX_VALUE);
+    return text == null
+        ? number
+        : Integers.parse(text).orElseThrow(() -> in.damaged("text stands in place of a number"));
+  }
+
+  private @Nullable ByteString advance(int maxBytes) {
+    if (isAtEnd()) {
+      throw in.damaged("a packed element is missing");
+    }
+    count++;
+    return read(maxBytes);
+  }
+
+  final void readSize() {
+    if (in.littleEndian(Integer.BYTES) != in.size()) {
+      throw in.damaged("packed elements have another size than their header says");
+    }
+  }
+
+  final void readCount() {
+    long said = in.littleEndian(Short.BYTES);
+    announced = said == UNCOUNTED ? -1 : said;
+  }
+
+  final RdbException unknownForm() {
+    return in.damaged("a packed element has an unknown form");
+  }
+
+  /** Since Redis 7.0, and in all streams. Each element ends with its own size. */
+  private static final class Listpack extends PackedElements {
+    Listpack(RdbInput outer) {
+      super(outer);
+      readSize();
+      readCount();
+    }
+
+    @Override
+    @Nullable ByteString read(int maxBytes) {
+      long start = in.position();
+      int first = in.u8();
+      ByteString text = null;
+      if (first < 0x80) {
+        number = first;
+      } else if (first < 0xC0) {
+        text = in.bytes(first & 0x3F, maxBytes);
+      } else if (first < 0xE0) {
+        number = (first << Byte.SIZE | in.u8()) << 19 >> 19;
+      } else if (first < 0xF0) {
+        text = in.bytes((first & 0x0F) << Byte.SIZE | in.u8(), maxBytes);
+      } else if (first == 0xF0) {
+        text = in.bytes(in.littleEndian(Integer.BYTES), maxBytes);
+      } else if (first <= 0xF4) {
+        number = in.signed(first == 0xF4 ? Long.BYTES : first - 0xEF);
+      } else {
+        throw unknownForm();
+      }
+      checkEnd(in.position() - start);
+      return text;
+    }
+
+    /** The size has seven bits in each byte. Redis puts a zero before three particular sizes. */
+    private void checkEnd(long size) {
+      long said = in.u8();
+      for (int more = 0; more < Integer.BYTES && said < size; more++) {
+        said = said << 7 | (in.u8() & 0x7F);
+      }
+      if (said != size) {
+        throw in.damaged("a packed element has another size than it says");
+      }
+    }
+  }
+
+  /** Before Redis 7.0. Each element begins with the size of the one before. */
+  private static final class Ziplist extends PackedElements {
+    private static final int LONG_SIZE = 0xFE;
+
+    private long previousSize;
+
+    Ziplist(RdbInput outer) {
+      super(outer);
+      readSize();
+      in.skip(Integer.BYTES);
+      readCount();
+    }
+
+    @Override
+    @Nullable ByteString read(int maxBytes) {
+      long start = in.position();
+      int said = in.u8();
+      if ((said == LONG_SIZE ? in.littleEndian(Integer.BYTES) : said) != previousSize) {
+        throw in.damaged("a packed element has another size than the next one says");
+      }
+      ByteString text = null;
+      if (in.peek() <= 0x80) {
+        text = in.bytes(in.number(), maxBytes);
+      } else {
+        number = readNumber(in.u8());
+      }
+      previousSize = in.position() - start;
+      return text;
+    }
+
+    private long readNumber(int form) {
+      return switch (form) {
+        case 0xFE -> in.signed(1);
+        case 0xC0 -> in.signed(2);
+        case 0xF0 -> in.signed(3);
+        case 0xD0 -> in.signed(4);
+        case 0xE0 -> in.signed(8);
+        default -> {
+          if (form < 0xF1 || form == END) {
+            throw unknownForm();
+          }
+          yield form - 0xF1;
+        }
+      };
+    }
+  }
+
+  /** Ascending numbers of one width. */
+  private static final class Intset extends PackedElements {
+    private final int width;
+    private boolean hasBegun;
+
+    Intset(RdbInput outer) {
+      super(outer);
+      width = (int) in.littleEndian(Integer.BYTES);
+      announced = in.littleEndian(Integer.BYTES);
+      if (width != Short.BYTES && width != Integer.BYTES && width != Long.BYTES) {
+        throw unknownForm();
+      }
+    }
+
+    @Override
+    boolean isAtEnd() {
+      return in.isAtEnd();
+    }
+
+    @Override
+    @Nullable ByteString read(int maxBytes) {
+      long before = number;
+      number = in.signed(width);
+      if (hasBegun && number <= before) {
+        throw in.damaged("the numbers of a set do not ascend");
+      }
+      hasBegun = true;
+      return null;
+    }
+  }
+
+  /** A hash before Redis 2.6, which all later releases load. A value may have unused room. */
+  private static final class Zipmap extends PackedElements {
+    private static final int LONG_SIZE = 0xFE;
+
+    private boolean isValue;
+
+    Zipmap(RdbInput outer) {
+      super(outer);
+      int fields = in.u8();
+      announced = fields < LONG_SIZE ? 2L * fields : -1;
+    }
+
+    @Override
+    ByteString read(int maxBytes) {
+      int first = in.u8();
+      long size = first == LONG_SIZE ? in.littleEndian(Integer.BYTES) : first;
+      int unused = isValue ? in.u8() : 0;
+      isValue = !isValue;
+      ByteString text = in.bytes(size, maxBytes);
+      in.skip(unused);
+      return text;
+    }
+  }
+}

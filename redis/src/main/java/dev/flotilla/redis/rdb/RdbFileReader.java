@@ -1,0 +1,185 @@
+package dev.flotilla.redis.rdb;
+
+import com.google.protobuf.ByteString;
+import java.util.function.Consumer;
+import dev.flotilla.redis.dump.Element;
+import java.io.InputStream;
+import dev.flotilla.redis.view.KeyType;
+import java.util.regex.Matcher;
+import org.jspecify.annotations.Nullable;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+import dev.flotilla.redis.view.RedisKeys;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Reads an RDB file of Redis or Valkey from its start to its checksum, or several that follow each
+ * other. Methods may throw {@link RdbException}.
+ */
+public final class RdbFileReader {
+  /** So many bytes tell whether something {@linkplain #isRdb is such a file}. */
+  public static final int HEADER_BYTES = 9;
+
+  private static final Pattern HEADER = Pattern.compile("REDIS(00[0-7]\\d)|VALKEY(0[89]\\d)");
+  private static final int FIRST_WITH_CHECKSUM = 5;
+
+  /** {@code redis-cli --rdb -} leaves the 40 digits with which a master ends its transfer. */
+  private static final Pattern HARMLESS_END = Pattern.compile("(\\p{XDigit}{40})?[\\s\\x00]*");
+
+  private static final int MAX_END_BYTES = 64 << 10;
+
+  /** What a file holds. */
+  public sealed interface Content {}
+
+  /**
+   * Its {@linkplain #value value} must be read next.
+   *
+   * @param name cut after one byte more than any key may have
+   * @param position of its record in the file
+   */
+  public record Key(
+      long database, ByteString name, KeyType type, OptionalLong expiresAtMillis, long position)
+      implements Content {}
+
+  /**
+   * Functions.
+   *
+   * @param source cut after one byte more than an element may have
+   */
+  public record Library(ByteString source) implements Content {}
+
+  /** Something that belongs to no key, such as the definition of a search index. */
+  public record ModuleData(String type) implements Content {}
+
+  private final RdbInput in;
+  private final RdbLimits limits;
+  private final long nowMillis;
+  private RdbValueReader values;
+  private int version;
+  private long database;
+  private int valueCode;
+  private boolean lacksChecksum;
+
+  /**
+   * @param nowMillis fields that have expired by then are left out
+   */
+  public RdbFileReader(InputStream file, RdbLimits limits, long nowMillis) {
+    this.in = RdbInput.of(file);
+    this.limits = limits;
+    this.nowMillis = nowMillis;
+    this.values = begin(text(in.bytes(HEADER_BYTES, HEADER_BYTES)));
+  }
+
+  /** Whether these first bytes are meant as an RDB file's, whatever follows them. */
+  public static boolean isRdb(ByteString start) {
+    return text(start).startsWith("REDIS") || text(start).startsWith("VALKEY");
+  }
+
+  private static String text(ByteString bytes) {
+    return bytes.toString(StandardCharsets.ISO_8859_1);
+  }
+
+  private RdbValueReader begin(String start) {
+    Matcher header = HEADER.matcher(start);
+    if (!header.matches()) {
+      throw in.damaged("it does not begin with a version of Redis or Valkey");
+    }
+    version = Integer.parseInt(header.group(header.group(1) == null ? 2 : 1));
+    database = 0;
+    return new RdbValueReader(in, version, limits, nowMillis);
+  }
+
+  /** Null after the last checksum, and then it must not be called again. */
+  public @Nullable Content next() {
+    OptionalLong expiry = OptionalLong.empty();
+    while (true) {
+      long position = in.position();
+      int code = in.u8();
+      switch (code) {
+        case RdbCodes.END -> {
+          if (!endFile()) {
+            return null;
+          }
+        }
+        case RdbCodes.DATABASE -> database = in.length();
+        case RdbCodes.EXPIRY_MILLIS -> expiry = OptionalLong.of(in.littleEndian(Long.BYTES));
+        case RdbCodes.EXPIRY_SECONDS -> expiry = OptionalLong.of(1_000 * in.signed(Integer.BYTES));
+        case RdbCodes.FREQUENCY -> in.skip(1);
+        case RdbCodes.IDLE_TIME -> skipNumbers(1);
+        case RdbCodes.DATABASE_SIZES -> skipNumbers(2);
+        case RdbCodes.SLOT_SIZES -> skipNumbers(3);
+        case RdbCodes.REMARK -> {
+          in.string(0);
+          in.string(0);
+        }
+        case RdbCodes.KEY_METADATA -> {
+          if (version >= RdbPayload.FIRST_OF_VALKEY) {
+            throw in.damaged("it was saved while slots moved to its node, so keys may be missing");
+          }
+          ForeignValues.skipMetadata(in);
+        }
+        case RdbCodes.MODULE_DATA -> {
+          return new ModuleData(ForeignValues.skipOfModule(in));
+        }
+        case RdbPayload.LIBRARY -> {
+          return new Library(in.string(limits.elementBytes()));
+        }
+        default -> {
+          if (code == RdbCodes.TEMPLATE && version < RdbPayload.FIRST_OF_VALKEY) {
+            values.readTemplate();
+            continue;
+          }
+          KeyType type = values.typeOf(code);
+          valueCode = code;
+          return new Key(database, in.string(RedisKeys.MAX_KEY_BYTES), type, expiry, position);
+        }
+      }
+    }
+  }
+
+  /** Reads the value of the {@link Key} that {@link #next} has given. */
+  public RdbValue value(Consumer<Element> receiver) {
+    return values.read(valueCode, receiver);
+  }
+
+  /** How many bytes have been read. */
+  long position() {
+    return in.position();
+  }
+
+  /** Whether a file that has ended was saved without a checksum. */
+  public boolean lacksChecksum() {
+    return lacksChecksum;
+  }
+
+  private void skipNumbers(int count) {
+    for (int i = 0; i < count; i++) {
+      in.number();
+    }
+  }
+
+  /** Returns whether another file follows. */
+  private boolean endFile() {
+    long computed = in.takeChecksum();
+    long stored = version < FIRST_WITH_CHECKSUM ? 0 : in.littleEndian(Long.BYTES);
+    if (stored != 0 && stored != computed) {
+      throw in.damaged("its checksum is wrong");
+    }
+    lacksChecksum |= stored == 0;
+    in.takeChecksum();
+    RdbException surplus =
+        in.damaged("more follows its end, as the later writes do in an append-only file");
+    StringBuilder rest = new StringBuilder();
+    while (!in.isAtEnd() && rest.length() <= MAX_END_BYTES) {
+      rest.append((char) in.u8());
+      if (rest.length() == HEADER_BYTES && HEADER.matcher(rest).matches()) {
+        values = begin(rest.toString());
+        return true;
+      }
+    }
+    if (!in.isAtEnd() || !HARMLESS_END.matcher(rest).matches()) {
+      throw surplus;
+    }
+    return false;
+  }
+}

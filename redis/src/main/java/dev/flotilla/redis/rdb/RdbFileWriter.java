@@ -1,0 +1,63 @@
+package dev.flotilla.redis.rdb;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.tree.CollectionHeader;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import java.io.OutputStream;
+
+/**
+ * Writes an RDB file that Redis 7.0 and later load. Until {@link #finish} it has no end, so no
+ * Redis takes a part of it. Methods may throw {@link UncheckedIOException}.
+ */
+public final class RdbFileWriter {
+  private static final int HELD_BYTES = 128 << 10;
+
+  private final RdbOutput out;
+  private long checksum;
+  private int database = -1;
+
+  public RdbFileWriter(OutputStream file) {
+    OutputStream summed =
+        new FilterOutputStream(file) {
+          @Override
+          public void write(byte[] bytes, int from, int count) throws IOException {
+            checksum = Crc64.update(checksum, bytes, from, from + count);
+            file.write(bytes, from, count);
+          }
+        };
+    out = new RdbOutput(summed, HELD_BYTES);
+    out.bytes(ByteString.copyFromUtf8(String.format(Locale.ROOT, "REDIS%04d", RdbPayload.VERSION)));
+  }
+
+  public void library(ByteString source) {
+    out.u8(RdbPayload.LIBRARY).string(source);
+  }
+
+  /**
+   * @param expiresAtMillis 0 = never
+   * @param header null unless the type has one
+   */
+  public void key(
+      int database,
+      ByteString name,
+      long expiresAtMillis,
+      RdbValueWriter value,
+      @Nullable CollectionHeader header) {
+    if (database != this.database) {
+      this.database = database;
+      out.u8(RdbCodes.DATABASE).number(database);
+    }
+    if (expiresAtMillis != 0) {
+      out.u8(RdbCodes.EXPIRY_MILLIS).littleEndian(expiresAtMillis, Long.BYTES);
+    }
+    value.writeTo(out.u8(value.code()).string(name), header);
+  }
+
+  public void finish() {
+    out.u8(RdbCodes.END).drain();
+    out.littleEndian(checksum, Long.BYTES).drain();
+  }
+}

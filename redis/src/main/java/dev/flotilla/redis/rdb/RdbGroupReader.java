@@ -1,0 +1,142 @@
+package dev.flotilla.redis.rdb;
+
+import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import java.util.List;
+import java.util.function.ToLongFunction;
+
+/**
+ * Reads one consumer group. Its pending entries come first and without their owners, so they are
+ * held until each consumer has named its own.
+ */
+final class RdbGroupReader {
+  private static final int CHUNK = 1_024;
+
+  // The numbers of a pending entry.
+  private static final int MILLIS = 0;
+  private static final int SEQUENCE = 1;
+  private static final int DELIVERED_AT = 2;
+  private static final int DELIVERIES = 3;
+  private static final int OWNER = 4;
+  private static final int NUMBERS = 5;
+
+  private final RdbInput in;
+  private final int code;
+  private final ElementOutlet out;
+  private final List<long[]> chunks = new ArrayList<>();
+
+  /** An entry's owner counts from 1. */
+  private final List<ByteString> owners = new ArrayList<>();
+
+  private int pending;
+  private long heldBytes;
+
+  RdbGroupReader(RdbInput in, int code, ElementOutlet out) {
+    this.in = in;
+    this.code = code;
+    this.out = out;
+  }
+
+  /**
+   * @param entriesUpTo estimates what a group has read, which the oldest form does not say
+   */
+  void read(ToLongFunction<Id> entriesUpTo) {
+    ByteString group = out.string(in);
+    Id lastId = RdbStreamReader.id(in);
+    long entriesRead = code == RdbCodes.STREAM ? entriesUpTo.applyAsLong(lastId) : in.number();
+    out.add(new Element.Group(group, lastId, entriesRead));
+    readPending();
+    for (long left = in.length(); left > 0; left--) {
+      ByteString name = out.string(in);
+      long seen = in.littleEndian(Long.BYTES);
+      long active = code >= RdbCodes.STREAM_WITH_ACTIVE_TIMES ? in.littleEndian(Long.BYTES) : seen;
+      out.add(new Element.Consumer(group, name, seen, active));
+      readOwned(name);
+    }
+    if (code >= RdbCodes.STREAM_WITH_RETURNS) {
+      // Entries that were given back. Redis too shows them with an owner without a name.
+      readOwned(ByteString.EMPTY);
+    }
+    for (int i = 0; i < pending && !out.isRefused(); i++) {
+      if (get(i, OWNER) == 0) {
+        throw in.damaged("a pending entry has no consumer");
+      }
+      ByteString owner = owners.get((int) get(i, OWNER) - 1);
+      out.add(new Element.Pending(group, id(i), owner, get(i, DELIVERED_AT), get(i, DELIVERIES)));
+    }
+  }
+
+  private void readPending() {
+    for (long left = in.length(); left > 0; left--) {
+      Id id = RdbStreamReader.rawId(in);
+      long deliveredAt = in.littleEndian(Long.BYTES);
+      long deliveries = in.number();
+      if (!hasRoom(RdbLimits.PENDING_BYTES)) {
+        continue;
+      }
+      if (pending > 0 && id.compareTo(id(pending - 1)) <= 0) {
+        throw in.damaged("the ids of pending entries do not ascend");
+      }
+      if (pending % CHUNK == 0) {
+        chunks.add(new long[NUMBERS * (int) Math.min(left, CHUNK)]);
+      }
+      set(pending, MILLIS, id.millis());
+      set(pending, SEQUENCE, id.sequence());
+      set(pending, DELIVERED_AT, deliveredAt);
+      set(pending++, DELIVERIES, deliveries);
+    }
+  }
+
+  private void readOwned(ByteString owner) {
+    long count = in.length();
+    if (count == 0 || !hasRoom(owner.size() + RdbLimits.CONSUMER_BYTES)) {
+      in.skip(count * RdbStreamReader.ID_BYTES);
+      return;
+    }
+    owners.add(owner);
+    for (long i = 0; i < count; i++) {
+      int index = indexOf(RdbStreamReader.rawId(in));
+      if (index < 0 || get(index, OWNER) != 0) {
+        throw in.damaged("a consumer has an entry that is not pending, or is another's");
+      }
+      set(index, OWNER, owners.size());
+    }
+  }
+
+  private boolean hasRoom(int bytes) {
+    heldBytes += bytes;
+    if (heldBytes > out.limits.groupBytes()) {
+      out.refuse(out.limits.tooManyPending());
+    }
+    return !out.isRefused();
+  }
+
+  private int indexOf(Id id) {
+    int from = 0;
+    int to = pending;
+    while (from < to) {
+      int middle = (from + to) >>> 1;
+      int order = id(middle).compareTo(id);
+      if (order == 0) {
+        return middle;
+      }
+      from = order < 0 ? middle + 1 : from;
+      to = order < 0 ? to : middle;
+    }
+    return -1;
+  }
+
+  private Id id(int index) {
+    return new Id(get(index, MILLIS), get(index, SEQUENCE));
+  }
+
+  private long get(int index, int number) {
+    return chunks.get(index / CHUNK)[index % CHUNK * NUMBERS + number];
+  }
+
+  private void set(int index, int number, long value) {
+    chunks.get(index / CHUNK)[index % CHUNK * NUMBERS + number] = value;
+  }
+}

@@ -1,0 +1,76 @@
+package dev.flotilla.redis.rdb;
+import java.nio.channels.SeekableByteChannel;
+import java.io.IOException;
+
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+import java.io.OutputStream;
+import java.util.function.Supplier;
+import java.io.UncheckedIOException;
+import com.google.protobuf.UnsafeByteOperations;
+
+/**
+ * Holds bytes that must follow their count, which is known only after them. Many go to a file.
+ * Methods may throw {@link UncheckedIOException}.
+ */
+final class RdbSpool implements AutoCloseable {
+  private static final int HELD_BYTES = 4 << 20;
+  private static final int STEP_BYTES = 256 << 10;
+
+  final RdbOutput out;
+  private @Nullable SeekableByteChannel file;
+
+  /**
+   * @param files opens an empty file that goes when it is closed; null = all stays in memory
+   */
+  RdbSpool(@Nullable Supplier<SeekableByteChannel> files) {
+    out = files == null ? new RdbOutput() : new RdbOutput(new Overflow(files), HELD_BYTES);
+  }
+
+  void copyTo(RdbOutput target) {
+    if (file != null) {
+      try {
+        file.position(0);
+        for (ByteBuffer step = ByteBuffer.allocate(STEP_BYTES); file.read(step.clear()) > 0; ) {
+          target.bytes(UnsafeByteOperations.unsafeWrap(step.array(), 0, step.position()));
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    target.bytes(out.held());
+  }
+
+  @Override
+  public void close() {
+    if (file != null) {
+      try {
+        file.close();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private final class Overflow extends OutputStream {
+    private final Supplier<SeekableByteChannel> files;
+
+    Overflow(Supplier<SeekableByteChannel> files) {
+      this.files = files;
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int from, int count) throws IOException {
+      SeekableByteChannel open = file == null ? files.get() : file;
+      file = open;
+      for (ByteBuffer rest = ByteBuffer.wrap(bytes, from, count); rest.hasRemaining(); ) {
+        open.write(rest);
+      }
+    }
+  }
+}

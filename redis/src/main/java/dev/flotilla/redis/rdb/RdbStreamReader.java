@@ -1,0 +1,158 @@
+package dev.flotilla.redis.rdb;
+
+import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import java.util.List;
+import dev.flotilla.redis.stream.StreamHeader;
+
+/**
+ * Reads a stream: nodes with entries, its counters, and its groups.
+ *
+ * <p>A node is a listpack. It begins with the numbers of its live and deleted entries, and with the
+ * names of fields that its entries may share. Their ids count from the node's.
+ */
+final class RdbStreamReader {
+  static final int ID_BYTES = 2 * Long.BYTES;
+  static final int SHARES_NAMES = 2;
+  private static final int DELETED = 1;
+
+  /** What an entry may have beyond a value's limit, for the names of its fields. */
+  private static final int NAME_BYTES = 1 << 10;
+
+  private final RdbInput in;
+  private final int code;
+  private final ElementOutlet out;
+  private Id first = Id.MIN;
+  private Id last = Id.MIN;
+  private long length;
+
+  /** Of the names or the entry that is being read. */
+  private long heldBytes;
+
+  RdbStreamReader(RdbInput in, int code, ElementOutlet out) {
+    this.in = in;
+    this.code = code;
+    this.out = out;
+  }
+
+  StreamHeader read() {
+    for (long left = in.length(); left > 0; left--) {
+      readNode();
+    }
+    require(in.number() == length, "a stream has another length than it says");
+    StreamHeader header = readHeader();
+    require(header.lastId().compareTo(last) >= 0, "a stream's last id is below an entry");
+    require(header.entriesAdded() >= 0, "a stream has counted too many entries");
+    for (long left = in.length(); left > 0; left--) {
+      new RdbGroupReader(in, code, out).read(id -> header.entriesUpTo(id, length, first));
+    }
+    if (code >= RdbCodes.STREAM_WITH_PRODUCERS) {
+      skipProducers();
+    }
+    return header;
+  }
+
+  static Id rawId(RdbInput in) {
+    return new Id(in.bigEndian(Long.BYTES), in.bigEndian(Long.BYTES));
+  }
+
+  static Id id(RdbInput in) {
+    return new Id(in.number(), in.number());
+  }
+
+  private StreamHeader readHeader() {
+    Id lastId = id(in);
+    if (code == RdbCodes.STREAM) {
+      return new StreamHeader(lastId, length, Id.MIN);
+    }
+    id(in); // of the first entry
+    Id maxDeleted = id(in);
+    return new StreamHeader(lastId, in.number(), maxDeleted);
+  }
+
+  private void readNode() {
+    RdbInput key = in.open();
+    require(key.size() == ID_BYTES, "a node of a stream has no id");
+    Id base = rawId(key);
+    PackedElements node = PackedElements.listpack(in);
+    long lengthAfter = length + node.nextNumber();
+    node.nextNumber(); // Some releases have miscounted the deleted entries.
+    long nameCount = node.nextNumber();
+    List<ByteString> names = new ArrayList<>();
+    heldBytes = 0;
+    for (long i = 0; i < nameCount; i++) {
+      ByteString name = node.next(out.limits.elementBytes());
+      if (hasRoom(name)) {
+        names.add(name);
+      }
+    }
+    require(node.nextNumber() == 0, "the names of a stream's fields do not end");
+    while (node.hasNext()) {
+      readEntry(node, base, nameCount, names);
+    }
+    require(length == lengthAfter, "a node of a stream has another length than it says");
+  }
+
+  /**
+   * @param names fewer than their count if they are too large
+   */
+  private void readEntry(PackedElements node, Id base, long nameCount, List<ByteString> names) {
+    long flags = node.nextNumber();
+    Id id = new Id(base.millis() + node.nextNumber(), base.sequence() + node.nextNumber());
+    boolean sharesNames = (flags & SHARES_NAMES) != 0;
+    long count = sharesNames ? nameCount : node.nextNumber();
+    require(count > 0, "an entry of a stream has no fields");
+    int most = out.limits.elementBytes();
+    List<Element.Field> fields = new ArrayList<>();
+    heldBytes = sharesNames && names.size() < nameCount ? Integer.MAX_VALUE : 0;
+    for (long i = 0; i < count; i++) {
+      ByteString name =
+          !sharesNames ? node.next(most) : i < names.size() ? names.get((int) i) : ByteString.EMPTY;
+      Element.Field field = new Element.Field(name, node.next(most));
+      if (hasRoom(field.name()) && hasRoom(field.value())) {
+        fields.add(field);
+      }
+    }
+    node.nextNumber(); // for reading backwards
+    if ((flags & DELETED) != 0) {
+      return;
+    }
+    require(id.compareTo(last) > 0, "the ids of a stream do not ascend");
+    first = length++ == 0 ? id : first;
+    last = id;
+    if (fields.size() < count) {
+      out.refuse(out.limits.tooLarge());
+    }
+    out.add(new Element.Entry(id, fields));
+  }
+
+  /** An empty string takes room too. */
+  private boolean hasRoom(ByteString text) {
+    int most = out.limits.elementBytes();
+    heldBytes += text.size() > most ? Integer.MAX_VALUE : Math.max(text.size(), Long.BYTES);
+    return heldBytes <= (long) most + NAME_BYTES;
+  }
+
+  /** What Redis 8.6 remembers to drop repeated entries. Nothing here asks for that. */
+  private void skipProducers() {
+    in.number();
+    in.number();
+    for (long producers = in.length(); producers > 0; producers--) {
+      in.string(0);
+      for (long entries = in.length(); entries > 0; entries--) {
+        in.string(0);
+        id(in);
+      }
+    }
+    in.number();
+    in.number();
+  }
+
+  private void require(boolean holds, String problem) {
+    if (!holds) {
+      throw in.damaged(problem);
+    }
+  }
+}

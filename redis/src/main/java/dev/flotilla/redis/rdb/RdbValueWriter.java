@@ -1,0 +1,85 @@
+package dev.flotilla.redis.rdb;
+import java.nio.channels.SeekableByteChannel;
+
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.view.KeyType;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import dev.flotilla.redis.stream.StreamHeader;
+import java.util.function.Supplier;
+
+/**
+ * Collects the elements of one value, and then writes it in the plainest form that Redis 7.0 loads.
+ * Methods may throw {@link UncheckedIOException}.
+ */
+public final class RdbValueWriter implements AutoCloseable {
+  private final KeyType type;
+  private final RdbSpool elements;
+  private final @Nullable RdbStreamWriter stream;
+  private long count;
+
+  /**
+   * @param files opens an empty file for what is too large for memory; null = nothing is
+   */
+  public RdbValueWriter(
+      KeyType type, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> files) {
+    this.type = type;
+    this.elements = new RdbSpool(files);
+    this.stream = type.hasHeader() ? new RdbStreamWriter(elements, limits, files) : null;
+  }
+
+  /** A stream's groups follow its entries, each with all that is its own. */
+  public void add(Element element) {
+    RdbOutput out = elements.out;
+    count++;
+    switch (element) {
+      case Element.Value value -> out.string(value.value());
+      case Element.Field field -> out.string(field.name()).string(field.value());
+      case Element.Scored scored ->
+          out.string(scored.member())
+              .littleEndian(Double.doubleToLongBits(scored.score()), Double.BYTES);
+      case Element.Entry entry -> Objects.requireNonNull(stream).add(entry);
+      case Element.OfGroup ofGroup -> Objects.requireNonNull(stream).add(ofGroup);
+    }
+  }
+
+  /** How many elements were added. */
+  public long count() {
+    return count;
+  }
+
+  /** Why it cannot be written; null if it can. */
+  public @Nullable String problem() {
+    return stream == null ? null : stream.problem();
+  }
+
+  int code() {
+    return switch (type) {
+      case STRING -> RdbCodes.STRING;
+      case LIST -> RdbCodes.LIST;
+      case SET -> RdbCodes.SET;
+      case HASH -> RdbCodes.HASH;
+      case ZSET -> RdbCodes.ZSET;
+      case STREAM -> RdbCodes.STREAM_WITH_COUNTS;
+      case UNKNOWN -> throw new IllegalStateException("nothing reads such a key");
+    };
+  }
+
+  /** Writes what follows the code, and in a file the key. */
+  void writeTo(RdbOutput out, @Nullable CollectionHeader header) {
+    if (stream != null) {
+      stream.writeTo(out, (StreamHeader) Objects.requireNonNull(header));
+    } else {
+      elements.copyTo(type == KeyType.STRING ? out : out.number(count));
+    }
+  }
+
+  @Override
+  public void close() {
+    elements.close();
+    if (stream != null) {
+      stream.close();
+    }
+  }
+}
