@@ -1,9 +1,8 @@
 package dev.flotilla.client;
 
-import java.time.Instant;
-import dev.flotilla.proto.operation.TxnLimits;
 import static dev.flotilla.client.KeyMessages.millis;
 import static dev.flotilla.client.Utf8.bytes;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -13,8 +12,10 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -310,7 +311,8 @@ public abstract sealed class Request<T>
      * }
      */
     public Put ttl(Duration timeToLive) {
-      return new Put(put.toBuilder().clearExpiresAtMillis().setTtlMillis(millis(timeToLive)).build());
+      return new Put(
+          put.toBuilder().clearExpiresAtMillis().setTtlMillis(millis(timeToLive)).build());
     }
 
     /**

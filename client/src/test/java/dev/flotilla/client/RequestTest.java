@@ -1,11 +1,12 @@
 package dev.flotilla.client;
 
-import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.TextFormat;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 /** A session recognises a retry by its fields, so each request keeps those of release 0.3.0. */

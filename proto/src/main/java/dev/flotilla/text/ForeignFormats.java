@@ -28,7 +28,9 @@ public final class ForeignFormats {
           format(
               "PK\\x03\\x04", "a compressed ZIP archive or a workbook; unpack or convert it first"),
           format(".{257}ustar(\\x00|  \\x00)", "a tar archive; unpack it first"),
-          format("(REDIS\\d{4}|VALKEY\\d{3})[\\xf5-\\xff]", "a dump of Redis (RDB), which flotilla import reads"),
+          format(
+              "(REDIS\\d{4}|VALKEY\\d{3})[\\xf5-\\xff]",
+              "a dump of Redis (RDB), which flotilla import reads"),
           format(
               "\\xef\\xbb\\xbfREDIS00\\d\\d|\\xff\\xfeR\\x00E\\x00D\\x00I\\x00S\\x000\\x000\\x00",
               "a dump of Redis (RDB) that was saved as text, as by > in PowerShell, which has"

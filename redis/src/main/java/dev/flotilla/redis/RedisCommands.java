@@ -1,6 +1,5 @@
 package dev.flotilla.redis;
 
-import dev.flotilla.redis.rdb.DumpCommands;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.geo.GeoCommands;
 import dev.flotilla.redis.hash.HashCommands;
@@ -13,6 +12,7 @@ import dev.flotilla.redis.list.ListCommands;
 import dev.flotilla.redis.lua.FunctionCommands;
 import dev.flotilla.redis.lua.ScriptCommands;
 import dev.flotilla.redis.pubsub.PubSubCommands;
+import dev.flotilla.redis.rdb.DumpCommands;
 import dev.flotilla.redis.session.SessionCommands;
 import dev.flotilla.redis.set.SetMemberCommands;
 import dev.flotilla.redis.sort.SortCommands;

@@ -1,23 +1,23 @@
 package dev.flotilla.launcher.data;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Command;
 
-import dev.flotilla.launcher.migration.RedisExport;
-import java.io.IOException;
-import java.util.concurrent.Callable;
-import dev.flotilla.launcher.connect.ClientOptions;
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.connect.ExchangeConnection;
-import java.util.concurrent.ExecutionException;
-import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.client.FlotillaClient;
-import org.jspecify.annotations.Nullable;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.ExchangeConnection;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.OwnRedisPort;
-import java.nio.file.Path;
+import dev.flotilla.launcher.migration.RedisExport;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 @Command(
     name = "export",

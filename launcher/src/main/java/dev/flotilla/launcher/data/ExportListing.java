@@ -1,22 +1,22 @@
 package dev.flotilla.launcher.data;
-import dev.flotilla.client.StoredKey;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.KeyPage;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
-import java.io.PrintStream;
-import java.io.IOException;
-
-import java.util.ArrayDeque;
-import com.google.protobuf.ByteString;
-import dev.flotilla.redis.dump.CollectionReader;
-import dev.flotilla.launcher.exit.CommandFailure;
-import java.util.concurrent.CompletableFuture;
-import dev.flotilla.launcher.connect.ExchangeConnection;
-import java.util.concurrent.ExecutionException;
-import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.StoredKey;
 import dev.flotilla.client.routing.request.KvAnswer;
-import org.jspecify.annotations.Nullable;
+import dev.flotilla.launcher.connect.ExchangeConnection;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.redis.dump.CollectionReader;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /** Lists the keys of an export with their small values, and reads ahead for the others. */
 final class ExportListing {

@@ -1,40 +1,18 @@
 package dev.flotilla.launcher.data;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
-import dev.flotilla.client.WriteResult;
-import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.redis.dump.CollectionWriter;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.view.KeyType;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.io.InputStream;
-import java.io.SequenceInputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.SeekableByteChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -136,7 +114,9 @@ final class FileImport {
     }
     return CommandFailure.failed(
         problem + ".",
-        (counts().written() + counts().kept() == 0 ? "Nothing was written." : "All lines before are written.")
+        (counts().written() + counts().kept() == 0
+                ? "Nothing was written."
+                : "All lines before are written.")
             + " Fix the input and run the command again.",
         cause);
   }
@@ -165,9 +145,10 @@ final class FileImport {
     checkExpiry(line, exported.expiresAtMillis());
     if (exported.expiresBeyondTtl(nowMillis)) {
       List<Element> value = List.of(new Element.Value(ByteString.copyFrom(exported.value())));
-      CollectionWriter writer =
-          writer(key, KeyType.STRING, exported.expiresAtMillis());
-      batches.add(line, key,
+      CollectionWriter writer = writer(key, KeyType.STRING, exported.expiresAtMillis());
+      batches.add(
+          line,
+          key,
           writer.whole(value, null, exported.revision()).orElseThrow(),
           exported.value().length);
       return;

@@ -1,20 +1,20 @@
 package dev.flotilla.launcher.data;
+
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.Request;
-
-import java.util.ArrayList;
-import com.google.protobuf.ByteString;
-import java.util.concurrent.CompletableFuture;
-import dev.flotilla.redis.dump.DumpException;
-import dev.flotilla.redis.dump.Element;
-import java.util.HashSet;
+import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
-import dev.flotilla.client.WriteResult;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the keys of an import in batches. The writes of a batch run concurrently, so a repeated

@@ -1,14 +1,13 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.launcher.migration.OwnRedisPort;
 import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.CopyOptions;
 import dev.flotilla.launcher.migration.EtcdImport;
+import dev.flotilla.launcher.migration.OwnRedisPort;
 import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.StopSignals;
@@ -159,7 +158,9 @@ public final class ImportCommand implements Callable<Integer> {
     String given = copy.to();
     OwnRedisPort target =
         new OwnRedisPort(
-            given == null ? RedisPortUrl.of(options.cluster(), "--to") : given, options::sslContext, options.token());
+            given == null ? RedisPortUrl.of(options.cluster(), "--to") : given,
+            options::sslContext,
+            options.token());
     return redis.run(copy, target, terminal, options.json(), StopSignals::install);
   }
 

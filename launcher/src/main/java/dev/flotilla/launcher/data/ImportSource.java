@@ -1,23 +1,23 @@
 package dev.flotilla.launcher.data;
-import java.nio.channels.Channels;
-import java.io.Closeable;
-import java.io.SequenceInputStream;
-import java.io.FilterInputStream;
-import java.nio.channels.SeekableByteChannel;
-import java.util.zip.GZIPInputStream;
-import java.io.EOFException;
-import java.io.IOException;
 
-import java.io.BufferedInputStream;
-import java.io.ByteArrayInputStream;
 import com.google.protobuf.ByteString;
 import dev.flotilla.launcher.exit.CommandFailure;
-import java.nio.file.Files;
-import java.io.InputStream;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
 import dev.flotilla.redis.rdb.RdbFileReader;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.function.Supplier;
+import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
 
 /** The input of an import: a file or standard input, which may be compressed with gzip. */
 final class ImportSource implements Closeable {

@@ -1,19 +1,19 @@
 package dev.flotilla.launcher.data;
-import dev.flotilla.client.Outcome;
-import dev.flotilla.client.Request;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.Outcome;
+import dev.flotilla.client.Request;
+import dev.flotilla.client.WriteResult;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.redis.dump.CollectionWriter;
+import dev.flotilla.redis.view.KeyType;
+import java.security.SecureRandom;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
-import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.client.routing.request.KvRequest;
-import java.util.List;
 import java.util.random.RandomGenerator;
-import java.security.SecureRandom;
-import dev.flotilla.client.WriteResult;
 
 /**
  * The cluster that an import writes to.

@@ -1,16 +1,16 @@
 package dev.flotilla.launcher.data;
-import dev.flotilla.client.StoredKey;
-import dev.flotilla.client.Request;
-import java.io.IOException;
 
-import java.io.BufferedOutputStream;
-import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.client.FlotillaClient;
-import java.time.Instant;
+import dev.flotilla.client.Request;
+import dev.flotilla.client.StoredKey;
 import dev.flotilla.client.routing.request.KvAnswer;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
+import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.terminal.Terminal;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Prints keys as JSON lines. */
 final class JsonExport implements ExportListing.Visitor {

@@ -1,33 +1,34 @@
 package dev.flotilla.launcher.data;
-import java.nio.file.StandardOpenOption;
-import java.util.function.Consumer;
-import dev.flotilla.client.StoredKey;
-import java.io.PrintStream;
-import java.nio.channels.SeekableByteChannel;
-import java.io.IOException;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.tree.CollectionHeader;
-import dev.flotilla.redis.dump.CollectionReader;
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.redis.dump.DumpException;
-import dev.flotilla.redis.dump.Element;
-import java.nio.file.Files;
-import java.util.function.Function;
-import java.time.Instant;
-import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.client.StoredKey;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import org.jspecify.annotations.Nullable;
+import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.OneLine;
-import java.util.OptionalLong;
-import java.nio.file.Path;
+import dev.flotilla.redis.dump.CollectionReader;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.rdb.RdbFileWriter;
 import dev.flotilla.redis.rdb.RdbValueWriter;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.text.TextFile;
+import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the keys of the Redis port as an RDB file. The format counts a collection's elements
@@ -37,7 +38,9 @@ final class RdbExport implements ExportListing.Visitor {
   private static final int MAX_NAMED_OTHERS = 1_000;
   private static final int CHECK_EVERY = 1_000;
 
-  /** A collection that changes is read again, until it was read so often or with so many elements. */
+  /**
+   * A collection that changes is read again, until it was read so often or with so many elements.
+   */
   private static final int MAX_READS = 10;
 
   private static final long MAX_WASTED_ELEMENTS = 100_000;
@@ -138,7 +141,7 @@ final class RdbExport implements ExportListing.Visitor {
     } catch (UncheckedIOException e) {
       throw failed(
           "The key %s needs a temporary file, which cannot be written: %s.",
-          stored, scratchFolder + ": " + TextFile.why(e.getCause()), e);
+          stored, scratchFolder + ": " + TextFile.why(Objects.requireNonNull(e.getCause())), e);
     }
   }
 
@@ -150,7 +153,8 @@ final class RdbExport implements ExportListing.Visitor {
 
   /** If the key is to be read again, it returns how many elements were read in vain. */
   private OptionalLong read(ByteString stored, CollectionReader reader, boolean isLast) {
-    try (RdbValueWriter value = new RdbValueWriter(reader.type(), RdbImport.LIMITS, this::scratch)) {
+    try (RdbValueWriter value =
+        new RdbValueWriter(reader.type(), RdbImport.LIMITS, this::scratch)) {
       do {
         reader.next().forEach(value::add);
         if (reader.hasChanged() && !isLast) {
@@ -160,7 +164,8 @@ final class RdbExport implements ExportListing.Visitor {
       String problem = value.problem();
       // One repeated member makes Redis refuse the whole file.
       if (problem != null || reader.wasReplaced()) {
-        name("not exported", stored, problem == null ? "it was replaced during each read" : problem);
+        name(
+            "not exported", stored, problem == null ? "it was replaced during each read" : problem);
         return OptionalLong.empty();
       }
       if (reader.hasChanged()) {
@@ -187,6 +192,11 @@ final class RdbExport implements ExportListing.Visitor {
     int database = RedisKeys.databaseOf(stored);
     ByteString name = stored.substring(RedisKeys.prefix(database).size());
     file.key(database, name, expiresAtMillis, value, header);
+    if (value.hasDisputedSize()) {
+      problems.accept(
+          "warning: the stream %s has a value of exactly 16,378 or 2,097,146 bytes. Redis 7.0 loads the file, but Redis 8.8 and Valkey 9.1 cannot. For them, use export --redis."
+              .formatted(OneLine.ofBytes(stored.toByteArray())));
+    }
     if (++keys % CHECK_EVERY == 0) {
       ExportListing.checkOutput(out, keys);
     }

@@ -1,36 +1,35 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.proto.level.Levels;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.time.Instant;
-import java.util.function.Consumer;
-import dev.flotilla.redis.rdb.RdbFileReader.Content;
-import dev.flotilla.redis.rdb.RdbFileReader.Key;
-import dev.flotilla.client.Request;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.tree.CollectionHeader;
-import dev.flotilla.redis.dump.CollectionWriter;
-import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.client.Request;
+import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.terminal.OneLine;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.dump.CollectionWriter;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
-import java.util.HashSet;
-import java.io.InputStream;
-import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.client.routing.request.KvRequest;
-import java.util.List;
-import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import dev.flotilla.launcher.terminal.OneLine;
-import java.util.Optional;
 import dev.flotilla.redis.rdb.RdbException;
 import dev.flotilla.redis.rdb.RdbFileReader;
+import dev.flotilla.redis.rdb.RdbFileReader.Content;
 import dev.flotilla.redis.rdb.RdbLimits;
 import dev.flotilla.redis.rdb.RdbValue;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Imports an RDB file. Small keys go in batches. A large collection is written alone, piece by
@@ -63,9 +62,9 @@ final class RdbImport {
   private final ImportTarget cluster;
   private final LongSupplier clockMillis;
   private final Consumer<String> problems;
-  private final ImportBatches<Key> batches;
+  private final ImportBatches<RdbFileReader.Key> batches;
   private final Set<String> modules = new HashSet<>();
-  private @Nullable Key reading;
+  private RdbFileReader.@Nullable Key reading;
   private @Nullable OpenValue unfinished;
   private long written;
   private long kept;
@@ -118,13 +117,13 @@ final class RdbImport {
   private void check(InputStream in) {
     RdbFileReader file = new RdbFileReader(in, LIMITS, clockMillis.getAsLong());
     for (Content next = file.next(); next != null; next = file.next()) {
-      if (next instanceof Key key) {
+      if (next instanceof RdbFileReader.Key key) {
         value(file, key, _ -> {});
       }
     }
   }
 
-  private RdbValue value(RdbFileReader file, Key key, Consumer<Element> receiver) {
+  private RdbValue value(RdbFileReader file, RdbFileReader.Key key, Consumer<Element> receiver) {
     reading = key;
     RdbValue value = file.value(receiver);
     reading = null;
@@ -135,7 +134,7 @@ final class RdbImport {
     RdbFileReader file = new RdbFileReader(in, LIMITS, clockMillis.getAsLong());
     for (Content next = file.next(); next != null; next = file.next()) {
       switch (next) {
-        case Key key -> add(file, key);
+        case RdbFileReader.Key key -> add(file, key);
         case RdbFileReader.Library library -> add(library.source());
         case RdbFileReader.ModuleData(String type) -> {
           if (modules.size() < MAX_NAMED_MODULES && modules.add(type)) {
@@ -156,7 +155,8 @@ final class RdbImport {
     String problem = "functions need flotilla upgrade finalize";
     try {
       if (cluster.level().getAsInt() >= Levels.V0_5) {
-        libraries += new StoredLibraries(cluster::call).load(librarySource, cluster.keepsExisting()) ? 1 : 0;
+        libraries +=
+            new StoredLibraries(cluster::call).load(librarySource, cluster.keepsExisting()) ? 1 : 0;
         return;
       }
     } catch (DumpException e) {
@@ -169,7 +169,7 @@ final class RdbImport {
             .formatted(name.find() ? name.group(1) : "without a name", problem));
   }
 
-  private void add(RdbFileReader file, Key key) {
+  private void add(RdbFileReader file, RdbFileReader.Key key) {
     String obstacle = obstacle(key);
     if (hasExpired(key) || obstacle != null) {
       value(file, key, _ -> {});
@@ -186,7 +186,7 @@ final class RdbImport {
     unfinished = null;
   }
 
-  private static @Nullable String obstacle(Key key) {
+  private static @Nullable String obstacle(RdbFileReader.Key key) {
     if (key.database() >= CommandContext.DATABASES) {
       return "this cluster has the databases 0 to " + (CommandContext.DATABASES - 1);
     }
@@ -194,37 +194,37 @@ final class RdbImport {
     return key.name().size() > most ? "its name has more than %,d bytes".formatted(most) : null;
   }
 
-  private boolean hasExpired(Key key) {
+  private boolean hasExpired(RdbFileReader.Key key) {
     return key.expiresAtMillis().isPresent()
         && key.expiresAtMillis().getAsLong() <= clockMillis.getAsLong();
   }
 
-  private void failed(Key key, ImportBatches.Failure failure) {
+  private void failed(RdbFileReader.Key key, ImportBatches.Failure failure) {
     if (!failure.isTooLarge()) {
       throw stopped(key, failure.text(), "");
     }
     omit(key, failure.reason());
   }
 
-  private CommandFailure stopped(Key key, String outcome, String rest) {
+  private CommandFailure stopped(RdbFileReader.Key key, String outcome, String rest) {
     return CommandFailure.failed(
         "The key %s %s.".formatted(describe(key), outcome),
         "At least %,d keys were written. The same command may run again.%s"
             .formatted(written + batches.written(), rest));
   }
 
-  private void omit(Key key, String reason) {
+  private void omit(RdbFileReader.Key key, String reason) {
     notImported++;
     problems.accept("not imported: %s: %s".formatted(describe(key), reason));
   }
 
-  private static String describe(Key key) {
+  private static String describe(RdbFileReader.Key key) {
     return "%s in database %d".formatted(OneLine.ofBytes(key.name().toByteArray()), key.database());
   }
 
   /** The value that is being read. It joins a batch if one request can write it. */
   private final class OpenValue {
-    private final Key key;
+    private final RdbFileReader.Key key;
     private final ByteString stored;
     private final List<Element> run = new ArrayList<>();
     private long runBytes;
@@ -233,7 +233,7 @@ final class RdbImport {
     /** Counts or names the key, whose further elements are dropped. */
     private @Nullable Runnable verdict;
 
-    OpenValue(Key key) {
+    OpenValue(RdbFileReader.Key key) {
       this.key = key;
       this.stored = RedisKeys.of((int) key.database(), key.name());
     }

@@ -1,10 +1,10 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.exit.CommandFailure;
-import java.util.Optional;
 import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.options.ClusterOption;
+import dev.flotilla.server.config.ClusterConfig;
+import java.util.Optional;
 
 /** Finds the cluster's port for Redis's clients. */
 final class RedisPortUrl {

@@ -1,15 +1,15 @@
 package dev.flotilla.launcher.data;
 
 import com.google.protobuf.ByteString;
-import java.util.function.Function;
-import dev.flotilla.redis.lua.FunctionLibraries;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import java.util.List;
-import java.util.random.RandomGenerator;
-import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.dump.RemoteSteps;
+import dev.flotilla.redis.lua.FunctionLibraries;
+import dev.flotilla.redis.view.RedisKeys;
 import java.security.SecureRandom;
+import java.util.List;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
 
 /** The cluster's libraries of functions. Methods throw {@link DumpException}. */
 final class StoredLibraries {

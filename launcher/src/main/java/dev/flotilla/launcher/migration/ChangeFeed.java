@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.migration;
-import java.io.IOException;
 
 import com.google.protobuf.ByteString;
+import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;

@@ -1,12 +1,12 @@
 package dev.flotilla.launcher.migration;
-import java.io.IOException;
 
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import dev.flotilla.redis.resp.Reply;
 import java.util.Set;
 import java.util.TreeMap;
 

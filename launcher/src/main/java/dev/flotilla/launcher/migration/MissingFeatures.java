@@ -42,8 +42,6 @@ final class MissingFeatures {
     return fields;
   }
 
-  
-
   /** Whether {@link #expiringFields} is worth its reads in this database. */
   static boolean mayExpireFields(RedisLink source, SourceState state, int database)
       throws IOException, CopyException {

@@ -1,16 +1,16 @@
 package dev.flotilla.launcher.migration;
-import dev.flotilla.proto.mvcc.v1.Event;
-import java.io.IOException;
 
-import dev.flotilla.proto.kv.v1.Batch;
 import com.google.protobuf.ByteString;
-import java.time.Duration;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.kv.v1.Batch;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.view.RedisKeys;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.client.routing.WatchPosition;
 
 /** Collects the keys of the Redis port that a watch names. That needs no notifications. */
 final class OwnChanges implements ChangeFeed {

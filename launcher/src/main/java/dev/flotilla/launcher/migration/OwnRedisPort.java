@@ -1,11 +1,11 @@
 package dev.flotilla.launcher.migration;
-import javax.net.ssl.SSLContext;
-import java.io.IOException;
 
 import dev.flotilla.launcher.exit.CommandFailure;
+import java.io.IOException;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This cluster's port for Redis's clients.

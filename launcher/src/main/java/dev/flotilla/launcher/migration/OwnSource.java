@@ -12,11 +12,8 @@ import java.util.Optional;
 final class OwnSource extends RedisSource {
   static final SourceState STATE = new SourceState(Map.of("run_id", "any"), 0);
 
-  
-
   OwnSource(RedisEndpoint server, RedisScope scope) {
     super(server, scope);
-    
   }
 
   @Override

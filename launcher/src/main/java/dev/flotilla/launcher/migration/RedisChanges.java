@@ -1,15 +1,12 @@
 package dev.flotilla.launcher.migration;
 
-import dev.flotilla.proto.kv.v1.Batch;
 import static dev.flotilla.launcher.migration.RedisLink.command;
+
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.redis.resp.Reply;
 import java.io.IOException;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;

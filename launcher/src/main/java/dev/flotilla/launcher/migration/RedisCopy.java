@@ -7,7 +7,6 @@ import dev.flotilla.redis.view.CommandContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -260,8 +259,7 @@ final class RedisCopy {
       throws CopyException, InterruptedException {
     List<ByteString> wrong =
         new ArrayList<>(
-            database < into.databases() ? patiently(() -> differing(database, keys))
-                : keys);
+            database < into.databases() ? patiently(() -> differing(database, keys)) : keys);
     if (wrong.isEmpty()) {
       return Map.of();
     }

@@ -1,17 +1,17 @@
 package dev.flotilla.launcher.migration;
+
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.view.CommandContext;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import java.io.IOException;
-
-import dev.flotilla.redis.view.CommandContext;
-import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.range.KeyInterval;
-import dev.flotilla.client.history.KeyWatch;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import dev.flotilla.launcher.terminal.StopSignals;
-import java.util.function.Supplier;
-import dev.flotilla.launcher.terminal.Terminal;
 
 /**
  * The options of {@code flotilla export --redis}, and the checks before it writes. They are no

@@ -1,19 +1,19 @@
 package dev.flotilla.launcher.migration;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import java.io.IOException;
 
-import java.util.BitSet;
-import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandContext;
+import java.io.IOException;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.launcher.terminal.StopSignals;
 import java.util.function.Supplier;
-import dev.flotilla.launcher.terminal.Terminal;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * The options of {@code flotilla import --redis}, and the checks before it writes. They are no

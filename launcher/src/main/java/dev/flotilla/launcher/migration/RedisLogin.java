@@ -1,19 +1,19 @@
 package dev.flotilla.launcher.migration;
-import io.netty.handler.ssl.JdkSslContext;
-import io.netty.handler.ssl.SslProvider;
-import picocli.CommandLine.Option;
-import io.netty.handler.ssl.SslContextBuilder;
-import javax.net.ssl.SSLContext;
-import java.io.IOException;
 
 import dev.flotilla.launcher.exit.CommandFailure;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.nio.file.Path;
-import dev.flotilla.tls.Pem;
-import java.util.stream.Stream;
 import dev.flotilla.text.TextFile;
+import dev.flotilla.tls.Pem;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 
 /** The options with which a copy reaches the Redis that {@code --redis} names. */
 final class RedisLogin {

@@ -1,25 +1,24 @@
 package dev.flotilla.launcher.migration;
-import java.io.IOException;
 
 import dev.flotilla.launcher.exit.CommandFailure;
-import java.util.stream.IntStream;
-import java.util.LinkedHashSet;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.RedisCopy.Omission;
 import dev.flotilla.launcher.migration.RedisCopy.Pass;
 import dev.flotilla.launcher.migration.RedisCopy.Span;
-import dev.flotilla.launcher.migration.RedisCopy.Step;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stages of a copy from a Redis or into one, and what each tells the operator. A Redis Cluster

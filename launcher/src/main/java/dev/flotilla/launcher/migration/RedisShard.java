@@ -1,14 +1,14 @@
 package dev.flotilla.launcher.migration;
-import java.io.IOException;
 
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import dev.flotilla.launcher.exit.CommandFailure;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A server with its share of a Redis's keys.

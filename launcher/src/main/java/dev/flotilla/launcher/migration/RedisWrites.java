@@ -1,16 +1,17 @@
 package dev.flotilla.launcher.migration;
 
-import java.time.Duration;
-import dev.flotilla.redis.syntax.Integers;
-import java.util.OptionalLong;
 import static dev.flotilla.launcher.migration.RedisLink.command;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Integers;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** Replaces keys of the target by those of the source, in pipelines of a bounded size. */
 final class RedisWrites {
@@ -113,8 +114,7 @@ final class RedisWrites {
     if (!hasAskedTime) {
       hasAskedTime = true;
       if (target.ask("TIME") instanceof Reply.Array time && time.items().size() == 2) {
-        timeMillis =
-            OptionalLong.of(number(time, 0) * 1_000 + number(time, 1) / 1_000);
+        timeMillis = OptionalLong.of(number(time, 0) * 1_000 + number(time, 1) / 1_000);
         timeAtNanos = System.nanoTime();
       }
     }

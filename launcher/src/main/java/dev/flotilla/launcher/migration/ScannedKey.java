@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.migration;
 
-import java.util.OptionalLong;
 import static dev.flotilla.launcher.migration.RedisLink.command;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import java.io.IOException;
@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** One key of a server, which is read once from its start to its end. */

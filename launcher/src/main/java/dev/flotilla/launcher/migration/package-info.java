@@ -1,7 +1,7 @@
 /**
  * {@code flotilla import --etcd} and {@code --redis}: copy the keys of a live server, and follow
- * its changes. {@code flotilla export --redis} is the same copy as from a Redis, with this cluster's
- * port as the source, and with a watch in place of notifications.
+ * its changes. {@code flotilla export --redis} is the same copy as from a Redis, with this
+ * cluster's port as the source, and with a watch in place of notifications.
  *
  * <p>{@link dev.flotilla.launcher.migration.EtcdCopy} reads both stores in key order and writes
  * what the source has changed. {@link dev.flotilla.launcher.migration.EtcdFollower} copies the

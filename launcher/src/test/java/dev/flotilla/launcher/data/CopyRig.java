@@ -1,23 +1,24 @@
 package dev.flotilla.launcher.data;
-import dev.flotilla.launcher.Main;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
-import java.io.IOException;
-import java.util.ArrayList;
-import org.awaitility.Awaitility;
-import dev.flotilla.system.cluster.ClusterBuilder;
-import dev.flotilla.launcher.commands.CommandRun;
-import java.time.Duration;
-import dev.flotilla.testing.FreePorts;
-import dev.flotilla.system.cluster.InJvmCluster;
-import java.util.List;
-import java.nio.file.Path;
-import dev.flotilla.launcher.migration.RedisProcess;
-import dev.flotilla.testing.RespSocket;
-import java.net.Socket;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.flotilla.launcher.Main;
 import dev.flotilla.launcher.cluster.StartScript;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.migration.RedisProcess;
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.testing.FreePorts;
+import dev.flotilla.testing.RespSocket;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 
 /** A cluster in this JVM, and real servers of Redis beside it. */
 final class CopyRig implements AutoCloseable {
@@ -62,8 +63,12 @@ final class CopyRig implements AutoCloseable {
   /** A Redis that has loaded the file, with all the checks that it has for a stranger's. */
   RedisProcess redisOn(Path file) throws IOException {
     return redis(
-        "--dir", "" + file.getParent(), "--dbfilename", "" + file.getFileName(),
-        "--sanitize-dump-payload", "yes");
+        "--dir",
+        "" + file.getParent(),
+        "--dbfilename",
+        "" + file.getFileName(),
+        "--sanitize-dump-payload",
+        "yes");
   }
 
   RespSocket connect(RedisProcess server) throws IOException {

@@ -1,13 +1,10 @@
 package dev.flotilla.launcher.data;
-import java.util.function.Consumer;
-import dev.flotilla.redis.rdb.RdbFileReader.Key;
-import dev.flotilla.client.Outcome;
-import dev.flotilla.client.Request;
-import java.util.zip.GZIPOutputStream;
 
-import java.io.OutputStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.client.Outcome;
+import dev.flotilla.client.Request;
 import dev.flotilla.client.WriteResult;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -18,6 +15,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,8 +24,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,7 +64,8 @@ class FileImportTest {
 
   private long written(byte[] input, boolean partial) throws IOException {
     FileImport importer =
-        importer(batch -> {
+        importer(
+            batch -> {
               sent.addAll(batch);
               return Collections.nCopies(
                   batch.size(), new Outcome.Applied<>(new WriteResult(1, false)));
@@ -214,7 +215,7 @@ class FileImportTest {
 
   @Test
   void aSourceThatIsNoFileLeadsToItsCommand() {
-    
+
     Map.of(".", "flotilla restore", "redis://127.0.0.1:1", "--redis")
         .forEach((source, advice) ->
             assertThatThrownBy(
@@ -240,7 +241,8 @@ class FileImportTest {
   void nothingIsSentAfterABatchThatFailed() {
     byte[] input = "{\"key\":\"a\",\"value\":\"b\"}\n".repeat(4).getBytes(StandardCharsets.UTF_8);
     FileImport importer =
-        importer(batch -> {
+        importer(
+            batch -> {
               sent.addAll(batch);
               return List.of(
                   sent.size() == 2

@@ -1,23 +1,25 @@
 package dev.flotilla.launcher.data;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.io.IOException;
 
-import java.util.ArrayList;
-import java.nio.file.Files;
-import java.util.List;
-import dev.flotilla.launcher.Main;
-import java.util.Map;
-import java.util.regex.Matcher;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.launcher.migration.RedisProcess;
 import dev.flotilla.testing.RespSocket;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A collection goes both ways through commands that have the start script's heap, and stay within
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
  * {@code -Dflotilla.types=list,set,hash,zset,stream}.
  */
 @Tag("slow")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 final class LargeCollectionTest {
   private static final int ELEMENTS = Integer.getInteger("flotilla.elements", 60_000);
   private static final long CAP_KIB = 512 << 10;
@@ -39,39 +42,66 @@ final class LargeCollectionTest {
           "stream", "'xadd', 'k', i .. '-0', 'v', v");
 
   @TempDir private Path temp;
+  private CopyRig rig;
+  private RedisProcess redis;
+  private RespSocket source;
 
   static List<String> types() {
     return List.of(System.getProperty("flotilla.types", "list").split(",", -1));
   }
 
-  @ParameterizedTest
-  @MethodSource("types")
-  @Timeout(value = 2, unit = TimeUnit.HOURS)
-  void itComesAndLeavesWithinTheCap(String type) throws Exception {
+  @BeforeEach
+  void startServers() throws IOException, InterruptedException {
+    rig = new CopyRig(temp);
+    rig.emptyCluster();
+    redis = rig.redis();
+    source = rig.connect(redis);
+    source.socket().setSoTimeout(0);
+  }
+
+  @AfterEach
+  void stopServers() throws IOException {
+    if (rig != null) {
+      rig.close();
+    }
+  }
+
+  /** Returns Redis's digest. */
+  private String fill(String type) throws IOException {
     // Few elements are wider, so that they too pass what an export holds in memory.
     int padding = 6_000_000 / ELEMENTS;
-    try (CopyRig rig = new CopyRig(temp)) {
-      rig.emptyCluster();
-      RedisProcess redis = rig.redis();
-      RespSocket source = rig.connect(redis);
-      source.socket().setSoTimeout(0);
-      for (int from = 1; from <= ELEMENTS; from += STEP) {
-        CopyRig.script(
-            source,
-            "for i = %d, %d do local v = 'element' .. i .. string.rep('x', %d) redis.call(%s) end"
-                .formatted(from, Math.min(ELEMENTS, from + STEP - 1), padding, ADD.get(type)));
-      }
-      CopyRig.write(source, "SAVE");
-      String digest = source.call("DEBUG DIGEST");
-
-      run(rig.withCluster("import", "" + redis.dump));
-      assertDigest(rig.connect(rig.redisOn(run(rig.withCluster("export", "--format", "rdb")))), digest);
-
-      run(rig.withCluster("import", "--redis", redis.url(), "--once", "--overwrite"));
-      CopyRig.write(source, "FLUSHALL");
-      run(rig.withCluster("export", "--redis", redis.url(), "--once"));
-      assertDigest(source, digest);
+    for (int from = 1; from <= ELEMENTS; from += STEP) {
+      CopyRig.script(
+          source,
+          "for i = %d, %d do local v = 'element' .. i .. string.rep('x', %d) redis.call(%s) end"
+              .formatted(from, Math.min(ELEMENTS, from + STEP - 1), padding, ADD.get(type)));
     }
+    return source.call("DEBUG DIGEST");
+  }
+
+  @ParameterizedTest
+  @MethodSource("types")
+  void byFiles(String type) throws Exception {
+    String digest = fill(type);
+    CopyRig.write(source, "SAVE");
+    redis.close();
+
+    run(rig.withCluster("import", "" + redis.dump));
+    Path export = run(rig.withCluster("export", "--format", "rdb"));
+
+    assertDigest(rig.connect(rig.redisOn(export)), digest);
+  }
+
+  @ParameterizedTest
+  @MethodSource("types")
+  void byLiveCopies(String type) throws Exception {
+    String digest = fill(type);
+
+    run(rig.withCluster("import", "--redis", redis.url(), "--once"));
+    CopyRig.write(source, "FLUSHALL");
+    run(rig.withCluster("export", "--redis", redis.url(), "--once"));
+
+    assertDigest(source, digest);
   }
 
   private static void assertDigest(RespSocket server, String digest) throws IOException {
@@ -87,7 +117,10 @@ final class LargeCollectionTest {
     Path err = Files.createTempFile(temp, "err", "");
     long start = System.nanoTime();
     Process process =
-        new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile()).start();
+        new ProcessBuilder(command)
+            .redirectOutput(out.toFile())
+            .redirectError(err.toFile())
+            .start();
     long peakKib = 0;
     try {
       do {

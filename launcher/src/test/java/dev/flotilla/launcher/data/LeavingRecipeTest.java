@@ -1,23 +1,24 @@
 package dev.flotilla.launcher.data;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.io.IOException;
 
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
-import org.awaitility.Awaitility;
-import java.nio.file.Files;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.launcher.migration.RedisProcess;
 import dev.flotilla.testing.FreePorts;
+import dev.flotilla.testing.RespSocket;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
-import java.nio.file.Path;
 import java.util.regex.Pattern;
-import dev.flotilla.launcher.migration.RedisProcess;
-import dev.flotilla.testing.RespSocket;
-import java.net.Socket;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of "Going back to Redis". Only the addresses are replaced. */
 @Tag("slow")
@@ -44,11 +45,14 @@ final class LeavingRecipeTest {
       int port = FreePorts.base();
       String flotilla = "'" + String.join("' '", CopyRig.program()) + "'";
       String page =
-          Files.readString(PAGE).replace("6380", "" + port).replace("redis://10.0.0.5:6379", live.url());
+          Files.readString(PAGE)
+              .replace("6380", "" + port)
+              .replace("redis://10.0.0.5:6379", live.url());
 
       for (Matcher step = STEP.matcher(page); step.find(); ) {
         run(
-            step.group(1).replace("flotilla export", flotilla + " export --cluster " + rig.clusterFile),
+            step.group(1)
+                .replace("flotilla export", flotilla + " export --cluster " + rig.clusterFile),
             step.group(2));
       }
 

@@ -1,59 +1,59 @@
 package dev.flotilla.launcher.data;
-import picocli.CommandLine;
-import java.util.concurrent.FutureTask;
-import dev.flotilla.launcher.exit.ExitCode;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import dev.flotilla.proto.mvcc.v1.KeyValue;
-import dev.flotilla.proto.mvcc.v1.Event;
-import java.io.PrintStream;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
-import dev.flotilla.launcher.migration.RedisExport;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.util.zip.GZIPOutputStream;
-import java.io.IOException;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import java.io.ByteArrayOutputStream;
-import com.google.protobuf.ByteString;
-import java.util.concurrent.Callable;
-import dev.flotilla.launcher.connect.ClientOptions;
-import dev.flotilla.redis.dump.CollectionReader;
-import dev.flotilla.launcher.commands.CommandRun;
-import dev.flotilla.launcher.migration.CopyOptions;
-import dev.flotilla.launcher.connect.ExchangeConnection;
-import java.nio.file.Files;
-import dev.flotilla.testing.FreePorts;
-import java.util.function.Function;
-import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.client.routing.request.KvRequest;
-import java.util.List;
-import java.io.OutputStream;
-import dev.flotilla.launcher.migration.OwnRedisPort;
-import java.nio.file.Path;
-import dev.flotilla.launcher.migration.RedisImport;
-import dev.flotilla.launcher.migration.RedisProcess;
-import dev.flotilla.testing.RespSocket;
-import dev.flotilla.launcher.terminal.StopSignals;
-import java.util.function.Supplier;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import dev.flotilla.launcher.terminal.Terminal;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import java.util.TreeMap;
-import dev.flotilla.client.routing.WatchPosition;
 import static dev.flotilla.launcher.data.CopyRig.await;
 import static dev.flotilla.launcher.data.CopyRig.script;
 import static dev.flotilla.launcher.data.CopyRig.write;
 import static dev.flotilla.launcher.exit.ExitCode.DONE;
 import static dev.flotilla.launcher.exit.ExitCode.FAILED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.ExchangeConnection;
+import dev.flotilla.launcher.migration.CopyOptions;
+import dev.flotilla.launcher.migration.OwnRedisPort;
+import dev.flotilla.launcher.migration.RedisExport;
+import dev.flotilla.launcher.migration.RedisImport;
+import dev.flotilla.launcher.migration.RedisProcess;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.redis.dump.CollectionReader;
+import dev.flotilla.testing.FreePorts;
+import dev.flotilla.testing.RespSocket;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.zip.GZIPOutputStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** From a real Redis into the cluster and back, by files and by live copies. */
 @Tag("slow")
@@ -156,7 +156,9 @@ final class RedisRoundTripTest {
     }
     for (String key : List.of("log", "drained", "unused", "jobs")) {
       String all = server.call("XINFO STREAM " + key + " FULL COUNT 0");
-      facts.add(all.replaceAll("radix-tree-\\w+ :\\d+", "").replaceAll(withTimes ? "^$" : ":\\d{13}", ""));
+      facts.add(
+          all.replaceAll("radix-tree-\\w+ :\\d+", "")
+              .replaceAll(withTimes ? "^$" : ":\\d{13}", ""));
     }
     return facts;
   }
@@ -205,7 +207,9 @@ final class RedisRoundTripTest {
 
     assertThat(facts(loaded(export.outBytes()), true)).isEqualTo(facts(source, true));
     assertThat(export.err())
-        .contains("left out: config/colour", "1 keys are left out", "523 keys exported");
+        .contains("left out: config/colour", "1 keys are left out", "523 keys exported")
+        .containsOnlyOnce("warning: the stream")
+        .contains("redis/0/sizes has a value of exactly 16,378");
   }
 
   @Test
@@ -235,7 +239,8 @@ final class RedisRoundTripTest {
     fillWithEveryEncoding();
     RespSocket back = rig.connect(rig.redis("--sanitize-dump-payload", "yes"));
     for (String key :
-        "zeros number few shorts small scores log drained unused list set hash ranks jobs wide sizes".split(" ", -1)) {
+        "zeros number few shorts small scores log drained unused list set hash ranks jobs wide sizes"
+            .split(" ", -1)) {
       for (RespSocket[] way : new RespSocket[][] {{source, here}, {here, back}}) {
         String payload = way[0].call("DUMP " + key).split(" ", 2)[1];
         assertThat(way[1].write(RespSocket.command("RESTORE", key, "0", payload)).read())
@@ -301,7 +306,8 @@ final class RedisRoundTripTest {
   }
 
   private static ExchangeConnection exchange() {
-    return CommandLine.populateCommand(new ClientOptions(), rig.withCluster().toArray(String[]::new))
+    return CommandLine.populateCommand(
+            new ClientOptions(), rig.withCluster().toArray(String[]::new))
         .exchange();
   }
 
@@ -339,7 +345,8 @@ final class RedisRoundTripTest {
 
     ByteArrayOutputStream twice = new ByteArrayOutputStream();
     assertThat(exportWhile("busy", () -> version.get() < 2 ? change.call() : 0, twice)).isEmpty();
-    assertThat(loaded(twice.toByteArray()).call("HVALS busy")).isEqualTo("*1200" + " $1 2".repeat(1200));
+    assertThat(loaded(twice.toByteArray()).call("HVALS busy"))
+        .isEqualTo("*1200" + " $1 2".repeat(1200));
 
     ByteArrayOutputStream always = new ByteArrayOutputStream();
     assertThat(exportWhile("busy", () -> here.call("HINCRBY busy field7 1"), always))
@@ -366,16 +373,20 @@ final class RedisRoundTripTest {
     assertThat(rig.run(DONE, "export", "--redis", redis.url() + "/0", "--once", "--prune").out())
         .contains("1 keys compared, 1 deleted there");
     assertThat(source.call("KEYS *")).isEqualTo("*1 $4 both");
-    assertThat(rig.run(FAILED, "export", "--redis", rig.redis("--databases", "1").url(), "--once").err())
+    assertThat(
+            rig.run(FAILED, "export", "--redis", rig.redis("--databases", "1").url(), "--once")
+                .err())
         .contains("third in database 3: the target has only the database 0");
   }
 
   /** Runs a copy that follows changes, acts meanwhile, and presses Ctrl-C. */
-  private static CommandRun following(Follower follower, ThrowingCallable meanwhile) throws Throwable {
+  private static CommandRun following(Follower follower, ThrowingCallable meanwhile)
+      throws Throwable {
     StopSignals signals = new StopSignals();
     CommandRun run = new CommandRun();
     OwnRedisPort port = new OwnRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
-    FutureTask<Integer> copy = new FutureTask<>(() -> follower.run(port, run.terminal, () -> signals));
+    FutureTask<Integer> copy =
+        new FutureTask<>(() -> follower.run(port, run.terminal, () -> signals));
     Thread.ofPlatform().daemon().start(copy);
     try {
       Awaitility.await()
@@ -402,7 +413,8 @@ final class RedisRoundTripTest {
     try (ExchangeConnection exchange = exchange()) {
       CommandRun run =
           following(
-              (port, terminal, signals) -> command.run(port, exchange::watch, terminal, false, signals),
+              (port, terminal, signals) ->
+                  command.run(port, exchange::watch, terminal, false, signals),
               () -> {
                 write(here, "DEL \u00ac\u00ed", "RENAME old new", "LPOP jobs", "RPUSH jobs c");
                 write(here, "XGROUP CREATE log g 0", "XREADGROUP GROUP g ann STREAMS log >");
@@ -443,7 +455,8 @@ final class RedisRoundTripTest {
     List<RespSocket> nodes = new ArrayList<>();
     for (String slots : List.of("0 8000", "8001 16383")) {
       int base = FreePorts.base();
-      String settings = "--cluster-enabled yes --notify-keyspace-events EA --cluster-port " + (base + 1);
+      String settings =
+          "--cluster-enabled yes --notify-keyspace-events EA --cluster-port " + (base + 1);
       masters.add(rig.redisAt(base, List.of(settings.split(" ", -1))));
       nodes.add(rig.connect(masters.getLast()));
       write(nodes.getLast(), "CLUSTER ADDSLOTSRANGE " + slots);
@@ -457,7 +470,8 @@ final class RedisRoundTripTest {
 
     CommandRun run =
         following(
-            (port, terminal, signals) -> command.run(new CopyOptions(), port, terminal, false, signals),
+            (port, terminal, signals) ->
+                command.run(new CopyOptions(), port, terminal, false, signals),
             () -> {
               write(nodes.getFirst(), "SET {bar}x 3");
               write(nodes.getLast(), "SET foo 4");

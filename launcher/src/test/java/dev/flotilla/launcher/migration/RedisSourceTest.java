@@ -413,7 +413,8 @@ final class RedisSourceTest {
 
   @Test
   void functionsComeWithACopyOfAllKeysOrAreNamed() throws IOException {
-    write(source, "SET app:a 1", "SET other 1", "ACL SETUSER ann on >secret ~* +@read +info +select");
+    write(
+        source, "SET app:a 1", "SET other 1", "ACL SETUSER ann on >secret ~* +@read +info +select");
     source.write(RespSocket.command("FUNCTION", "LOAD", LIBRARY)).read();
     write(target, "FUNCTION FLUSH");
 

@@ -1,12 +1,12 @@
 package dev.flotilla.redis.dump;
 
-import dev.flotilla.redis.tree.StoredCollection;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.redis.dump.ElementTransfer.Step;
 import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.TreeForm.Order;

@@ -1,7 +1,4 @@
 package dev.flotilla.redis.dump;
-import java.util.Comparator;
-import java.util.function.ToLongFunction;
-import dev.flotilla.redis.tree.StoredCollection;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -14,11 +11,14 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 

@@ -27,8 +27,6 @@ public final class DumpException extends RuntimeException {
     return isOfCluster;
   }
 
-  
-
   static KvAnswer cause(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
   }

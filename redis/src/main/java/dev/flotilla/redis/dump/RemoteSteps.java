@@ -1,20 +1,20 @@
 package dev.flotilla.redis.dump;
-import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.kv.v1.Command;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.operation.Conditions;
-import java.util.function.Function;
-import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
-import java.util.List;
 import dev.flotilla.redis.view.NotReadYet;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**

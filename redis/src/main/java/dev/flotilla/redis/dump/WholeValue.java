@@ -1,17 +1,17 @@
 package dev.flotilla.redis.dump;
 
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.ElementTransfer.Step;
 import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.tree.TreeCopy;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
-import java.util.List;
 import dev.flotilla.redis.view.NotReadYet;
-import org.jspecify.annotations.Nullable;
-import dev.flotilla.redis.dump.ElementTransfer.Step;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
-import dev.flotilla.redis.tree.TreeCopy;
+import org.jspecify.annotations.Nullable;
 
 /** A key with all its elements, as one command reads or writes it. */
 public record WholeValue(KeyType type, List<Element> elements, @Nullable CollectionHeader header) {

@@ -1,29 +1,28 @@
 package dev.flotilla.redis.rdb;
 
-import dev.flotilla.redis.command.Arguments;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.view.CommandContext;
-import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.CommandTrait;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.command.KeyPositions;
-import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.proto.level.Levels;
-import dev.flotilla.redis.view.LimitExceeded;
-import java.util.List;
-import dev.flotilla.redis.view.NeedsMoreTime;
-import dev.flotilla.redis.view.NotReadYet;
-import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.dump.WholeValue;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.StoredCollection;
-import dev.flotilla.redis.dump.WholeValue;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NotReadYet;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The commands that carry a value in Redis's own format. */
 public final class DumpCommands {
@@ -63,8 +62,6 @@ public final class DumpCommands {
   private static RdbLimits limits(CommandContext context) {
     return new RdbLimits(context.maxValueBytes(), GROUP_BYTES);
   }
-
-  
 
   private static Reply dump(CommandContext context, List<ByteString> arguments) {
     ByteString key = arguments.get(1);

@@ -1,9 +1,9 @@
 package dev.flotilla.redis.rdb;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.tree.CollectionHeader;
 import java.util.function.Consumer;
-import dev.flotilla.redis.dump.Element;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -9,8 +9,12 @@ final class ListpackWriter {
   /** Its size, its count and its end. */
   private static final int FRAME_BYTES = Integer.BYTES + Short.BYTES + 1;
 
+  private static final int MOST_IN_TWO_BYTES = (1 << 14) - 1;
+  private static final int MOST_IN_THREE_BYTES = (1 << 21) - 1;
+
   private final RdbOutput out = new RdbOutput();
   private long count;
+  private boolean hasDisputedSize;
 
   ListpackWriter add(long number) {
     if (number >= 0 && number < 1 << 7) {
@@ -48,12 +52,20 @@ final class ListpackWriter {
     return end(5 + size);
   }
 
-  /** The bounds are Redis's, which takes one byte more than it needs for two of the sizes. */
+  /**
+   * Whether an element has a size after which Redis 7.0 wants one byte more than Redis 8.8 and
+   * Valkey 9.1. No form suits all of them.
+   */
+  boolean hasDisputedSize() {
+    return hasDisputedSize;
+  }
+
   private ListpackWriter end(int size) {
-    int bytes = size <= 127 ? 1 : size < 16_383 ? 2 : size < 2_097_151 ? 3 : 4;
-    out.u8(size >> 7 * (bytes - 1));
+    hasDisputedSize |= size == MOST_IN_TWO_BYTES || size == MOST_IN_THREE_BYTES;
+    int bytes = size <= 127 ? 1 : size < MOST_IN_TWO_BYTES ? 2 : size < MOST_IN_THREE_BYTES ? 3 : 4;
+    out.u8(size >> (7 * (bytes - 1)));
     for (int i = bytes - 2; i >= 0; i--) {
-      out.u8(size >> 7 * i | 0x80);
+      out.u8((size >> (7 * i)) | 0x80);
     }
     count++;
     return this;

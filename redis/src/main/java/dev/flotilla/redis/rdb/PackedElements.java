@@ -112,7 +112,8 @@ abstract class PackedElements {
       } else if (first < 0xC0) {
         text = in.bytes(first & 0x3F, maxBytes);
       } else if (first < 0xE0) {
-        number = (first << Byte.SIZE | in.u8()) << 19 >> 19;
+        // Thirteen bits, with a sign.
+        number = ((long) first << Byte.SIZE | in.u8()) << (Long.SIZE - 13) >> (Long.SIZE - 13);
       } else if (first < 0xF0) {
         text = in.bytes((first & 0x0F) << Byte.SIZE | in.u8(), maxBytes);
       } else if (first == 0xF0) {
@@ -126,7 +127,7 @@ abstract class PackedElements {
       return text;
     }
 
-    /** The size has seven bits in each byte. Redis puts a zero before three particular sizes. */
+    /** The size has seven bits in each byte. Older servers put a zero before particular sizes. */
     private void checkEnd(long size) {
       long said = in.u8();
       for (int more = 0; more < Integer.BYTES && said < size; more++) {

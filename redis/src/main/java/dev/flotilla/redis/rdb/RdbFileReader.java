@@ -1,16 +1,16 @@
 package dev.flotilla.redis.rdb;
 
 import com.google.protobuf.ByteString;
-import java.util.function.Consumer;
 import dev.flotilla.redis.dump.Element;
-import java.io.InputStream;
 import dev.flotilla.redis.view.KeyType;
-import java.util.regex.Matcher;
-import org.jspecify.annotations.Nullable;
-import java.util.OptionalLong;
-import java.util.regex.Pattern;
 import dev.flotilla.redis.view.RedisKeys;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads an RDB file of Redis or Valkey from its start to its checksum, or several that follow each

@@ -1,12 +1,12 @@
 package dev.flotilla.redis.rdb;
-import java.io.FilterOutputStream;
-import java.io.IOException;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.tree.CollectionHeader;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import java.io.OutputStream;
 
 /**
  * Writes an RDB file that Redis 7.0 and later load. Until {@link #finish} it has no end, so no

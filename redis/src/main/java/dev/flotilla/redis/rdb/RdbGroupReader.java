@@ -1,9 +1,9 @@
 package dev.flotilla.redis.rdb;
 
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.tree.TreeStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
@@ -42,9 +42,9 @@ final class RdbGroupReader {
   /**
    * @param entriesUpTo estimates what a group has read, which the oldest form does not say
    */
-  void read(ToLongFunction<Id> entriesUpTo) {
+  void read(ToLongFunction<TreeStream.Id> entriesUpTo) {
     ByteString group = out.string(in);
-    Id lastId = RdbStreamReader.id(in);
+    TreeStream.Id lastId = RdbStreamReader.id(in);
     long entriesRead = code == RdbCodes.STREAM ? entriesUpTo.applyAsLong(lastId) : in.number();
     out.add(new Element.Group(group, lastId, entriesRead));
     readPending();
@@ -70,7 +70,7 @@ final class RdbGroupReader {
 
   private void readPending() {
     for (long left = in.length(); left > 0; left--) {
-      Id id = RdbStreamReader.rawId(in);
+      TreeStream.Id id = RdbStreamReader.rawId(in);
       long deliveredAt = in.littleEndian(Long.BYTES);
       long deliveries = in.number();
       if (!hasRoom(RdbLimits.PENDING_BYTES)) {
@@ -113,7 +113,7 @@ final class RdbGroupReader {
     return !out.isRefused();
   }
 
-  private int indexOf(Id id) {
+  private int indexOf(TreeStream.Id id) {
     int from = 0;
     int to = pending;
     while (from < to) {
@@ -128,8 +128,8 @@ final class RdbGroupReader {
     return -1;
   }
 
-  private Id id(int index) {
-    return new Id(get(index, MILLIS), get(index, SEQUENCE));
+  private TreeStream.Id id(int index) {
+    return new TreeStream.Id(get(index, MILLIS), get(index, SEQUENCE));
   }
 
   private long get(int index, int number) {

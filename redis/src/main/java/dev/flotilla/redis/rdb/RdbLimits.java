@@ -17,8 +17,7 @@ public record RdbLimits(int elementBytes, long groupBytes) {
   static final int CONSUMER_BYTES = 256;
 
   String tooLarge() {
-    return String.format(
-        Locale.ROOT, "it has a value of more than %,d bytes", elementBytes);
+    return String.format(Locale.ROOT, "it has a value of more than %,d bytes", elementBytes);
   }
 
   String tooManyPending() {

@@ -1,13 +1,13 @@
 package dev.flotilla.redis.rdb;
-import java.nio.channels.SeekableByteChannel;
-import java.io.IOException;
 
-import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
-import java.io.OutputStream;
-import java.util.function.Supplier;
-import java.io.UncheckedIOException;
 import com.google.protobuf.UnsafeByteOperations;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SeekableByteChannel;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds bytes that must follow their count, which is known only after them. Many go to a file.

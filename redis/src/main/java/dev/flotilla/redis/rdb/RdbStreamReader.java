@@ -1,11 +1,11 @@
 package dev.flotilla.redis.rdb;
 
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.tree.TreeStream.Id;
-import java.util.List;
 import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.TreeStream;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Reads a stream: nodes with entries, its counters, and its groups.
@@ -24,8 +24,8 @@ final class RdbStreamReader {
   private final RdbInput in;
   private final int code;
   private final ElementOutlet out;
-  private Id first = Id.MIN;
-  private Id last = Id.MIN;
+  private TreeStream.Id first = TreeStream.Id.MIN;
+  private TreeStream.Id last = TreeStream.Id.MIN;
   private long length;
 
   /** Of the names or the entry that is being read. */
@@ -54,28 +54,28 @@ final class RdbStreamReader {
     return header;
   }
 
-  static Id rawId(RdbInput in) {
-    return new Id(in.bigEndian(Long.BYTES), in.bigEndian(Long.BYTES));
+  static TreeStream.Id rawId(RdbInput in) {
+    return new TreeStream.Id(in.bigEndian(Long.BYTES), in.bigEndian(Long.BYTES));
   }
 
-  static Id id(RdbInput in) {
-    return new Id(in.number(), in.number());
+  static TreeStream.Id id(RdbInput in) {
+    return new TreeStream.Id(in.number(), in.number());
   }
 
   private StreamHeader readHeader() {
-    Id lastId = id(in);
+    TreeStream.Id lastId = id(in);
     if (code == RdbCodes.STREAM) {
-      return new StreamHeader(lastId, length, Id.MIN);
+      return new StreamHeader(lastId, length, TreeStream.Id.MIN);
     }
     id(in); // of the first entry
-    Id maxDeleted = id(in);
+    TreeStream.Id maxDeleted = id(in);
     return new StreamHeader(lastId, in.number(), maxDeleted);
   }
 
   private void readNode() {
     RdbInput key = in.open();
     require(key.size() == ID_BYTES, "a node of a stream has no id");
-    Id base = rawId(key);
+    TreeStream.Id base = rawId(key);
     PackedElements node = PackedElements.listpack(in);
     long lengthAfter = length + node.nextNumber();
     node.nextNumber(); // Some releases have miscounted the deleted entries.
@@ -98,9 +98,11 @@ final class RdbStreamReader {
   /**
    * @param names fewer than their count if they are too large
    */
-  private void readEntry(PackedElements node, Id base, long nameCount, List<ByteString> names) {
+  private void readEntry(
+      PackedElements node, TreeStream.Id base, long nameCount, List<ByteString> names) {
     long flags = node.nextNumber();
-    Id id = new Id(base.millis() + node.nextNumber(), base.sequence() + node.nextNumber());
+    TreeStream.Id id =
+        new TreeStream.Id(base.millis() + node.nextNumber(), base.sequence() + node.nextNumber());
     boolean sharesNames = (flags & SHARES_NAMES) != 0;
     long count = sharesNames ? nameCount : node.nextNumber();
     require(count > 0, "an entry of a stream has no fields");

@@ -1,18 +1,17 @@
 package dev.flotilla.redis.rdb;
-import java.nio.channels.SeekableByteChannel;
 
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.TreeStream;
+import java.nio.channels.SeekableByteChannel;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import dev.flotilla.redis.stream.StreamHeader;
 import java.util.function.Supplier;
-import dev.flotilla.redis.tree.TreeStream;
+import org.jspecify.annotations.Nullable;
 
 /** Writes a stream as {@link RdbStreamReader} describes it, in nodes of Redis's usual size. */
 final class RdbStreamWriter implements AutoCloseable {
@@ -31,9 +30,10 @@ final class RdbStreamWriter implements AutoCloseable {
   private long nodeBytes;
   private long nodeCount;
   private long length;
-  private Id first = Id.MIN;
+  private TreeStream.Id first = TreeStream.Id.MIN;
   private long groupCount;
   private boolean isTooLarge;
+  private boolean hasDisputedSize;
 
   // Of the present group.
   private final Map<ByteString, Owner> owners = new LinkedHashMap<>();
@@ -62,7 +62,7 @@ final class RdbStreamWriter implements AutoCloseable {
     if (node.isEmpty()) {
       return;
     }
-    Id base = node.getFirst().id();
+    TreeStream.Id base = node.getFirst().id();
     List<ByteString> shared = names(node.getFirst());
     ListpackWriter packed = new ListpackWriter();
     packed.add(node.size()).add(0).add(shared.size());
@@ -83,6 +83,7 @@ final class RdbStreamWriter implements AutoCloseable {
       packed.add(shares ? 3L + fields : 4 + 2L * fields);
     }
     packed.writeTo(rawId(nodes.out.number(RdbStreamReader.ID_BYTES), base));
+    hasDisputedSize |= packed.hasDisputedSize();
     nodeCount++;
     node.clear();
     nodeBytes = 0;
@@ -148,6 +149,10 @@ final class RdbStreamWriter implements AutoCloseable {
     heldBytes = 0;
   }
 
+  boolean hasDisputedSize() {
+    return hasDisputedSize;
+  }
+
   @Nullable String problem() {
     return isTooLarge ? limits.tooManyPending() : null;
   }
@@ -161,11 +166,11 @@ final class RdbStreamWriter implements AutoCloseable {
     groups.copyTo(out.number(groupCount));
   }
 
-  private static RdbOutput id(RdbOutput out, Id id) {
+  private static RdbOutput id(RdbOutput out, TreeStream.Id id) {
     return out.number(id.millis()).number(id.sequence());
   }
 
-  private static RdbOutput rawId(RdbOutput out, Id id) {
+  private static RdbOutput rawId(RdbOutput out, TreeStream.Id id) {
     return out.bigEndian(id.millis(), Long.BYTES).bigEndian(id.sequence(), Long.BYTES);
   }
 

@@ -1,15 +1,15 @@
 package dev.flotilla.redis.rdb;
 
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.tree.CollectionHeader;
-import java.util.function.Consumer;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.syntax.Floats;
-import java.util.HashMap;
+import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Reads values in every encoding, element by element. Methods may throw {@link RdbException}. */

@@ -1,13 +1,13 @@
 package dev.flotilla.redis.rdb;
-import java.nio.channels.SeekableByteChannel;
 
-import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.view.KeyType;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.KeyType;
+import java.nio.channels.SeekableByteChannel;
+import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the elements of one value, and then writes it in the plainest form that Redis 7.0 loads.
@@ -52,6 +52,11 @@ public final class RdbValueWriter implements AutoCloseable {
   /** Why it cannot be written; null if it can. */
   public @Nullable String problem() {
     return stream == null ? null : stream.problem();
+  }
+
+  /** Once it is written: whether the newest servers refuse it, although Redis 7.0 loads it. */
+  public boolean hasDisputedSize() {
+    return stream != null && stream.hasDisputedSize();
   }
 
   int code() {

@@ -1,8 +1,6 @@
 package dev.flotilla.redis.tree;
-import org.jspecify.annotations.Nullable;
-import java.util.function.ToLongFunction;
-import com.dynatrace.hash4j.hashing.Hasher64;
 
+import com.dynatrace.hash4j.hashing.Hasher64;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.view.CommandContext;
@@ -11,7 +9,9 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A collection as one command sees it. An absent key is an empty collection. Changes reach the view

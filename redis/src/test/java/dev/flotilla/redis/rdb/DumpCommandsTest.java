@@ -1,16 +1,17 @@
 package dev.flotilla.redis.rdb;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.stream.IntStream;
-import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DumpCommandsTest {
   private final RedisFixture redis = new RedisFixture();

@@ -1,35 +1,36 @@
 package dev.flotilla.redis.rdb;
-import java.nio.file.StandardOpenOption;
-import java.nio.channels.SeekableByteChannel;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.io.IOException;
 
-import java.util.ArrayList;
-import java.io.ByteArrayOutputStream;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.protobuf.ByteString;
-import java.util.Collection;
-import java.util.stream.Collectors;
-import org.junit.jupiter.params.provider.CsvSource;
 import dev.flotilla.redis.dump.Element;
-import java.nio.file.Files;
-import dev.flotilla.redis.view.KeyType;
-import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
-import java.util.Set;
-import java.util.stream.Stream;
 import dev.flotilla.redis.stream.StreamHeader;
-import java.util.function.Supplier;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.view.KeyType;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RdbFileReaderTest {
@@ -121,7 +122,8 @@ class RdbFileReaderTest {
 
   @Test
   void aValueBeyondTheLimitsIsReportedAndTheNextKeysAreRead() {
-    Map<String, RecordedFiles.Found> keys = RecordedFiles.read(FILE, new RdbLimits(100, 100), _ -> {});
+    Map<String, RecordedFiles.Found> keys =
+        RecordedFiles.read(FILE, new RdbLimits(100, 100), _ -> {});
 
     assertThat(keys.keySet()).isEqualTo(RecordedFiles.read(FILE).keySet());
     assertThat(keys.keySet().stream().filter(key -> keys.get(key).value().problem() != null))
@@ -148,7 +150,8 @@ class RdbFileReaderTest {
   @Test
   void oldFormsOfAListAndASortedSet() {
     Map<String, RecordedFiles.Found> keys =
-        RecordedFiles.read(file("REDIS0006", "03017a020161fe016203312e35" + "0a016c0d0d0000000a000000010000f8ff"));
+        RecordedFiles.read(
+            file("REDIS0006", "03017a020161fe016203312e35" + "0a016c0d0d0000000a000000010000f8ff"));
 
     assertThat(keys.get("0/z").elements())
         .containsExactly(
@@ -190,7 +193,8 @@ class RdbFileReaderTest {
     for (String end : List.of("\r\n", "0123456789abcdef".repeat(3).substring(8))) {
       assertThat(RecordedFiles.read(one.concat(bytes(end)).toByteArray()).keySet()).isEqualTo(keys);
     }
-    assertThatThrownBy(() -> RecordedFiles.read(one.concat(bytes("*1\r\n$5\r\nMULTI\r\n")).toByteArray()))
+    assertThatThrownBy(
+            () -> RecordedFiles.read(one.concat(bytes("*1\r\n$5\r\nMULTI\r\n")).toByteArray()))
         .hasMessageContaining("append-only file");
   }
 
@@ -214,7 +218,8 @@ class RdbFileReaderTest {
         () -> {
           try {
             Path path = Files.createTempFile(temp, "", "");
-            opened.add(Files.newByteChannel(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
+            opened.add(
+                Files.newByteChannel(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
             return opened.getLast();
           } catch (IOException e) {
             throw new UncheckedIOException(e);

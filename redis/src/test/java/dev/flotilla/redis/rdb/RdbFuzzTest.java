@@ -1,19 +1,20 @@
 package dev.flotilla.redis.rdb;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
-import java.util.HexFormat;
-import java.util.List;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The long form has {@code -Dflotilla.fuzz.rounds=100000}, and any {@code flotilla.fuzz.seed}. */
 class RdbFuzzTest {
@@ -43,7 +44,8 @@ class RdbFuzzTest {
             default -> ByteString.copyFrom(new byte[] {(byte) random.nextInt()});
           };
       int end = at + (random.nextInt(4) == 0 ? random.nextInt(3) : put.size());
-      bytes = bytes.substring(0, at).concat(put).concat(bytes.substring(Math.min(end, bytes.size())));
+      bytes =
+          bytes.substring(0, at).concat(put).concat(bytes.substring(Math.min(end, bytes.size())));
     }
     return bytes;
   }
@@ -94,7 +96,9 @@ class RdbFuzzTest {
           int start = (int) reader.position();
           reader.value(_ -> {});
           int code = (int) key.position();
-          bodies.add(file.substring(code, code + 1).concat(file.substring(start, (int) reader.position())));
+          bodies.add(
+              file.substring(code, code + 1)
+                  .concat(file.substring(start, (int) reader.position())));
         }
       }
     }

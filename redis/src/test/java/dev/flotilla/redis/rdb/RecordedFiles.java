@@ -1,19 +1,19 @@
 package dev.flotilla.redis.rdb;
-import java.io.IOException;
 
-import java.util.ArrayList;
-import java.io.ByteArrayInputStream;
 import com.google.protobuf.ByteString;
-import java.util.function.Consumer;
 import dev.flotilla.redis.dump.Element;
-import java.io.InputStream;
 import dev.flotilla.redis.view.KeyType;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.nio.charset.StandardCharsets;
 import java.util.TreeMap;
-import java.io.UncheckedIOException;
+import java.util.function.Consumer;
 
 /** The files that real servers have saved, and what the reader finds in them. */
 final class RecordedFiles {
@@ -45,7 +45,8 @@ final class RecordedFiles {
   }
 
   /** The keys by names such as {@code 0/text}. */
-  static Map<String, Found> read(byte[] file, RdbLimits limits, Consumer<RdbFileReader.Content> others) {
+  static Map<String, Found> read(
+      byte[] file, RdbLimits limits, Consumer<RdbFileReader.Content> others) {
     Map<String, Found> keys = new TreeMap<>();
     RdbFileReader reader = new RdbFileReader(new ByteArrayInputStream(file), limits, NOW);
     for (RdbFileReader.Content next = reader.next(); next != null; next = reader.next()) {

@@ -1,12 +1,12 @@
 package dev.flotilla.system.comparison;
 
-import java.util.HexFormat;
 import java.nio.charset.StandardCharsets;
-import java.util.stream.Stream;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The keys, members and numbers of random commands. Their ranges are small, so that they meet. */
 final class RandomOperands {
@@ -72,7 +72,14 @@ final class RandomOperands {
 
   /** What Redis 7.0 dumps for a small key of each type, and one with a wrong checksum. */
   private static final List<String> PAYLOADS =
-      Stream.of("00c00c0a003c2af8515c04bcd5", "1201020f0f00000003008178020101817902ff0a003ad76e2ecb3d3066", "0b0e02000000030000000100020003000a00a5025ce26d6e4d1b", "10121200000004008161020101816202817802ff0a0078074c6bd9d7051f", "1114140000000400816102010181620283322e3504ff0a00d44c6ea4f644d9d7", "130110000000000000000100000000000000011d1d0000000a0001010001010181610200010201000100018162020401ff0101010101000001000a006f4334ecd7fa5aec", "00c00c0a003c2af8515c04bc00")
+      Stream.of(
+              "00c00c0a003c2af8515c04bcd5",
+              "1201020f0f00000003008178020101817902ff0a003ad76e2ecb3d3066",
+              "0b0e02000000030000000100020003000a00a5025ce26d6e4d1b",
+              "10121200000004008161020101816202817802ff0a0078074c6bd9d7051f",
+              "1114140000000400816102010181620283322e3504ff0a00d44c6ea4f644d9d7",
+              "130110000000000000000100000000000000011d1d0000000a0001010001010181610200010201000100018162020401ff0101010101000001000a006f4334ecd7fa5aec",
+              "00c00c0a003c2af8515c04bc00")
           .map(hex -> new String(HexFormat.of().parseHex(hex), StandardCharsets.ISO_8859_1))
           .toList();
 
