@@ -45,11 +45,14 @@ final class ServerPair implements AutoCloseable {
 
   /** After a difference both start again without keys, so that it causes no further ones. */
   boolean run(List<List<String>> pipeline) throws IOException {
-    redis.send(pipeline);
+    redis.send(pipeline.stream().flatMap(ServerPair::withSweep).toList());
     ours.send(pipeline);
     boolean agree = true;
     for (List<String> command : pipeline) {
       sent++;
+      if (countsKeys(command)) {
+        redis.read();
+      }
       Frame expected = redis.read();
       Frame actual = ours.read();
       agree = agree && compare(command, expected, actual);
@@ -59,6 +62,17 @@ final class ServerPair implements AutoCloseable {
       flushAll();
     }
     return agree;
+  }
+
+  /** Redis counts a key that has expired until something meets it, as a scan does. */
+  private static Stream<List<String>> withSweep(List<String> command) {
+    return countsKeys(command)
+        ? Stream.of(List.of("SCAN", "0", "COUNT", "100000"), command)
+        : Stream.of(command);
+  }
+
+  private static boolean countsKeys(List<String> command) {
+    return command.getFirst().equalsIgnoreCase("DBSIZE");
   }
 
   boolean run(String... command) throws IOException {
