@@ -102,6 +102,11 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return settings;
   }
 
+  /** Of this balancer alone, in the last second. */
+  public long perSecond(CallerProtocol protocol) {
+    return Math.round(counter.latest(protocol));
+  }
+
   /** Takes what the nodes say of the clients that pass no balancer. */
   public void learn(ClusterView view) {
     directPerSecond =

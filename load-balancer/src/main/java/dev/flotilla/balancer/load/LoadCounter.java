@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -63,6 +64,9 @@ final class LoadCounter implements OperationListener {
   private final Deque<Second> seconds = new ArrayDeque<>();
   private OperationSamples spare;
   private long collectedNanos;
+
+  /** Read without the lock, which a collection holds for milliseconds. */
+  private volatile Map<String, Double> latestByProtocol = Map.of();
 
   LoadCounter(RandomGenerator random, long nowNanos) {
     Arrays.setAll(tallies, _ -> new Tally(random.nextLong()));
@@ -119,7 +123,16 @@ final class LoadCounter implements OperationListener {
     }
     seconds.add(new Second(sums, Math.max(1, nowNanos - collectedNanos)));
     collectedNanos = nowNanos;
-    return rates(List.of(seconds.getLast()));
+    LoadTable latest = rates(List.of(seconds.getLast()));
+    latestByProtocol =
+        latest.rows(LoadKind.LOAD_KIND_PROTOCOL).entrySet().stream()
+            .collect(Collectors.toMap(row -> row.getKey().text(), row -> row.getValue().calls));
+    return latest;
+  }
+
+  /** The rate of the last second. */
+  double latest(CallerProtocol protocol) {
+    return latestByProtocol.getOrDefault(protocol.text(), 0.0);
   }
 
   /** The rates of the last ten seconds. */

@@ -8,6 +8,7 @@ import static dev.flotilla.redis.command.CommandFlag.STALE;
 import com.google.protobuf.ByteString;
 import com.sun.management.OperatingSystemMXBean;
 import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
@@ -234,6 +235,7 @@ final class ServerInfo {
   }
 
   private void stats(Lines out) {
+    out.add("instantaneous_ops_per_sec", host.load().perSecond(CallerProtocol.REDIS));
     counts()
         .forEach((field, count) -> out.add(field, count - countsAtReset.getOrDefault(field, 0L)));
     out.add("pubsub_channels", channels.get().names().size())

@@ -59,6 +59,15 @@ final class CommandRecordsTest {
   }
 
   @Test
+  void infoHasTheRateOfTheLastSecond() throws IOException {
+    port.connect().write("get a\r\n".repeat(99) + "quit\r\n").readAll();
+
+    port.lone().passSecond();
+
+    assertThat(port.connect().call("INFO stats")).contains("instantaneous_ops_per_sec:100\r");
+  }
+
+  @Test
   void anExecNamesTheKeysOfItsMulti() throws IOException {
     RespSocket client = port.connect();
     RecordedLines recorded = RecordedLines.of(port.gate());

@@ -81,6 +81,7 @@ final class TestRedisPort implements AutoCloseable {
   private Network network;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private Gate gate;
+  private LoneLoad lone;
   private RedisHost host;
   private RedisPort port;
 
@@ -156,7 +157,8 @@ final class TestRedisPort implements AutoCloseable {
               network.nextLoop());
       HttpOptions listen =
           new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), null);
-      ClusterLoad load = new LoneLoad(cluster).load;
+      lone = new LoneLoad(cluster);
+      ClusterLoad load = lone.load;
       gate.recorder().addListener(load);
       host = new RedisHost(cluster, feeds::watch, environment, gate, load, "test", () -> 42);
       List<CacheLoop> loops = new ArrayList<>();
@@ -189,6 +191,10 @@ final class TestRedisPort implements AutoCloseable {
     try (WorkerThreads workers = WorkerThreads.start()) {
       return new CommandService(host, clients, workers, port.port()).table();
     }
+  }
+
+  LoneLoad lone() {
+    return lone;
   }
 
   Gate gate() {
