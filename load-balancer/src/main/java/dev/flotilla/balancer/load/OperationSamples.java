@@ -31,6 +31,9 @@ final class OperationSamples {
   /** No longer name has a slot. */
   private static final int MAX_KEY_BYTES = 8 << 10;
 
+  /** A slot with a smaller share of its group is far from hot, and gets no row. */
+  private static final double MIN_SLOT_SHARE = 0.01;
+
   private static final class Sample {
     ByteString prefix = ByteString.EMPTY;
     ByteString key = ByteString.EMPTY;
@@ -138,29 +141,37 @@ final class OperationSamples {
 
   /** Expects as many operations as the second before has had, which spares most halvings. */
   void follow(OperationSamples before) {
-    stride = Math.max(1, Long.highestOneBit(before.stride * before.size / CAPACITY));
+    stride = Math.max(1, Long.highestOneBit(2 * before.stride * before.size / CAPACITY));
   }
 
   /** Adds its keys, slots, groups, scripts and users to the table, and empties itself. */
   void moveTo(LoadTable table, SlotTable slots) {
-    Map<Subject, KeySums> keys = new HashMap<>();
+    Map<Subject, KeySums> keys = HashMap.newHashMap(size);
     Map<String, Sums> users = new HashMap<>();
     Map<String, Sums> addresses = new HashMap<>();
     Map<String, Sums> scripts = new HashMap<>();
+    Map<Integer, Sums> groups = new HashMap<>();
+    float[] slotCalls = new float[size == 0 ? 0 : Slots.COUNT];
     for (Sample sample : samples.subList(0, size)) {
       double weight = Math.max(1, (double) stride / sample.importance);
-      double calls = weight / sample.keys;
+      double share = weight / sample.keys;
       Map<String, Sums> callers = sample.loggedIn ? users : addresses;
-      add(callers.computeIfAbsent(sample.caller, _ -> new Sums()), sample, calls, calls);
+      add(callers.computeIfAbsent(sample.caller, _ -> new Sums()), sample, share, share);
       if (sample.script != null) {
-        add(scripts.computeIfAbsent(sample.script, _ -> new Sums()), sample, calls, calls);
+        add(scripts.computeIfAbsent(sample.script, _ -> new Sums()), sample, share, share);
       }
       ByteString name = sample.prefix.concat(sample.key);
       if (!name.isEmpty()) {
-        KeySums key = keys.computeIfAbsent(new Subject(sample.keyspace, name), _ -> new KeySums());
-        add(key.sums, sample, sample.repeatsKey ? 0 : weight, calls);
+        double calls = sample.repeatsKey ? 0 : weight;
+        KeySums key = keys.computeIfAbsent(new Subject(sample.keyspace, name), KeySums::new);
+        add(key.sums, sample, calls, share);
         key.isCertain = key.isSeen || weight == 1;
         key.isSeen = true;
+        if (sample.keyspace == OperationRecord.SHARDED) {
+          slotCalls[key.slot] += (float) calls;
+        }
+        int group = key.slot < 0 ? sample.keyspace : slots.groupOf(key.slot);
+        add(groups.computeIfAbsent(group, _ -> new Sums()), sample, calls, share);
       }
       sample.forgetNames();
     }
@@ -169,15 +180,31 @@ final class OperationSamples {
     addNamed(table, LoadKind.LOAD_KIND_USER, 0, users);
     addNamed(table, LoadKind.LOAD_KIND_USER, 1, addresses);
     addNamed(table, LoadKind.LOAD_KIND_SCRIPT, 0, scripts);
-    keys.forEach((subject, key) -> addKey(table, slots, subject, key));
+    keys.forEach((subject, key) -> {
+      if (key.isCertain) {
+        table.row(LoadKind.LOAD_KIND_KEY, subject).add(key.sums, 1);
+      }
+    });
+    groups.remove(OperationRecord.SHARDED_RANGE);
+    groups.forEach(
+        (id, sums) -> table.row(LoadKind.LOAD_KIND_GROUP, Subject.ofGroup(id)).add(sums, 1));
+    addSlots(table, slots, slotCalls, groups);
   }
 
   private static final class KeySums {
     final Sums sums = new Sums();
+
+    /** -1 = it has none. */
+    final int slot;
+
     boolean isSeen;
 
     /** A key that was drawn once may have been used once, and must not look busy. */
     boolean isCertain;
+
+    KeySums(Subject key) {
+      slot = key.scope() == OperationRecord.SHARDED ? Slots.of(key.name()) : -1;
+    }
   }
 
   /**
@@ -197,19 +224,15 @@ final class OperationSamples {
         table.row(kind, new Subject(scope, ByteString.copyFromUtf8(name))).add(sums, 1));
   }
 
-  private static void addKey(LoadTable table, SlotTable slots, Subject subject, KeySums key) {
-    int group = subject.scope();
-    if (key.isCertain) {
-      table.row(LoadKind.LOAD_KIND_KEY, subject).add(key.sums, 1);
-    }
-    if (group == OperationRecord.SHARDED) {
-      int slot = Slots.of(subject.name());
-      group = slots.groupOf(slot);
-      ByteString number = ByteString.copyFromUtf8(Integer.toString(slot));
-      table.row(LoadKind.LOAD_KIND_SLOT, new Subject(group, number)).calls += key.sums.calls;
-    }
-    if (group != OperationRecord.SHARDED_RANGE) {
-      table.row(LoadKind.LOAD_KIND_GROUP, Subject.ofGroup(group)).add(key.sums, 1);
+  private static void addSlots(
+      LoadTable table, SlotTable slots, float[] calls, Map<Integer, Sums> groups) {
+    for (int slot = 0; slot < calls.length; slot++) {
+      Sums group = calls[slot] == 0 ? null : groups.get(slots.groupOf(slot));
+      if (group != null && calls[slot] >= MIN_SLOT_SHARE * group.calls) {
+        ByteString number = ByteString.copyFromUtf8(Integer.toString(slot));
+        Subject subject = new Subject(slots.groupOf(slot), number);
+        table.row(LoadKind.LOAD_KIND_SLOT, subject).calls += calls[slot];
+      }
     }
   }
 }

@@ -90,7 +90,9 @@ final class LoadCounterTest {
     long before = threads.getCurrentThreadAllocatedBytes();
     second.run();
 
-    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(10_000);
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before)
+        .as("less than a byte for each")
+        .isLessThan(100_000);
   }
 
   @Test
