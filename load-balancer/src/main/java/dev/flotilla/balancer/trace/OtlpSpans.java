@@ -18,11 +18,9 @@ import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.autoconfigure.AutoConfiguredOpenTelemetrySdk;
 import io.opentelemetry.sdk.resources.Resource;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
 /** Makes a span of each operation whose caller has sampled it, with OpenTelemetry's SDK. */
 final class OtlpSpans implements OperationListener {
@@ -32,17 +30,7 @@ final class OtlpSpans implements OperationListener {
   private static final AttributeKey<String> SERVICE_NAME = AttributeKey.stringKey("service.name");
 
   private static final TextMapGetter<TraceParent> HEADERS =
-      new TextMapGetter<>() {
-        @Override
-        public Iterable<String> keys(TraceParent sent) {
-          return List.of(TraceParent.PARENT_HEADER, TraceParent.STATE_HEADER);
-        }
-
-        @Override
-        public @Nullable String get(@Nullable TraceParent sent, String name) {
-          return sent == null ? null : sent.header(name);
-        }
-      };
+      (sent, name) -> sent == null ? null : sent.header(name);
 
   private final OpenTelemetrySdk sdk;
   private final Tracer tracer;
