@@ -40,7 +40,7 @@ class KeyTypeTest {
       }
     }
     assertThat(naming)
-        .filteredOn(file -> !file.matches("(hash|list|set|zset|stream)/.*"))
+        .filteredOn(file -> !file.matches("(hash|list|set|zset|stream|sort)/.*"))
         .containsExactlyInAnyOrder(
             "view/KeyType.java",
             "tree/TreeHash.java",
