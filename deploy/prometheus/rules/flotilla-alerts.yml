@@ -201,6 +201,36 @@ groups:
             reads work.
           runbook_url: docs/operate/runbook.md#flotilladiskfull
 
+      # A quota that evicts is meant to be nearly full. Every balancer shows the same figures.
+      - alert: FlotillaQuotaNearlyFull
+        expr: |
+          max by (quota) (
+            flotilla_quota_used_bytes / flotilla_quota_limit_bytes
+            and (flotilla_quota_evicts == 0)
+            and (flotilla_quota_full == 0)
+          ) >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The quota on '{{ $labels.quota }}' is nearly full.
+          description: >-
+            {{ $value | humanizePercentage }} of the quota on '{{ $labels.quota }}' are used. When it is full, it refuses writes.
+          runbook_url: docs/operate/runbook.md#flotillaquotanearlyfull
+
+      # A queue that is being drained is full only now and then, so refusals count too.
+      - alert: FlotillaQuotaFull
+        expr: |
+          max by (quota) (increase(flotilla_quota_refused_writes_total[2m])) > 0
+          or 0 * (max by (quota) (flotilla_quota_full) == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The quota on '{{ $labels.quota }}' is full.
+          description: Writes that add bytes under '{{ $labels.quota }}' are refused, {{ $value | printf "%.0f" }} in the last two minutes. Reads, deletes and all other keys work.
+          runbook_url: docs/operate/runbook.md#flotillaquotafull
+
       # Kubernetes compacts every five minutes, and stays far below this.
       - alert: FlotillaHistoryLong
         expr: max by (group) (flotilla_mvcc_revision - flotilla_mvcc_compacted_revision) > 2000000

@@ -24,12 +24,12 @@ groups:
       - record: group:flotilla_balancer_requests:rate5m
         expr: sum by (group) (rate(flotilla_balancer_requests_total[5m]))
 
-      # Failed requests, without callers' mistakes: malformed, too large, or retried after the session expired. A
+      # Failed requests, without callers' mistakes: malformed, too large, beyond a quota, or retried after the session expired. A
       # compare-and-set that finds another value is an answer, not a failure.
       - record: group:flotilla_balancer_failures:rate5m
         expr: |
           sum by (group) (
-            rate(flotilla_balancer_failures_total{code!~"bad_request|too_large|session_expired"}[5m])
+            rate(flotilla_balancer_failures_total{code!~"bad_request|too_large|session_expired|quota_exceeded"}[5m])
           )
 
       # A group without requests has no ratio.

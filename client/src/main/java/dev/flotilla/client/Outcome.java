@@ -63,7 +63,8 @@ public sealed interface Outcome<T extends @Nullable Object> {
     CONDITION,
     /**
      * The request is invalid and a retry would fail too: for example, it is too large, adds to a
-     * value that is not a number, or reads a collection of the Redis port.
+     * value that is not a number, or reads a collection of the Redis port. A write that a full
+     * quota refuses fails so too, until keys are removed or the quota is raised.
      */
     INVALID,
     /** The cluster cannot serve the request now: no leader, overload or timeout. */

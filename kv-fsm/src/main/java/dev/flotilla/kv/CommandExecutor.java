@@ -10,6 +10,7 @@ import dev.flotilla.kv.operation.KeyOperation;
 import dev.flotilla.kv.operation.KeyOperations;
 import dev.flotilla.kv.operation.KeyResult;
 import dev.flotilla.kv.operation.TxnAnswer;
+import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.RecordStore;
@@ -24,6 +25,8 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.RefusedWrites;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
@@ -53,6 +56,7 @@ final class CommandExecutor {
   private final ParticipantSteps participantSteps;
   private final AnchorSteps anchorSteps;
   private final MoveExecutor moves;
+  private final QuotaSteps quotas;
 
   /** False while commands of format 1 are executed. */
   private boolean fingerprints = true;
@@ -63,7 +67,9 @@ final class CommandExecutor {
       RecordStore records,
       KeyValues keyValues,
       MoveExecutor moves,
+      QuotaSteps quotas,
       Runnable reclaimSpace) {
+    this.quotas = quotas;
     this.reclaimSpace = reclaimSpace;
     this.engine = engine;
     this.moves = moves;
@@ -83,7 +89,11 @@ final class CommandExecutor {
     Command command = Messages.parse(Command.parser(), bytes);
     if (!fromClient && (command == null || command.getOpCase() == Command.OpCase.OP_NOT_SET)) {
       MoveCommand step = MoveExecutor.parse(bytes);
-      return step == null ? executeMigrated(bytes) : moves.execute(step);
+      if (step != null) {
+        return moves.execute(step);
+      }
+      QuotaCommand ofQuota = QuotaSteps.parse(bytes);
+      return ofQuota == null ? executeMigrated(bytes) : quotas.execute(ofQuota);
     }
     return command == null ? invalid("not a command") : execute(command, fromClient);
   }
@@ -120,6 +130,9 @@ final class CommandExecutor {
         // The entry's timestamp has advanced the clock.
         if (command.getTick().getReclaimSpace()) {
           reclaimSpace.run();
+        }
+        for (RefusedWrites refused : command.getTick().getRefusedList()) {
+          state.quotas().countRefusals(refused.getPrefix(), refused.getCount());
         }
         yield withEpoch(Status.STATUS_OK);
       }

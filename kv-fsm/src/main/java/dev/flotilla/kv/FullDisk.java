@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.move.MoveExecutor;
+import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
@@ -11,10 +12,10 @@ final class FullDisk {
   private FullDisk() {}
 
   /**
-   * Deletes free disk space, and so do ticks, which remove expired keys, and moves to others. The
-   * steps that end a transaction count too: until they apply, its keys can be neither read nor
-   * deleted. So do the parts of a transaction that store no value, because a group cannot tell
-   * whether its checks guard deletes elsewhere.
+   * Deletes free disk space, and so do ticks, which remove expired keys, moves to others, and
+   * quotas. The steps that end a transaction count too: until they apply, its keys can be neither
+   * read nor deleted. So do the parts of a transaction that store no value, because a group cannot
+   * tell whether its checks guard deletes elsewhere.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
@@ -26,7 +27,7 @@ final class FullDisk {
             || command.hasAbort()
             || isStepOf(command, FullDisk::storesNothing)
             || (command.getOpCase() == Command.OpCase.OP_NOT_SET
-                && MoveExecutor.freesSpace(bytes)));
+                && (MoveExecutor.freesSpace(bytes) || QuotaSteps.parse(bytes) != null)));
   }
 
   /**

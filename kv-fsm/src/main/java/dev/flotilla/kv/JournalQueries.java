@@ -45,7 +45,7 @@ final class JournalQueries {
     ReadJournal request =
         bytes.length > MAX_CURSOR_BYTES ? null : Messages.parse(ReadJournal.parser(), bytes);
     JournalPage.Builder page =
-        request == null || request.getKeysCount() > 0
+        request == null || request.getKeysCount() > 0 || request.getServedHashesCount() > 0
             ? null
             : state.journal().tryRead(request, minIndex);
     return page == null ? Optional.empty() : Optional.of(encode(page));
@@ -57,6 +57,9 @@ final class JournalQueries {
       return INVALID;
     }
     JournalPage.Builder page = state.journal().read(request, state.applied().index());
+    for (int i = 0; i < request.getServedHashesCount(); i++) {
+      state.quotas().noteServed(request.getServedHashes(i));
+    }
     int valueBytes = 0;
     for (ByteString key : request.getKeysList()) {
       if (page.getRecordsCount() == MAX_RECORDS || valueBytes >= MAX_PAGE_VALUE_BYTES) {
@@ -70,7 +73,10 @@ final class JournalQueries {
   }
 
   private byte[] encode(JournalPage.Builder page) {
-    return page.setHasClaims(!state.claims().isEmpty()).build().toByteArray();
+    return page.setHasClaims(!state.claims().isEmpty())
+        .setWantsUses(state.quotas().followsReads())
+        .build()
+        .toByteArray();
   }
 
   /** Only the time of an entry lets a key count as absent, because a majority has seen that. */
@@ -88,6 +94,7 @@ final class JournalQueries {
     if (record == null || !record.isLive(state.clockMillis())) {
       return ABSENT;
     }
+    state.quotas().noteRead(key);
     if (record.valueBytes() > MAX_VALUE_BYTES) {
       return TOO_LARGE;
     }

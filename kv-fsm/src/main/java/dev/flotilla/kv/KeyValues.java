@@ -7,6 +7,7 @@ import dev.flotilla.kv.operation.KeyOperations;
 import dev.flotilla.kv.operation.KeyResult;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
+import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordStore;
@@ -37,11 +38,26 @@ final class KeyValues implements TxnGroup {
         new KeyState(
             isNew ? null : records.data(key), state.revision(slot) + 1, state.clockMillis());
     Evaluation evaluation = operation.evaluate(command, before);
+    ByteString full = state.quotas().fullOver(key);
+    if (full != null && !command.getPassesQuota() && addsBytes(key, before, evaluation.write())) {
+      state.quotas().countRefusals(full, 1);
+      return KeyResult.overQuota(full);
+    }
     if (evaluation.write() != null) {
       state.raiseRevision(slot, evaluation.write().slotRevision());
       store(key, before, evaluation.write());
     }
     return evaluation.result();
+  }
+
+  private static boolean addsBytes(byte[] key, KeyState before, @Nullable KeyWrite write) {
+    DataRecord after = write == null ? null : write.record();
+    return after != null && QuotaLedger.addedBytes(key, before.live(), after) > 0;
+  }
+
+  /** Executes the delete of an eviction. */
+  CommandResult evict(Command delete, int slot) {
+    return execute(Objects.requireNonNull(KeyOperations.of(delete)), delete, slot, false).toProto();
   }
 
   @Override
@@ -100,6 +116,11 @@ final class KeyValues implements TxnGroup {
   @Override
   public Claims claims() {
     return state.claims();
+  }
+
+  @Override
+  public QuotaLedger quotas() {
+    return state.quotas();
   }
 
   @Override

@@ -2,6 +2,8 @@ package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
+import dev.flotilla.kv.quota.QuotaGroup;
+import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordFormat;
@@ -19,7 +21,7 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /** The state of slots and their keys. {@link StateAudit} verifies digest and counts. */
-final class KvState extends MovableState {
+final class KvState extends MovableState implements QuotaGroup {
   private static final long NOT_LOADED = -1;
 
   private final long[] slotRevisions = new long[Slots.COUNT];
@@ -29,6 +31,7 @@ final class KvState extends MovableState {
   private final Summaries summaries = new Summaries(this);
   private final Claims claims = new Claims();
   private final Journal journal = new Journal();
+  private final QuotaLedger quotas;
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private long requests;
@@ -37,6 +40,7 @@ final class KvState extends MovableState {
   KvState(KvEngine engine, int historyBytes) {
     super(engine);
     history = new ChangeHistory(historyBytes);
+    quotas = new QuotaLedger(this, this, historyBytes);
     load();
   }
 
@@ -52,6 +56,7 @@ final class KvState extends MovableState {
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
     slotTableRecord = slotTable.encode();
+    quotas.load();
   }
 
   @Override
@@ -71,7 +76,8 @@ final class KvState extends MovableState {
   }
 
   /** The slot's revision; 0 before its first write. */
-  long revision(int slot) {
+  @Override
+  public long revision(int slot) {
     if (slotRevisions[slot] == NOT_LOADED) {
       byte[] record = get(KeyCodec.slot(slot));
       slotRevisions[slot] = record == null ? 0 : RecordFormat.slotRevision(record);
@@ -102,10 +108,14 @@ final class KvState extends MovableState {
     return claims;
   }
 
+  QuotaLedger quotas() {
+    return quotas;
+  }
+
   /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
   RecordStore openRecords(ExpiryIndex expiry) {
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
-    return new RecordStore(this, expiry, table, locks, summaries, history::expire, journal);
+    return new RecordStore(this, expiry, table, locks, summaries, quotas, history::expire, journal);
   }
 
   Journal journal() {
@@ -127,6 +137,7 @@ final class KvState extends MovableState {
   }
 
   void assign(OwnedSlots table) {
+    quotas.reassign(slotTable::owns, table::owns);
     servedSlotsChanged();
     slotTable = table;
     slotTableRecord = table.encode();
@@ -134,7 +145,8 @@ final class KvState extends MovableState {
   }
 
   /** Whether clients may read and write the slot. */
-  boolean serves(int slot) {
+  @Override
+  public boolean serves(int slot) {
     return slotTable.owns(slot) && !transfers().pauses(slot);
   }
 
@@ -144,12 +156,12 @@ final class KvState extends MovableState {
   }
 
   @Override
-  protected long epoch() {
+  public long epoch() {
     return slotTable.epoch();
   }
 
   @Override
-  protected boolean owns(int slot) {
+  public boolean owns(int slot) {
     return slotTable.owns(slot);
   }
 
@@ -196,10 +208,12 @@ final class KvState extends MovableState {
 
   @Override
   protected byte[] groupRecord() {
-    // Before its first move, a group has the same hash in every version.
-    return transfers().any()
-        ? new RecordWriter(0).writeBytes(slotTableRecord).writeBytes(transfers().encode()).toArray()
-        : slotTableRecord;
+    // Before its first move and its first quota, a group has the same hash in every version.
+    RecordWriter writer = new RecordWriter(0).writeBytes(slotTableRecord);
+    if (transfers().any()) {
+      writer.writeBytes(transfers().encode());
+    }
+    return writer.writeBytes(quotas.rulesRecord()).toArray();
   }
 
   KvStats stats() {

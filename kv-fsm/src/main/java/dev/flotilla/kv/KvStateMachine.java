@@ -3,6 +3,8 @@ package dev.flotilla.kv;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.move.MoveQueries;
+import dev.flotilla.kv.quota.QuotaAudit;
+import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.EngineStateMachine;
@@ -27,7 +29,7 @@ import java.util.Optional;
 /**
  * The key-value state machine of one group. Its commands, queries and results are {@code Command},
  * {@code CommandResult}, {@code Query} and {@code QueryResult} of kv.proto, as bytes. Nodes may
- * also send those of move.proto.
+ * also send those of move.proto and quota.proto.
  */
 public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** A hint for the engine: keys with a two-byte prefix of at least this value need fast scans. */
@@ -47,6 +49,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final QueryExecutor queries;
   private final MoveQueries moveQueries;
   private final JournalQueries rollCalls;
+  private final QuotaSteps quotas;
   private final SlotSampler sampler;
   private volatile KvStats stats;
 
@@ -64,6 +67,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     sampler = state().sampler();
     records = state().openRecords(expiry());
     KeyValues keyValues = new KeyValues(state(), records);
+    quotas = new QuotaSteps(engine, state(), state(), state().quotas(), records, keyValues::evict);
     commands =
         new CommandExecutor(
             engine,
@@ -71,10 +75,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             records,
             keyValues,
             new MoveExecutor(state(), records.sessions(), records),
+            quotas,
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
     rollCalls = new JournalQueries(state(), records);
-    queries = new QueryExecutor(engine, state(), records, new TxnQueries(keyValues, records));
+    queries =
+        new QueryExecutor(engine, state(), records, new TxnQueries(keyValues, records), quotas);
     stats = state().stats();
   }
 
@@ -143,7 +149,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected byte[] answer(byte[] query, long groupMillis) {
-    return queries.execute(query, groupMillis).toByteArray();
+    return queries.execute(query, false, groupMillis).toByteArray();
   }
 
   @Override
@@ -151,7 +157,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     checkUsable();
     MoveQuery move = Messages.parse(MoveQuery.parser(), query);
     return move == null || move.getOpCase() == MoveQuery.OpCase.OP_NOT_SET
-        ? answer(query, groupMillis)
+        ? queries.execute(query, true, groupMillis).toByteArray()
         : moveQueries.execute(move, groupMillis).toByteArray();
   }
 
@@ -184,6 +190,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return StateAudit.of(engine(), state());
   }
 
+  /** A sentence for each count of a quota that differs from a walk over all records. Slow. */
+  public List<String> wrongQuotaCounts() {
+    checkUsable();
+    return QuotaAudit.wrongCounts(engine(), state().quotas(), state());
+  }
+
   @Override
   public Optional<Wake> wake() {
     checkUsable();
@@ -193,7 +205,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (state().deferred().canResume()) {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
-    return wakeForExpiry(KvStateMachine::tick);
+    byte[] walkStep = quotas.nextWalkStep();
+    return walkStep == null
+        ? wakeForExpiry(KvStateMachine::tick)
+        : Optional.of(new Wake(0, walkStep));
   }
 
   private static byte[] encode(Tick.Builder tick) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
@@ -12,6 +13,7 @@ import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.StoreState;
 import dev.flotilla.proto.operation.ValueTypes;
@@ -31,8 +33,15 @@ final class QueryExecutor {
   private final KvState state;
   private final RecordStore records;
   private final TxnQueries transactions;
+  private final QuotaSteps quotas;
 
-  QueryExecutor(KvEngine engine, KvState state, RecordStore records, TxnQueries transactions) {
+  QueryExecutor(
+      KvEngine engine,
+      KvState state,
+      RecordStore records,
+      TxnQueries transactions,
+      QuotaSteps quotas) {
+    this.quotas = quotas;
     this.transactions = transactions;
     this.engine = engine;
     this.state = state;
@@ -40,9 +49,10 @@ final class QueryExecutor {
   }
 
   /**
+   * @param isOwn whether a node asks
    * @param groupMillis the group's clock; ignored if behind the replicated clock
    */
-  MessageLite execute(byte[] bytes, long groupMillis) {
+  MessageLite execute(byte[] bytes, boolean isOwn, long groupMillis) {
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
     Query query;
     try {
@@ -72,7 +82,10 @@ final class QueryExecutor {
           transactions.unfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
-      case OP_NOT_SET -> invalid(nowMillis, "no query this version knows");
+      case OP_NOT_SET -> {
+        QuotaResult ofQuota = quotas.answer(bytes, isOwn, nowMillis);
+        yield ofQuota == null ? invalid(nowMillis, "no query this version knows") : ofQuota;
+      }
     };
   }
 
@@ -117,6 +130,7 @@ final class QueryExecutor {
     if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
+    state.quotas().noteRead(key);
     if (record.isTyped() && !query.getKnowsTypes()) {
       result.setStatus(Status.STATUS_INVALID).setMessage(ValueTypes.wrongType(record.type()));
     } else if (Integer.compareUnsigned(record.valueBytes(), get.getMaxValueBytes()) <= 0) {

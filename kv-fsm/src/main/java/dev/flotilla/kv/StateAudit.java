@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.quota.QuotaAudit;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.DecisionRecord;
 import dev.flotilla.kv.record.GarbageRecord;
@@ -29,8 +30,8 @@ import java.util.TreeSet;
  *
  * @param indexed hash of the existing entries of all indexes, and of the table of locks
  * @param expected hash of the entries that the records require. It also differs from {@code
- *     indexed} if parts do not belong to exactly one key or garbage record, or if a summary is
- *     wrong
+ *     indexed} if parts do not belong to exactly one key or garbage record, or if a summary or the
+ *     count of a quota is wrong
  */
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
   private static final byte[] EMPTY = new byte[0];
@@ -58,6 +59,7 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
             (key, decision) -> sums.indexed += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
     sums.expected += state.summaries().countWrong();
+    sums.expected += QuotaAudit.wrongCounts(engine, state.quotas(), state).size();
     sums.owners.forEach((parts, owners) -> {
       // A move copies and deletes a slot's records one after the other.
       if (owners != 1 && !state.transfers().holds(KeyCodec.slotOf(parts))) {

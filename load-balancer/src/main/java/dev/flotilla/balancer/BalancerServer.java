@@ -22,6 +22,7 @@ import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.balancer.redis.RedisPort;
 import dev.flotilla.balancer.trace.BalancerTraces;
 import dev.flotilla.balancer.view.ClusterWatch;
+import dev.flotilla.balancer.view.QuotaWatch;
 import dev.flotilla.balancer.view.TrafficMeter;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.balancer.web.BalancerWeb;
@@ -30,12 +31,14 @@ import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.coordinator.Coordinator;
+import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView;
@@ -196,7 +199,12 @@ public final class BalancerServer implements AutoCloseable {
             System::currentTimeMillis,
             () -> new TrafficMeter(registry, router::inFlight, load.meter(), System::nanoTime),
             audit::cluster);
-    meta.map(store -> store.follow(StateKeys.PREFIX, watch::learn))
+    QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(router), environment);
+    closers.push(quotas::close);
+    watch.showQuotas(quotas::last);
+    QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::last);
+    Consumer<MetaCopy> learn = watch::learn;
+    meta.map(store -> store.follow(StateKeys.PREFIX, learn.andThen(quotas::learn)))
         .ifPresent(follower -> closers.push(follower::close));
     gauges.showMoves(watch::progress);
     Consumer<ClusterView> health = new HealthMetrics(registry)::follow;
@@ -218,6 +226,7 @@ public final class BalancerServer implements AutoCloseable {
             monitor(admin),
             watch,
             load,
+            quotas.survey(),
             router,
             meta.map(store ->
                     new ClusterOperations(
@@ -264,7 +273,14 @@ public final class BalancerServer implements AutoCloseable {
     if (options.redis() != null) {
       RedisHost host =
           new RedisHost(
-              router, feeds::watch, environment, gate, load, options.version(), watch::keys);
+              router,
+              feeds::watch,
+              environment,
+              gate,
+              load,
+              options.version(),
+              watch::keys,
+              quotas);
       closers.push(RedisPort.start(options.redis(), host, loops.all(), registry)::close);
     }
     // Closed before the server, which would otherwise wait for their open streams.

@@ -46,7 +46,9 @@ public record Scenario(
     /** More clients send transactions. */
     TRANSACTIONS,
     /** More clients send Redis commands. */
-    REDIS
+    REDIS,
+    /** An operator sets quotas, and more clients fill them. */
+    QUOTAS
   }
 
   public Scenario {

@@ -55,6 +55,10 @@ public final class Scenarios {
     if (profile == Profile.REDIS) {
       return TxnScenarios.draw(seed, Scenario.Service.REDIS);
     }
+    if (profile == Profile.QUOTAS) {
+      return draw(seed, Math.floorMod(seed, 3) == 0 ? Profile.TRANSACTIONS : Profile.REDIS)
+          .with(Scenario.Service.QUOTAS);
+    }
     if (profile == Profile.BATCHES) {
       return ElasticScenarios.draw(seed, profile).with(Scenario.Service.BATCHES);
     }
@@ -209,6 +213,8 @@ public final class Scenarios {
     TRANSACTIONS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /** As {@link #TRANSACTIONS}, but the transactions are those of Redis commands. */
     REDIS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    /** As {@link #REDIS} or {@link #TRANSACTIONS}, with quotas that count, refuse and evict. */
+    QUOTAS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /**
      * As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has
      * many groups.

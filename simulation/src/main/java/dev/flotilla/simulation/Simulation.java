@@ -91,6 +91,9 @@ public final class Simulation {
               : null;
       this.control =
           new SimulatedControlPlane(world, meta, machines.kvSettings().toProto(), placement);
+      if (scenario.services().contains(Scenario.Service.QUOTAS)) {
+        elastic.addQuotas(scenario.workload(), control.operator()::changeQuota);
+      }
       TxnWorkload transactions = null;
       TxnFaults txnFaults = null;
       if (scenario.services().contains(Scenario.Service.TRANSACTIONS)) {

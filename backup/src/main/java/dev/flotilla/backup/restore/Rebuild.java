@@ -167,6 +167,7 @@ public final class Rebuild {
         RestoredMeta.keys(founded, origin, options.generation(), settings, access);
     BackupRecords.ofChild(inOldMeta(BackupRecords.KEY))
         .ifPresent(record -> keys.put(BackupRecords.KEY, record));
+    inOldMeta(StateKeys.QUOTAS).ifPresent(quotas -> keys.put(StateKeys.QUOTAS, quotas));
     MvccRestore.rebase(engine, origin, keys);
     built.add(new RestoredCluster.Group(meta, engine, 0, 0));
     progress.end();

@@ -121,7 +121,10 @@ final class TxnAttempt {
 
   private CompletableFuture<GroupAnswer> sendPrepare(TxnPart part) {
     Prepare.Builder prepare =
-        Prepare.newBuilder().setAttempt(id).setPart(plan.message(part)).setKeep(plan.keep());
+        Prepare.newBuilder()
+            .setAttempt(id)
+            .setPart(plan.message(part, router.level()))
+            .setKeep(plan.keep());
     if (claim != null) {
       prepare.setClaim(claim);
     }
@@ -212,7 +215,7 @@ final class TxnAttempt {
     if (failure != null) {
       return commit.setFailure(failure);
     }
-    commit.setPart(plan.message(local)).addAllLocks(locks);
+    commit.setPart(plan.message(local, router.level())).addAllLocks(locks);
     if (claim != null && !inDoubt) {
       commit.setClaim(claim);
     }

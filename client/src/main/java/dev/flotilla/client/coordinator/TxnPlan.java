@@ -11,9 +11,11 @@ import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Deletes;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Snapshot;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.slot.Slots;
@@ -98,8 +100,24 @@ final class TxnPlan {
   }
 
   /** A part as Prepare and Commit carry it. */
-  Part.Builder message(TxnPart part) {
-    return writes() ? part.message() : part.message().setMaxValueBytes(valueLimit);
+  Part.Builder message(TxnPart part, int level) {
+    if (!writes()) {
+      return part.message().setMaxValueBytes(valueLimit);
+    }
+    int deletes = isQueued() && level >= Levels.V0_5 ? countDeletes(ops) : 0;
+    if (deletes == 0) {
+      return part.message();
+    }
+    boolean allHere = countDeletes(part.ops()) == deletes;
+    return part.message().setDeletes(allHere ? Deletes.DELETES_HERE : Deletes.DELETES_ELSEWHERE);
+  }
+
+  private static int countDeletes(List<Command> ops) {
+    int deletes = 0;
+    for (Command op : ops) {
+      deletes += op.hasDelete() ? 1 : 0;
+    }
+    return deletes;
   }
 
   /** The limit of the values in its answer. */

@@ -121,7 +121,7 @@ final class ClusterJoin {
             .filter(id -> !id.isEmpty())
             .findFirst()
             .orElse(before.cluster());
-    return new ClusterView(atMillis, cluster, groups, all, events(groups), null);
+    return new ClusterView(atMillis, cluster, groups, all, events(groups), null, List.of());
   }
 
   /** A replica and the node that hosts it. */

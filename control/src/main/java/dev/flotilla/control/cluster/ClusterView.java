@@ -6,6 +6,7 @@ import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes ascending by id; those without an id come first
  * @param events since the previous view, ascending by time
  * @param overview the wanted state and the progress towards it; null until {@link #with} adds it
+ * @param quotas empty until {@link #withQuotas} adds them
  */
 public record ClusterView(
     long atMillis,
@@ -40,10 +42,11 @@ public record ClusterView(
     List<Group> groups,
     List<Node> nodes,
     List<ClusterEvent> events,
-    @Nullable Overview overview) {
+    @Nullable Overview overview,
+    List<QuotaStatus> quotas) {
 
   public static final ClusterView EMPTY =
-      new ClusterView(0, "", List.of(), List.of(), List.of(), null);
+      new ClusterView(0, "", List.of(), List.of(), List.of(), null, List.of());
 
   public ClusterView {
     groups = List.copyOf(groups);
@@ -98,7 +101,12 @@ public record ClusterView(
                     || !(withoutEvents.contains(event.group())
                         || removedNodes.contains(event.node())))
             .toList(),
-        Overview.of(state, reports(), atMillis));
+        Overview.of(state, reports(), atMillis),
+        quotas);
+  }
+
+  public ClusterView withQuotas(List<QuotaStatus> found) {
+    return new ClusterView(atMillis, cluster, groups, nodes, events, overview, found);
   }
 
   /** The status of the nodes that answer. */
@@ -178,7 +186,8 @@ public record ClusterView(
             groups.stream().filter(each -> each.name().equals(group)).toList(),
             nodes,
             events,
-            overview);
+            overview,
+            quotas);
   }
 
   public Optional<Group> group(int id) {

@@ -105,6 +105,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
       GroupLocks.in(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
       findings.addAll(MaintenanceFindings.of(view));
+      findings.addAll(QuotaFindings.of(view));
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =
           Comparator.comparing(Finding::severity).reversed().thenComparing(Finding::runbook);

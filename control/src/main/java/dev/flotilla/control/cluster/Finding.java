@@ -50,6 +50,8 @@ public record Finding(
     LOCK_STUCK("FlotillaLockStuck"),
     GROUP_FRAGILE("FlotillaGroupFragile"),
     TIME_AHEAD("FlotillaTimeAhead"),
+    QUOTA_FULL("FlotillaQuotaFull"),
+    QUOTA_NEARLY_FULL("FlotillaQuotaNearlyFull"),
     BACKUP_OLD("FlotillaBackupOld"),
     TASK_FAILING("FlotillaTaskFailing");
 

@@ -10,6 +10,7 @@ import dev.flotilla.control.move.Mover;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.planner.Plan;
 import dev.flotilla.control.planner.Planner;
+import dev.flotilla.control.quota.QuotaKeeper;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
@@ -48,6 +49,7 @@ public final class ClusterDriver implements AutoCloseable {
   private final ReplicaMoves replicas;
   private final HealthMonitor health;
   private final Mover mover;
+  private final QuotaKeeper quotas;
 
   private @Nullable ClusterState state;
   private boolean assessed;
@@ -72,6 +74,7 @@ public final class ClusterDriver implements AutoCloseable {
     this.placement = placement;
     this.replicas = new ReplicaMoves(ports.wrap(nodes));
     this.mover = new Mover(this.store, ports.wrap(groups), this.environment, moves);
+    this.quotas = new QuotaKeeper(ports.wrap(groups), this.environment);
     this.health =
         new HealthMonitor(
             this.store,
@@ -93,6 +96,7 @@ public final class ClusterDriver implements AutoCloseable {
       }
       state = next;
       mover.update(next);
+      quotas.update(next);
       health.update(next);
       roundSoon();
     });
@@ -176,6 +180,7 @@ public final class ClusterDriver implements AutoCloseable {
   public void close() {
     ports.execute(() -> {
       ports.close();
+      quotas.close();
       placement.listener().stopped();
     });
   }

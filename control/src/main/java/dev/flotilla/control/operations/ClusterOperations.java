@@ -1,11 +1,15 @@
 package dev.flotilla.control.operations;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.quota.QuotaReport;
+import dev.flotilla.control.quota.QuotaSurvey;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Map;
@@ -15,9 +19,10 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Lists, adds and removes groups and nodes. A change returns once the wanted state is stored;
- * {@link #overview} shows its progress. Every change may be repeated. Futures fail with {@link
- * RefusedChange}, or with {@link MetaException} when {@code meta} does not answer. Thread-safe.
+ * Lists, adds and removes groups, nodes and quotas. A change returns once the wanted state is
+ * stored; {@link #overview} shows its progress. Every change may be repeated. Futures fail with
+ * {@link RefusedChange}, or with {@link MetaException} when {@code meta} does not answer.
+ * Thread-safe.
  */
 public final class ClusterOperations {
   /** A change is decided again when another one came between. Nodes register in crowds. */
@@ -112,6 +117,38 @@ public final class ClusterOperations {
   private CompletableFuture<PlacementReport> report(ClusterState state, ChangeResult change) {
     return NodeReports.ask(state, nodes)
         .thenApply(reports -> PlacementReport.of(state, reports, wallMillis.getAsLong(), change));
+  }
+
+  /** The quotas, with the use that the survey finds. */
+  public CompletableFuture<QuotaReport> quotas(QuotaSurvey survey) {
+    return store
+        .read()
+        .thenCompose(survey::fetch)
+        .thenApply(quotas -> new QuotaReport("", false, false, quotas));
+  }
+
+  /** Adds a quota, or replaces the one with its prefix. */
+  public CompletableFuture<QuotaReport> setQuota(Quota quota, boolean dryRun, QuotaSurvey survey) {
+    return changeQuotas(dryRun, survey, changes -> changes.set(quota));
+  }
+
+  public CompletableFuture<QuotaReport> removeQuota(
+      ByteString prefix, boolean dryRun, QuotaSurvey survey) {
+    return changeQuotas(dryRun, survey, changes -> changes.remove(prefix));
+  }
+
+  private CompletableFuture<QuotaReport> changeQuotas(
+      boolean dryRun, QuotaSurvey survey, Function<QuotaChanges, Decision> decide) {
+    return decided(
+            1,
+            dryRun,
+            state -> CompletableFuture.completedFuture(decide.apply(new QuotaChanges(state))))
+        .thenCompose(decision -> {
+          ChangeResult change = decision.result(dryRun);
+          return survey
+              .fetch(decision.change().result())
+              .thenApply(all -> new QuotaReport(change.summary(), dryRun, change.changed(), all));
+        });
   }
 
   /** Records a node that has started. Writes nothing when it is recorded so already. */

@@ -20,6 +20,8 @@ import dev.flotilla.proto.control.v1.Placement;
 import dev.flotilla.proto.control.v1.Resharding;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.health.v1.HealthMark;
+import dev.flotilla.proto.kv.v1.Quota;
+import dev.flotilla.proto.kv.v1.QuotaList;
 import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.level.Levels;
 import java.util.Collections;
@@ -143,6 +145,13 @@ public final class ClusterState {
   /** The planner's settings. Empty below level 4. */
   public Placement placement() {
     return record(StateKeys.PLACEMENT, Placement.parser()).orElse(Placement.getDefaultInstance());
+  }
+
+  /** Ascending by prefix. */
+  public List<Quota> quotas() {
+    return record(StateKeys.QUOTAS, QuotaList.parser())
+        .map(QuotaList::getQuotasList)
+        .orElse(List.of());
   }
 
   public Optional<Resharding> resharding() {

@@ -12,6 +12,9 @@ public final class StateKeys {
   public static final String RESHARDING = PREFIX + "resharding";
   public static final String PLACEMENT = PREFIX + "placement";
 
+  /** Written from level 6 on, and never deleted. */
+  public static final String QUOTAS = PREFIX + "quotas";
+
   /** Hexadecimal digits. Only a restored cluster has it. */
   public static final String GENERATION = PREFIX + "generation";
 

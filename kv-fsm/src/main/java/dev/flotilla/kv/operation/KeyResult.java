@@ -7,6 +7,7 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.QuotaLimits;
 import dev.flotilla.proto.operation.ValueTypes;
 
 /**
@@ -33,7 +34,9 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     VALUE(Status.STATUS_OK, false),
     VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, true),
     /** Its number is that of the key's type. */
-    WRONG_TYPE(Status.STATUS_INVALID, true);
+    WRONG_TYPE(Status.STATUS_INVALID, true),
+    /** Its value is the quota's prefix. From level 6 on. */
+    OVER_QUOTA(Status.STATUS_INVALID, false);
 
     private static final Code[] ALL = values();
 
@@ -58,6 +61,10 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     return new KeyResult(Code.VALUE, record.revision(), true, 0, record.value());
   }
 
+  public static KeyResult overQuota(ByteString prefix) {
+    return new KeyResult(Code.OVER_QUOTA, 0, false, 0, prefix);
+  }
+
   static KeyResult wrongType(DataRecord record) {
     return new KeyResult(Code.WRONG_TYPE, record.revision(), true, record.type().getNumber());
   }
@@ -78,6 +85,9 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     if (answer.code.hasNumber) {
       return new KeyResult(answer.code, answer.revision, answer.existed, reader.readFixedLong());
     }
+    if (answer.code == Code.OVER_QUOTA) {
+      return overQuota(ByteString.copyFrom(reader.readRest()));
+    }
     return answer.code == Code.VALUE
         ? new KeyResult(
             answer.code, answer.revision, true, 0, ByteString.copyFrom(reader.readRest()))
@@ -97,6 +107,9 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
   }
 
   public CommandResult toProto() {
+    if (code == Code.OVER_QUOTA) {
+      return QuotaLimits.refusal(value);
+    }
     CommandResult.Builder result =
         CommandResult.newBuilder()
             .setStatus(code.status)

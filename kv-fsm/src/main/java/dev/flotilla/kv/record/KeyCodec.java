@@ -34,6 +34,12 @@ public final class KeyCodec {
   /** Summaries lie among the group's own records, where the audit of earlier releases ends. */
   private static final byte[] SUMMARIES = RecordKeys.group(0x04);
 
+  public static final byte[] QUOTA_RULES = RecordKeys.group(0x05);
+
+  // Keys begin with these two.
+  public static final byte[] QUOTA_PROGRESS = RecordKeys.group(0x06);
+  public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
+
   private KeyCodec() {}
 
   public static byte[] slot(int slot) {

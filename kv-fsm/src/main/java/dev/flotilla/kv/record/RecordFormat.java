@@ -30,6 +30,9 @@ import dev.flotilla.kv.state.StateDigest;
  *                                                                id phase count { slot }* pages digest(8) frozenIndex cursor
  * 0xFFFF  0x03                                   summaries' seal generation digest(8)
  * 0xFFFF  0x04  key of a large data record       summary         generation hash(8) length, the record up to its value
+ * 0xFFFF  0x05                                   quotas          revision { id(1) length prefix evicts(1) fullUntil }*
+ * 0xFFFF  0x06  id(1)                            quota's progress evicted refused counting(1) [next key]
+ * 0xFFFF  0x07  slot(2) id(1)                    quota in a slot bytes keys
  * </pre>
  *
  * {@link RecordKeys} describes the expiry index and the header. An answer in a session is {@code
@@ -40,9 +43,9 @@ import dev.flotilla.kv.state.StateDigest;
  * length data count { number(8) edit }*} for a value with edits of its parts. An edit is 0 for a
  * delete, {@code 1 length content}, or {@code 2 count { offset remove length bytes }*}. A partsId
  * is {@code revision(8) ordinal(2)}. Locks, decisions, fences, typed keys, parts and garbage
- * records exist from level 5 on. Numbers in keys are big endian, so that keys sort by number.
- * Numbers in values are varints (7 bits per byte, low first) unless a width is given. Times are
- * milliseconds of the replicated clock, 0 = never.
+ * records exist from level 5 on, and quotas from level 6. Numbers in keys are big endian, so that
+ * keys sort by number. Numbers in values are varints (7 bits per byte, low first) unless a width is
+ * given. Times are milliseconds of the replicated clock, 0 = never.
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a
  * slot can be moved or dropped as one range. The slot table is not part of a slot, and the indexes,

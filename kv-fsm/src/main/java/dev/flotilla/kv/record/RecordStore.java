@@ -26,6 +26,7 @@ public final class RecordStore {
   private final LockTable locks;
   private final PartStore parts;
   private final Summaries summaries;
+  private final KeyListener keys;
   private final BiConsumer<byte[], DataRecord> onExpired;
   private final KeyChanges changes;
 
@@ -38,6 +39,7 @@ public final class RecordStore {
       SessionTable sessions,
       LockTable locks,
       Summaries summaries,
+      KeyListener keys,
       BiConsumer<byte[], DataRecord> onExpired,
       KeyChanges changes) {
     this.changes = changes;
@@ -46,6 +48,7 @@ public final class RecordStore {
     this.sessions = sessions;
     this.locks = locks;
     this.summaries = summaries;
+    this.keys = keys;
     this.onExpired = onExpired;
     parts = new PartStore(state, this);
   }
@@ -96,6 +99,9 @@ public final class RecordStore {
    */
   public long replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     RecordKind kind = RecordKind.of(key);
+    if (kind == RecordKind.DATA) {
+      keys.replacing(key, (DataRecord) before, (DataRecord) after);
+    }
     if (before != null) {
       state.count(-kind.countedKeys(), -kind.countedBytes(key, before));
       if (before.expiresAtMillis() != 0) {

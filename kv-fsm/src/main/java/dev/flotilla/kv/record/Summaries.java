@@ -4,6 +4,7 @@ import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -130,7 +131,9 @@ public final class Summaries {
   public long countWrong() {
     List<byte[]> keys = new ArrayList<>();
     state.scanArea(
-        KeyCodec.summary(KeyCodec.slot(0)), (key, _) -> keys.add(KeyCodec.summarized(key)));
+        KeyCodec.summary(KeyCodec.slot(0)),
+        KeyCodec.summary(KeyCodec.slot(Slots.COUNT)),
+        (key, _) -> keys.add(KeyCodec.summarized(key)));
     return keys.stream().filter(this::isWrong).count();
   }
 

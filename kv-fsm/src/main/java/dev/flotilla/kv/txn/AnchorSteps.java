@@ -61,6 +61,10 @@ public final class AnchorSteps {
         session.remember(commit.getKeep() == Keep.KEEP_OUTCOME ? OUTCOME : answer);
       } else if (answer.hasFailedOp()) {
         session.remember(answer);
+        if (commit.getKeep() == Keep.KEEP_RESULTS) {
+          // The others are batches of Redis commands, which their balancer judges one by one.
+          group.quotas().countIfRefusal(answer);
+        }
       }
     }
     // The session's answer may be another attempt's. Only its own decision commits its locks.

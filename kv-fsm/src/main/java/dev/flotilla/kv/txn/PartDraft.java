@@ -24,6 +24,7 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -230,7 +231,24 @@ final class PartDraft {
         return tooLarge(StepChecks.position(part, i), returned.bytes());
       }
     }
-    return all.build();
+    CommandResult refusal = group.quotas().isAnyFull() ? refusalOfQuota() : null;
+    return refusal == null ? all.build() : failure(refusal.getFailedOp(), refusal);
+  }
+
+  private @Nullable CommandResult refusalOfQuota() {
+    PartGrowth growth = new PartGrowth(group.quotas());
+    BitSet judged = new BitSet();
+    for (int i = 0; i < named.size(); i++) {
+      Command command = part.getOps(i);
+      Key key = named.get(i);
+      if (CommandOperation.of(command).isOnKey()
+          && !command.getPassesQuota()
+          && !judged.get(key.ordinal)) {
+        judged.set(key.ordinal);
+        growth.add(i, key.recordKey, new KeyState(key.stored(), 0, nowMillis).live(), key.write);
+      }
+    }
+    return growth.refusal(part.getDeletes());
   }
 
   private static CommandResult evaluate(Command command, Key key, KeyState state) {
@@ -265,6 +283,15 @@ final class PartDraft {
       stamps.add(record == null ? group.revision(key.slot) << 1 : record.changeRevision() << 1 | 1);
     }
     return stamps;
+  }
+
+  /** Keeps the keys that exist from being evicted soon. */
+  void noteReads() {
+    if (group.quotas().followsReads()) {
+      keys.values().stream()
+          .filter(key -> key.stored() != null)
+          .forEach(key -> group.quotas().noteRead(key.name));
+    }
   }
 
   int keyCount() {

@@ -2,6 +2,7 @@ package dev.flotilla.kv.txn;
 
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
+import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,8 @@ public interface TxnGroup {
   void countRequest(int slot);
 
   Claims claims();
+
+  QuotaLedger quotas();
 
   /** Why an operation on a key is invalid in this group; null if it is valid. */
   @Nullable String problem(Command operation);

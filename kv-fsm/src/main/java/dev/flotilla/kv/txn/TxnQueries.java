@@ -63,6 +63,7 @@ public final class TxnQueries {
     }
     if (!snapshot.getStampsOnly()) {
       result.setEvaluated(draft.evaluate(snapshot.getLoose()));
+      draft.noteReads();
     }
     return snapshot.getLoose() ? result.build() : result.addAllStamps(draft.stamps()).build();
   }

@@ -6,6 +6,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.GroupLocks;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
@@ -16,6 +17,7 @@ import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.status.ClusterTable;
+import dev.flotilla.launcher.status.QuotaTable;
 import dev.flotilla.launcher.status.StateComparison;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
@@ -135,6 +137,7 @@ public interface ClusterCommands {
       lines.add(ClusterTable.staleReadsLine(status.path("staleReadsMillis").asLong()));
     }
     lines.addAll(ClusterTable.lockLines(listIn(status, "locks", GroupLocks.class)));
+    lines.addAll(QuotaTable.summary(listIn(status, "quotas", QuotaStatus.class)));
     listIn(status, "hotSlots", HotSlot.class)
         .forEach(hot -> lines.add(terminal().yellow(hot.text())));
     status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));

@@ -2,7 +2,9 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.quota.QuotaSurvey;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.server.layout.FileLayout;
@@ -33,10 +35,11 @@ final class RecordedViews implements AutoCloseable {
     if (meta == null) {
       meta = new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
     }
+    QuotaSurvey survey = new QuotaSurvey(new RouterGroupCalls(meta.router()), System::nanoTime);
     return StateStore.in(meta.store())
         .read()
-        .thenApply(view::with)
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .thenCompose(state -> survey.fetch(state).thenApply(view.with(state)::withQuotas))
         .exceptionally(_ -> view)
         .join();
   }

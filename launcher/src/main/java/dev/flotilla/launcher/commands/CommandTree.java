@@ -44,6 +44,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.launcher.topology.GroupsCommand;
 import dev.flotilla.launcher.topology.NodesCommand;
 import dev.flotilla.launcher.topology.PlacementCommand;
+import dev.flotilla.launcher.topology.QuotasCommand;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.json.Json;
@@ -73,7 +74,7 @@ public final class CommandTree {
           """
           up start stop restart logs node init balancer
           get set delete scan du cas incr ttl expire batch txn shell lock elect watch export import backup restore recover
-          status top slow watch-cluster health step-down verify demo completion groups nodes placement members upgrade access cert
+          status top slow watch-cluster health step-down verify demo completion groups nodes placement quota members upgrade access cert
           chaos bench simulate\
           """
               .split("\\s+"));
@@ -155,6 +156,7 @@ public final class CommandTree {
       case "top" -> withHelp(annotated(new TopCommand(terminal)));
       case "slow" -> withHelp(annotated(new SlowCommand(terminal)));
       case "placement" -> withHelp(annotated(new PlacementCommand(terminal)));
+      case "quota" -> withHelp(annotated(new QuotasCommand(terminal)));
       case "members" -> withHelp(annotated(new MembersCommand(terminal)));
       case "access" -> withHelp(annotated(new AccessCommand(terminal)));
       case "cert" -> withHelp(annotated(new CertCommand(terminal)));

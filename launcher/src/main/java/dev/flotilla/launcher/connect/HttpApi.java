@@ -510,6 +510,7 @@ public final class HttpApi {
               text, "See flotilla status: the key's group may have too few nodes running.");
       case 401 -> CommandFailure.failed(text, LOG_IN);
       case 429 -> CommandFailure.failed(text, "The cluster is overloaded; try again in a moment.");
+      case 507 -> CommandFailure.failed(text, "See flotilla quota.");
       default -> CommandFailure.failed(text, "");
     };
   }

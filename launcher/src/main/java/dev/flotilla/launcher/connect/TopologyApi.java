@@ -5,6 +5,7 @@ import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.control.quota.QuotaReport;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.json.Json;
 import java.net.URLEncoder;
@@ -15,11 +16,12 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 
-/** {@code /api/groups}, {@code /api/nodes} and {@code /api/placement} of a balancer. */
+/** A balancer's routes for groups, nodes, placement and quotas. */
 public final class TopologyApi {
   private static final String GROUPS = "/api/groups";
   private static final String NODES = "/api/nodes";
   private static final String PLACEMENT = "/api/placement";
+  private static final String QUOTAS = "/api/quotas";
 
   private final HttpApi http;
 
@@ -91,6 +93,24 @@ public final class TopologyApi {
   public PlacementReport pinGroup(String name, boolean pinned, boolean dryRun) {
     String path = path(PLACEMENT + "/pinned", name) + "?dry-run=" + dryRun;
     return read(http.send(pinned ? "PUT" : "DELETE", path), PlacementReport.class);
+  }
+
+  public QuotaReport quotas() {
+    return read(http.send("GET", QUOTAS), QuotaReport.class);
+  }
+
+  public QuotaReport setQuota(String prefix, long bytes, boolean evict, boolean dryRun) {
+    Map<String, @Nullable Object> body = Json.object("bytes", bytes, "evict", evict);
+    return read(http.put(quotaPath(prefix) + "&dry-run=" + dryRun, body), QuotaReport.class);
+  }
+
+  public QuotaReport removeQuota(String prefix) {
+    return read(http.send("DELETE", quotaPath(prefix)), QuotaReport.class);
+  }
+
+  /** The parameter must be there even if it is empty. */
+  private static String quotaPath(String prefix) {
+    return QUOTAS + (prefix.isEmpty() ? "?prefix=" : HttpApi.query("prefix", prefix));
   }
 
   private static String path(String collection, String name) {

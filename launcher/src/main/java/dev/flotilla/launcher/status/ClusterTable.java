@@ -118,6 +118,7 @@ public final class ClusterTable {
       lines.add(staleReadsLine(RedisOptions.STALE_MILLIS));
     }
     lines.addAll(lockLines(GroupLocks.in(view)));
+    lines.addAll(QuotaTable.summary(view.quotas()));
     HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
@@ -240,6 +241,7 @@ public final class ClusterTable {
     }
     document.put("hotSlots", HotSlot.in(view));
     document.put("locks", GroupLocks.in(view));
+    document.put("quotas", view.quotas());
     return document;
   }
 

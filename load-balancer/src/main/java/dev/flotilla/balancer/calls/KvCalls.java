@@ -210,6 +210,7 @@ public final class KvCalls {
       case INTERNAL -> 500;
       case NO_LEADER, WRONG_SHARD, SLOT_MOVING, KEY_LOCKED, UNAVAILABLE -> 503;
       case TIMEOUT -> 504;
+      case QUOTA_EXCEEDED -> 507;
     };
   }
 

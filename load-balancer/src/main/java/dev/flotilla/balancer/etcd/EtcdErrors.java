@@ -108,7 +108,13 @@ final class EtcdErrors {
       case FORBIDDEN -> permissionDenied();
       case TOO_LARGE -> requestTooLarge();
       case BAD_REQUEST -> error(Status.INVALID_ARGUMENT, failed.message());
-      case NOT_A_NUMBER, WRONG_TYPE, WRONG_SHARD, SLOT_MOVING, KEY_LOCKED, INTERNAL ->
+      case NOT_A_NUMBER,
+          WRONG_TYPE,
+          QUOTA_EXCEEDED,
+          WRONG_SHARD,
+          SLOT_MOVING,
+          KEY_LOCKED,
+          INTERNAL ->
           error(Status.INTERNAL, failed.message());
     };
   }

@@ -44,6 +44,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .forEach(group -> groups.add(addWanted(group(group, traffic), snapshot.cluster(), group)));
     addProgress(json, snapshot.cluster());
     MaintenanceJson.addTo(json, snapshot);
+    json.set("quotas", JsonBody.of(snapshot.cluster().quotas()));
     json.set("hotSlots", JsonBody.of(HotSlot.in(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.callers().sources())));

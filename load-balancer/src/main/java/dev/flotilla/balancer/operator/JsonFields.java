@@ -40,6 +40,15 @@ final class JsonFields {
     return has(name, JsonNode::isInt, "a whole number") ? object.get(name).asInt() : otherwise;
   }
 
+  long longNumber(String name, long otherwise) {
+    Predicate<JsonNode> isLong = number -> number.isInt() || number.isLong();
+    return has(name, isLong, "a whole number") ? object.get(name).asLong() : otherwise;
+  }
+
+  boolean flag(String name) {
+    return has(name, JsonNode::isBoolean, "true or false") && object.get(name).asBoolean();
+  }
+
   List<String> texts(String name) {
     Predicate<JsonNode> isTexts =
         list -> list.isArray() && list.valueStream().allMatch(JsonNode::isString);

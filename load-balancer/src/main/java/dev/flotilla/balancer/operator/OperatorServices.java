@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.quota.QuotaSurvey;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,7 @@ public record OperatorServices(
     ClusterMonitor monitor,
     ClusterWatch watch,
     ClusterLoad load,
+    QuotaSurvey quotas,
     MvccService keyspaces,
     @Nullable ClusterOperations operations,
     @Nullable LocalNodes localNodes,

@@ -58,6 +58,7 @@ public final class StatusController {
     DashboardJson.addProgress(json, cluster);
     json.set("hotSlots", JsonBody.of(HotSlot.in(cluster)));
     json.set("locks", JsonBody.of(GroupLocks.in(cluster)));
+    json.set("quotas", JsonBody.of(cluster.quotas()));
     json.set("backupTargets", JsonBody.of(BackupTarget.in(cluster)));
     cluster
         .backup()

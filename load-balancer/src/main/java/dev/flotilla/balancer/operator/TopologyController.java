@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.operator;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
@@ -14,9 +15,12 @@ import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.quota.QuotaReport;
+import dev.flotilla.proto.kv.v1.Quota;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -28,8 +32,8 @@ import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Lists, adds and removes groups and nodes, and controls the planner. A change is answered once the
- * wanted state is stored; the lists show its progress.
+ * Lists, adds and removes groups, nodes and quotas, and controls the planner. A change is answered
+ * once the wanted state is stored; the lists show its progress.
  */
 @RestController
 public final class TopologyController {
@@ -150,6 +154,54 @@ public final class TopologyController {
   PlacementReport unpin(@PathVariable("name") String name, WebRequest request) {
     String text = "unpin " + JsonBody.shortened(name);
     return place(request, text, dryRun -> operations().pinGroup(name, false, dryRun));
+  }
+
+  @GetMapping("/api/quotas")
+  QuotaReport quotas(WebRequest request) {
+    var _ = QueryString.parse(request.query(), Set.of());
+    return Changes.await(operations().quotas(operator.quotas()));
+  }
+
+  @PutMapping("/api/quotas")
+  QuotaReport setQuota(WebRequest request) {
+    Changes.requireJson(request);
+    JsonFields fields = new JsonFields(request.body(), Set.of("bytes", "evict"));
+    Quota.Builder quota =
+        Quota.newBuilder()
+            .setBytes(fields.require("bytes").longNumber("bytes", 0))
+            .setEvicts(fields.flag("evict"));
+    return changeQuota(
+        request,
+        "set --bytes " + quota.getBytes() + (quota.getEvicts() ? " --evict" : ""),
+        (prefix, dryRun) ->
+            operations().setQuota(quota.setPrefix(prefix).build(), dryRun, operator.quotas()));
+  }
+
+  @DeleteMapping("/api/quotas")
+  QuotaReport removeQuota(WebRequest request) {
+    return changeQuota(
+        request,
+        "remove",
+        (prefix, dryRun) -> operations().removeQuota(prefix, dryRun, operator.quotas()));
+  }
+
+  private QuotaReport changeQuota(
+      WebRequest request,
+      String text,
+      BiFunction<ByteString, Boolean, CompletableFuture<QuotaReport>> change) {
+    Set<String> parameters = Set.of("prefix", "dry-run");
+    QueryString query = QueryString.parse(request.query(), parameters);
+    String name =
+        query
+            .text("prefix")
+            .orElseThrow(() -> HttpProblem.badRequest("the parameter prefix is missing"));
+    return audited(
+        request,
+        parameters,
+        "quota " + text + " " + JsonBody.shortened(name),
+        options -> change.apply(ByteString.copyFrom(query.bytes("prefix")), options.dryRun()),
+        QuotaReport::summary,
+        QuotaReport::changed);
   }
 
   private PlacementReport place(

@@ -193,6 +193,10 @@ final class RedisClient implements SessionPeer {
     return refused == null ? null : Reply.error("TRYAGAIN " + refused.message());
   }
 
+  int database() {
+    return session.database();
+  }
+
   /** The keys as roles and the other ports name them. */
   private List<ByteString> storedKeys(PortCommand command, List<ByteString> words) {
     int database = session.database();

@@ -2,11 +2,14 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.load.ClusterLoad;
+import dev.flotilla.balancer.view.QuotaWatch;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.function.LongSupplier;
 
@@ -23,10 +26,18 @@ public record RedisHost(
     Gate gate,
     ClusterLoad load,
     String version,
-    LongSupplier keys) {
+    LongSupplier keys,
+    QuotaWatch quotas) {
 
   long nanoTime() {
     return environment.ticker().nanoTime();
+  }
+
+  /** Job queues refuse to run, or warn, unless their database says noeviction. */
+  String evictionPolicy(int database) {
+    return quotas.over(RedisKeys.prefix(database)).filter(Quota::getEvicts).isPresent()
+        ? "allkeys-lru"
+        : "noeviction";
   }
 
   /** Whether the cluster stores what the commands of this level need. */

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.view.QuotaWatch;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
@@ -70,7 +71,10 @@ final class RedisMetrics implements EngineEvents {
   private final Counter yields;
   private final Counter splits;
 
-  RedisMetrics(MeterRegistry registry) {
+  private final QuotaWatch quotas;
+
+  RedisMetrics(MeterRegistry registry, QuotaWatch quotas) {
+    this.quotas = quotas;
     this.registry = registry;
     for (CommandGroup group : CommandGroup.values()) {
       families.put(group, outcomes(group.redisName()));
@@ -167,6 +171,11 @@ final class RedisMetrics implements EngineEvents {
   public void batchEnded(int commands, int batchRuns) {
     batches.increment();
     runs.increment(batchRuns);
+  }
+
+  @Override
+  public void refusedForQuota(ByteString prefix, int commands) {
+    quotas.countRefused(prefix, commands);
   }
 
   @Override

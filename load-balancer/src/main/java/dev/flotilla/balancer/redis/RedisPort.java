@@ -76,7 +76,8 @@ public final class RedisPort implements AutoCloseable {
     this.options = options;
     this.host = host;
     this.loop = loops.getFirst().loop();
-    this.clients = new RedisClients(options, host, loops, new RedisMetrics(registry));
+    this.clients =
+        new RedisClients(options, host, loops, new RedisMetrics(registry, host.quotas()));
     Credentials credentials = options.either().credentials();
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
     try {

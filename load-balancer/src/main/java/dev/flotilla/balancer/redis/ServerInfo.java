@@ -9,10 +9,12 @@ import com.google.protobuf.ByteString;
 import com.sun.management.OperatingSystemMXBean;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.Channels;
+import dev.flotilla.redis.view.RedisKeys;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +32,7 @@ import java.util.stream.Collectors;
 
 /**
  * INFO and LATENCY. They answer from memory, because some libraries wait for INFO at each
- * connection. The figures are this balancer's, except for the number of keys.
+ * connection. The figures are this balancer's, except for the numbers of keys and evicted keys.
  */
 final class ServerInfo {
   /** The release of Redis whose commands these are. Libraries choose their features by it. */
@@ -62,7 +64,7 @@ final class ServerInfo {
       List.of(
           new Section("Server", true, this::server),
           new Section("Clients", true, (_, out) -> clients(out)),
-          new Section("Memory", true, (_, out) -> memory(out)),
+          new Section("Memory", true, this::memory),
           new Section("Persistence", true, (_, out) -> persistence(out)),
           new Section("Stats", true, (_, out) -> stats(out)),
           new Section("Replication", true, (_, out) -> replication(out)),
@@ -201,7 +203,7 @@ final class ServerInfo {
         .add("blocked_clients", metrics.blocked.get());
   }
 
-  private void memory(Lines out) {
+  private void memory(RedisClient client, Lines out) {
     long heap = Runtime.getRuntime().totalMemory();
     long used = Math.max(1, heap - Runtime.getRuntime().freeMemory());
     peakBytes = Math.max(peakBytes, used);
@@ -214,7 +216,7 @@ final class ServerInfo {
         .add("mem_fragmentation_ratio", String.format(Locale.ROOT, "%.2f", heap / (double) used))
         .add("maxmemory", 0)
         .add("maxmemory_human", human(0))
-        .add("maxmemory_policy", "noeviction");
+        .add("maxmemory_policy", host.evictionPolicy(client.database()));
   }
 
   /** As in {@code 1.50M}. */
@@ -236,8 +238,10 @@ final class ServerInfo {
 
   private void stats(Lines out) {
     out.add("instantaneous_ops_per_sec", host.load().perSecond(CallerProtocol.REDIS));
+    // The evicted keys of a quota go with it.
     counts()
-        .forEach((field, count) -> out.add(field, count - countsAtReset.getOrDefault(field, 0L)));
+        .forEach((field, count) ->
+            out.add(field, Math.max(0, count - countsAtReset.getOrDefault(field, 0L))));
     out.add("pubsub_channels", channels.get().names().size())
         .add("pubsub_patterns", channels.get().patterns());
   }
@@ -250,7 +254,7 @@ final class ServerInfo {
     counts.put("total_net_output_bytes", metrics.sentBytes.sum());
     counts.put(
         "rejected_connections", (long) metrics.dropped(RedisMetrics.Dropped.TOO_MANY).count());
-    counts.put("evicted_keys", 0L);
+    counts.put("evicted_keys", evictedKeys());
     counts.put("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count());
     counts.put("keyspace_hits", (long) metrics.hits.count());
     counts.put("keyspace_misses", (long) metrics.misses.count());
@@ -258,6 +262,13 @@ final class ServerInfo {
     counts.put("flotilla_batches", (long) metrics.batches.count());
     counts.put("flotilla_conflicts", (long) metrics.conflicts.count());
     return counts;
+  }
+
+  private long evictedKeys() {
+    return host.quotas().last().stream()
+        .filter(quota -> quota.prefix().startsWith(RedisKeys.ROOT.toStringUtf8()))
+        .mapToLong(QuotaStatus::evictedKeys)
+        .sum();
   }
 
   private static void replication(Lines out) {

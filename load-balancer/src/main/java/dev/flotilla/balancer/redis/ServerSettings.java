@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class ServerSettings {
   private static final String EVENTS = "notify-keyspace-events";
+  private static final String POLICY = "maxmemory-policy";
 
   private final RedisHost host;
   private final SlowLogCommands slowLog;
@@ -47,7 +48,7 @@ final class ServerSettings {
     settings.put("hll-sparse-max-bytes", "3000");
     settings.put("maxclients", Integer.toString(clients.maxConnections()));
     settings.put("maxmemory", "0");
-    settings.put("maxmemory-policy", "noeviction");
+    settings.put(POLICY, "noeviction");
     settings.put(EVENTS, "Egx");
     settings.put("port", Integer.toString(port));
     settings.put("proto-max-bulk-len", Integer.toString(host.gate().limits().maxValueBytes()));
@@ -61,7 +62,7 @@ final class ServerSettings {
         "CONFIG|GET parameter [parameter ...]",
         -3,
         "Returns the settings that libraries ask for.",
-        (_, words) -> get(words.subList(2, words.size())),
+        (client, words) -> get(client, words.subList(2, words.size())),
         ADMIN,
         NOSCRIPT,
         LOADING,
@@ -111,7 +112,7 @@ final class ServerSettings {
         NOSCRIPT);
   }
 
-  private Reply get(List<ByteString> patterns) {
+  private Reply get(RedisClient client, List<ByteString> patterns) {
     SortedMap<String, String> all = new TreeMap<>(settings);
     all.putAll(slowLog.settings());
     SortedMap<String, String> found = new TreeMap<>();
@@ -123,6 +124,7 @@ final class ServerSettings {
         }
       });
     }
+    found.replace(POLICY, host.evictionPolicy(client.database()));
     List<Reply> items = new ArrayList<>();
     found.forEach((name, value) -> items.addAll(List.of(Reply.bulk(name), Reply.bulk(value))));
     return Reply.map(items);

@@ -13,6 +13,7 @@ import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.control.v1.Restart;
@@ -58,6 +59,7 @@ public final class ClusterWatch implements AutoCloseable {
   private volatile @Nullable ClusterState state;
 
   private volatile Consumer<ClusterView> viewListener = _ -> {};
+  private volatile Supplier<List<QuotaStatus>> quotas = List::of;
 
   // Guarded by this.
   private final List<Watcher> watchers = new ArrayList<>();
@@ -108,6 +110,11 @@ public final class ClusterWatch implements AutoCloseable {
     viewListener = listener;
   }
 
+  /** Adds these quotas to each view. Call it before the start. */
+  public void showQuotas(Supplier<List<QuotaStatus>> source) {
+    quotas = source;
+  }
+
   /** Starts polling. */
   public void start() {
     poll();
@@ -134,7 +141,9 @@ public final class ClusterWatch implements AutoCloseable {
       known = ClusterState.of(copy).orElse(null);
       state = known;
     }
-    return through.fetchRecorded(service.groups(), known);
+    return through
+        .fetchRecorded(service.groups(), known)
+        .thenApply(view -> view.withQuotas(quotas.get()));
   }
 
   /** The progress of changes at the last poll; empty before {@code meta} has been read. */

@@ -62,6 +62,9 @@ final class AccessTable {
           rule("POST", "/api/placement/resume", OPERATE, 0),
           rule("PUT", "/api/placement/pinned/{name}", OPERATE, 0),
           rule("DELETE", "/api/placement/pinned/{name}", OPERATE, 0),
+          rule("GET", "/api/quotas", OBSERVE, 0),
+          rule("PUT", "/api/quotas", ADMIN, SMALL_BODY),
+          rule("DELETE", "/api/quotas", ADMIN, 0),
           rule("GET", "/api/access", ADMIN, 0),
           rule("POST", "/api/access", ADMIN, LARGE_BODY));
 

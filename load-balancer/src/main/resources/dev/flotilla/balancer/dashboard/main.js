@@ -20,6 +20,7 @@ import { LocateView } from './locate.js';
 import { NodesView } from './nodes.js';
 import { drawOverview } from './overview.js';
 import { PlacementView } from './placement.js';
+import { drawQuotas } from './quotas.js';
 import { address, currentPage, go, parameter, startRouter } from './router.js';
 import { hasLevel, session, showLogIn, startSession } from './session.js';
 import { SharesView } from './shares.js';
@@ -109,6 +110,7 @@ function drawAll() {
     draw('nodes', () => nodes.update(snapshot));
     draw('placement', () => placement.update(snapshot));
     draw('backups', () => backups.update(snapshot));
+    draw('quotas', () => drawQuotas(snapshot));
     draw('locate', () => locate.update(state));
     draw('charts', () => charts.update(state));
   }

@@ -240,6 +240,7 @@ export function normalise(raw) {
     placement: placement(from.placement),
     hotSlots: array(from.hotSlots, MAX_GROUPS).map(hotSlot),
     backup: backup(from.backup),
+    quotas: Array.isArray(from.quotas) ? from.quotas : [],
     chaos: from.chaos === true,
     insecure: from.insecure === true,
     grafana: safeLink(from.grafana),

@@ -62,6 +62,7 @@ paths:
         "429": {description: "OVERLOADED. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
         "503": {description: "NO_LEADER, WRONG_SHARD, SLOT_MOVING, KEY_LOCKED or UNAVAILABLE. Retry-After says when to try again.", headers: *origin, content: *formErrorContent}
         "504": {description: "TIMEOUT.", headers: *origin, content: *formErrorContent}
+        "507": {description: "QUOTA_EXCEEDED.", headers: *origin, content: *formErrorContent}
         default: {description: "INTERNAL.", headers: *origin, content: *formErrorContent}
   /v1/kv/{key}:
     parameters:
@@ -105,6 +106,7 @@ paths:
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/NoLeader"}
         "504": {$ref: "#/components/responses/Timeout"}
+        "507": {$ref: "#/components/responses/QuotaFull"}
         default: {$ref: "#/components/responses/Internal"}
     post:
       summary: Adds to a counter, or gives a key a new time to live
@@ -160,6 +162,7 @@ paths:
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/NoLeader"}
         "504": {$ref: "#/components/responses/Timeout"}
+        "507": {$ref: "#/components/responses/QuotaFull"}
         default: {$ref: "#/components/responses/Internal"}
     get:
       summary: Reads a key
@@ -507,6 +510,7 @@ paths:
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {description: "A group cannot serve now, other transactions held a key until the deadline (KEY_LOCKED), or an upgrade is not finalized.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "504": {description: "No answer in time. All of it took effect or none.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "507": {$ref: "#/components/responses/QuotaFull"}
         default: {$ref: "#/components/responses/Internal"}
   /v1/exchange:
     post:
@@ -640,6 +644,7 @@ paths:
                         slot: {type: integer}
                         share: {type: number, description: "Of the group's requests for keys, from 0 to 1."}
                         requestsPerSecond: {type: integer, format: int64, description: To the slot. An estimate.}
+                  quotas: {type: array, items: {$ref: "#/components/schemas/QuotaStatus"}}
                   locks:
                     type: array
                     description: The groups with unfinished transactions, that with the oldest lock first.
@@ -722,6 +727,7 @@ paths:
         "429": {$ref: "#/components/responses/Overloaded"}
         "503": {$ref: "#/components/responses/NoLeader"}
         "504": {$ref: "#/components/responses/Timeout"}
+        "507": {$ref: "#/components/responses/QuotaFull"}
         default: {$ref: "#/components/responses/Internal"}
   /api/health:
     post:
@@ -1041,6 +1047,50 @@ paths:
         "200": {$ref: "#/components/responses/Placement"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NoSuchName"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/quotas:
+    get:
+      summary: The quotas, each with its use and what it has refused or evicted
+      operationId: getQuotas
+      tags: [Cluster]
+      responses:
+        "200": {$ref: "#/components/responses/Quotas"}
+        default: {$ref: "#/components/responses/NoLeader"}
+    put:
+      summary: Add a quota, or change the one with this prefix
+      description: With `evict`, keys beyond the limit are deleted at once, and nobody is asked.
+      operationId: setQuota
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/QuotaPrefix"
+        - $ref: "#/components/parameters/DryRun"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              title: QuotaLimit
+              type: object
+              required: [bytes]
+              properties:
+                bytes: {type: integer, format: int64, minimum: 1, description: The limit for all groups together.}
+                evict: {type: boolean, default: false, description: "Deletes the keys that were unused for longest, instead of refusing writes."}
+      responses:
+        "200": {$ref: "#/components/responses/Quotas"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "409": {$ref: "#/components/responses/ChangeRefused"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+    delete:
+      summary: Remove a quota
+      operationId: removeQuota
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/QuotaPrefix"
+        - $ref: "#/components/parameters/DryRun"
+      responses:
+        "200": {$ref: "#/components/responses/Quotas"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {description: There is no quota with this prefix., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/access:
     get:
@@ -1504,6 +1554,7 @@ components:
       in: header
       description: "Only if the key has none of these ETags; with `*`, only if it is absent."
       schema: {type: string, example: "*"}
+    QuotaPrefix: {name: prefix, in: query, required: true, description: "Up to 128 bytes of UTF-8. Empty for all keys.", schema: {type: string}, example: redis/1/}
   responses:
     BadRequest:
       description: The request is invalid; `detail` says why.
@@ -1531,6 +1582,10 @@ components:
     Slow:
       description: The slow log. The answer to a change lists no entries.
       content: {application/json: {schema: {$ref: "#/components/schemas/SlowReport"}}}
+    Quotas:
+      description: The quotas after the change, or as they would be.
+      content: {application/json: {schema: {$ref: "#/components/schemas/QuotaReport"}}}
+    QuotaFull: {description: The write would add bytes under a full quota; no effect., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     NoSuchName: {description: There is no group or node of this name., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     ChangeRefused: {description: The change could not finish; `detail` says why. Nothing was changed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     ChangeFailed: {description: "Not confirmed; `outcome` says whether it may be stored. Every change may be repeated.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
@@ -1706,6 +1761,26 @@ components:
               restarts: {type: integer, description: How often it began again.}
               explanation: {type: string, description: Names the largest part in a sentence.}
         sources: {$ref: "#/components/schemas/LoadSources"}
+    QuotaReport:
+      type: object
+      properties:
+        summary: {type: string, description: Of the change; empty when none was asked for.}
+        dryRun: {type: boolean}
+        changed: {type: boolean, description: "False for a dry run, and when it was so already."}
+        quotas: {type: array, items: {$ref: "#/components/schemas/QuotaStatus"}}
+    QuotaStatus:
+      type: object
+      properties:
+        prefix: {type: string}
+        limitBytes: {type: integer, format: int64}
+        evicts: {type: boolean}
+        usedBytes: {type: integer, format: int64, description: "Of names, values and parts in one replica, before compression."}
+        keys: {type: integer, format: int64}
+        evictedKeys: {type: integer, format: int64}
+        refusedWrites: {type: integer, format: int64}
+        full: {type: boolean, description: Whether it refuses writes that add bytes.}
+        counting: {type: boolean, description: "Some group has not counted all its keys yet, so the use is too low."}
+        silentGroups: {type: array, items: {type: string}, description: Groups whose part of the use is unknown or old.}
     PlacementReport:
       type: object
       properties:

@@ -85,6 +85,9 @@ final class AccessTableTest {
       PUT /api/placement/pinned/{name} log-in no     no     no     no       yes      yes
       DELETE /api/placement/pinned/{name} log-in no     no     no     no       yes      yes
       POST /api/nodes/{name}/resume log-in no     no     no     no       yes      yes
+      GET /api/quotas               log-in no     no     no     yes      yes      yes
+      PUT /api/quotas               log-in no     no     no     no       no       yes
+      DELETE /api/quotas            log-in no     no     no     no       no       yes
       """;
 
   /** Bodies of requests that would be refused before their keys are looked at. */

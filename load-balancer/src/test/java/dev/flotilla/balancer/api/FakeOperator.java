@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.api;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoneLoad;
@@ -9,11 +10,13 @@ import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.Traffic;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.quota.QuotaSurvey;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.EventKind;
@@ -25,6 +28,8 @@ import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.kv.v1.QuotaResult;
+import dev.flotilla.proto.kv.v1.QuotaUse;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.Collection;
@@ -40,6 +45,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   private final ThreadTimer timer = new ThreadTimer("test-timer");
   private final KvService kv;
   private final ClusterWatch watch;
+  private final QuotaSurvey quotas = new QuotaSurvey(new CountingGroups(), System::nanoTime);
   final FakeMeta meta;
   final LoneLoad lone;
   private final ClusterLoad load;
@@ -56,6 +62,22 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
             kv, monitor(), timer, System::currentTimeMillis, () -> () -> Traffic.NONE, _ -> {});
   }
 
+  /** Each group has 100 bytes in two keys under the quota on {@code cache/}, and no other quota. */
+  private static final class CountingGroups implements GroupCalls {
+    @Override
+    public CompletableFuture<ByteString> command(int group, ByteString command, long nanos) {
+      throw new UnsupportedOperationException("a survey changes nothing");
+    }
+
+    @Override
+    public CompletableFuture<ByteString> query(int group, ByteString query, long nanos) {
+      QuotaResult.Builder result = QuotaResult.newBuilder();
+      QuotaUse.Builder use = result.addUsesBuilder().setBytes(100).setKeys(2);
+      use.getRuleBuilder().setPrefix(ByteString.copyFromUtf8("cache/"));
+      return CompletableFuture.completedFuture(result.build().toByteString());
+    }
+  }
+
   private ClusterMonitor monitor() {
     return new ClusterMonitor(this, System::currentTimeMillis, Duration.ofSeconds(1), false);
   }
@@ -66,13 +88,35 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
 
   OperatorServices services() {
     return new OperatorServices(
-        this, monitor(), watch, load, keyspace, operations(), this, "test", null, false, null);
+        this,
+        monitor(),
+        watch,
+        load,
+        quotas,
+        keyspace,
+        operations(),
+        this,
+        "test",
+        null,
+        false,
+        null);
   }
 
   /** With fault injection disabled. */
   OperatorServices servicesWithoutChaos() {
     return new OperatorServices(
-        this, monitor(), watch, load, keyspace, operations(), null, "test", null, false, null);
+        this,
+        monitor(),
+        watch,
+        load,
+        quotas,
+        keyspace,
+        operations(),
+        null,
+        "test",
+        null,
+        false,
+        null);
   }
 
   @Override

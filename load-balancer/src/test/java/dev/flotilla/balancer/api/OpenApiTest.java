@@ -73,6 +73,7 @@ final class OpenApiTest {
     batches();
     transactions();
     exchanges();
+    quotas();
     operations();
     assertThat(happened).isEqualTo(statuses());
   }
@@ -162,6 +163,27 @@ final class OpenApiTest {
     txn(check.replace("\"k\"", "\"" + "k".repeat(5_000) + "\""), WebResponse.JSON);
     failing(() -> txn(check, WebResponse.JSON));
     failWith(FailureCode.SESSION_EXPIRED, () -> txn(check, WebResponse.JSON));
+  }
+
+  private void quotas() {
+    KV.reset();
+    note("get /api/quotas", API.call("GET", "/api/quotas", ""));
+    for (String method : List.of("PUT", "DELETE")) {
+      for (String query : List.of("", "?prefix=a", "?prefix=ab")) {
+        String body = method.equals("PUT") ? "{\"bytes\":1}" : "";
+        note(
+            method.toLowerCase(Locale.ROOT) + " /api/quotas",
+            API.call(method, "/api/quotas" + query, body, "Content-Type", WebResponse.JSON));
+      }
+    }
+    String put = "{\"ops\":[{\"op\":\"put\",\"key\":\"k\",\"value\":\"v\"}]}";
+    List.<Runnable>of(
+            () -> form("key=k&request=SET%7Ck%7Cv"),
+            () -> kv("PUT", "/v1/kv/k"),
+            () -> kv("POST", "/v1/kv/n?add=1"),
+            () -> txn(put, WebResponse.JSON),
+            () -> note("post /api/write", post("/api/write", "{\"data\":\"d\"}")))
+        .forEach(write -> failWith(FailureCode.QUOTA_EXCEEDED, write));
   }
 
   private void exchanges() {

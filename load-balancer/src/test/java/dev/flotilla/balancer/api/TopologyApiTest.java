@@ -60,6 +60,38 @@ final class TopologyApiTest {
   }
 
   @Test
+  void aQuotaIsSetListedWithItsUseAndRemoved() {
+    String path = "/api/quotas?prefix=cache/";
+    String limit = "{'bytes':5000000000,'evict':true}";
+    assertThat(json(200, "PUT", path + "&dry-run=true", limit).path("changed").asBoolean())
+        .isFalse();
+    assertThat(json(200, "GET", "/api/quotas", "").path("quotas")).isEmpty();
+
+    assertThat(json(200, "PUT", path, limit).path("changed").asBoolean()).isTrue();
+    assertThat(json(200, "PUT", path, limit).path("changed").asBoolean()).isFalse();
+
+    assertThat(json(200, "GET", "/api/quotas", "").at("/quotas/0").toString().replace('"', '\''))
+        .isEqualTo(
+            "{'prefix':'cache/','limitBytes':5000000000,'evicts':true,'usedBytes':300,'keys':6,"
+                + "'evictedKeys':0,'refusedWrites':0,'full':false,'counting':false,'silentGroups':[]}");
+    json(409, "PUT", path + "pages/", limit);
+    assertThat(json(200, "DELETE", path, "").path("quotas")).isEmpty();
+    json(404, "DELETE", path, "");
+    await().until(() -> API.audit.stream().anyMatch(line -> line.contains("quota remove cache/")));
+  }
+
+  @Test
+  void aQuotaNeedsItsPrefixAndAWholeLimit() {
+    json(400, "PUT", "/api/quotas", "{'bytes':1}");
+    json(400, "PUT", "/api/quotas?prefix=%FF", "{'bytes':1}");
+    for (String body :
+        new String[] {"{}", "{'bytes':0}", "{'bytes':'1GiB'}", "{'bytes':1,'evict':'yes'}"}) {
+      json(400, "PUT", "/api/quotas?prefix=a", body);
+    }
+    assertThat(META.state).isSameAs(FOUNDED);
+  }
+
+  @Test
   void aDryRunChangesNothing() {
     for (String[] change :
         new String[][] {

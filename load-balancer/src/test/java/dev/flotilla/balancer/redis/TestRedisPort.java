@@ -11,6 +11,7 @@ import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoneLoad;
+import dev.flotilla.balancer.view.QuotaWatch;
 import dev.flotilla.balancer.watch.FixedLayout;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.client.connection.GrpcConnections;
@@ -26,6 +27,7 @@ import dev.flotilla.client.routing.cache.CacheEvents;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
@@ -160,7 +162,10 @@ final class TestRedisPort implements AutoCloseable {
       lone = new LoneLoad(cluster);
       ClusterLoad load = lone.load;
       gate.recorder().addListener(load);
-      host = new RedisHost(cluster, feeds::watch, environment, gate, load, "test", () -> 42);
+      // Without a quota it asks no group.
+      QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(null), environment);
+      host =
+          new RedisHost(cluster, feeds::watch, environment, gate, load, "test", () -> 42, quotas);
       List<CacheLoop> loops = new ArrayList<>();
       for (int i = 0; i < eventLoops; i++) {
         EventLoop loop = network.nextLoop();

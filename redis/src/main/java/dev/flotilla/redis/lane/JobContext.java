@@ -145,6 +145,7 @@ final class JobContext implements CommandContext {
         waits
             ? handleWithWaits(handler, arguments, set, start)
             : handle(handler, arguments, set, start);
+    run.quotas.note(spec, run, start);
     run.writes.release(start);
     return reply;
   }

@@ -19,6 +19,7 @@ import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.runtime.Patience;
 import dev.flotilla.redis.runtime.Workers;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -67,6 +68,9 @@ final class LaneBatch {
 
   /** Whether the latest attempt has only read, and found its keys changed. */
   private boolean needsSnapshot;
+
+  /** The quotas that have refused its own commits. It trusts them however long it takes. */
+  private Set<ByteString> fullQuotas = Set.of();
 
   private int runs;
   private long heldBytes;
@@ -210,6 +214,7 @@ final class LaneBatch {
     timer.enter(TimePart.COMPUTING, context.nanoTime());
     LaneRun run =
         new LaneRun(context, reader.reads, reader, jobs.list(), context.random.nextLong());
+    run.quotas = QuotaJudge.of(context.fullQuotas.with(fullQuotas));
     if (run.pace == JobPace.LOOP) {
       run.run();
       afterRun(reader, run);
@@ -305,6 +310,7 @@ final class LaneBatch {
             contended,
             run.writes.messageWrites(context.maxValueBytes),
             run.space.makesRoom() && context.router.layout().level() >= Levels.V0_5);
+    run.quotas.mark(plan.ops());
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
       return;
     }
@@ -367,7 +373,12 @@ final class LaneBatch {
       return;
     }
     state = answer.outcome().isUnknown() ? State.COMMITTING : State.PREPARING;
-    if (answer instanceof KvAnswer.Claimed) {
+    ByteString fullQuota = FullQuotas.refusing(answer);
+    if (fullQuota != null && !fullQuotas.contains(fullQuota)) {
+      context.fullQuotas.add(fullQuota);
+      fullQuotas = context.fullQuotas.with(fullQuotas);
+      attempt();
+    } else if (answer instanceof KvAnswer.Claimed) {
       context.events.yielded();
       jobs.lane().noteConflict(context.nanoTime());
       retry(Setback.CLAIMED, "older commands kept using its keys");
@@ -383,6 +394,7 @@ final class LaneBatch {
   }
 
   private void succeed(LaneRun run) {
+    run.quotas.report(context.events);
     if (run.hits + run.misses > 0) {
       context.events.lookedUp(run.hits, run.misses);
     }

@@ -30,6 +30,7 @@ public final class LaneContext {
   final LoneWrites lone;
   final SharedCommits shared;
   final ReadMemory memory = new ReadMemory();
+  final FullQuotas fullQuotas = new FullQuotas(this::nanoTime);
 
   public LaneContext(
       KvService router,

@@ -39,6 +39,8 @@ final class LaneRun {
   final RandomGenerator stamps;
   final JobPace pace;
 
+  QuotaJudge quotas = QuotaJudge.NONE;
+
   /** The number of the job that is running, from 1. */
   int job;
 
@@ -124,6 +126,7 @@ final class LaneRun {
 
     try {
       result.reply = new JobContext(this, next).run();
+      quotas.judge(this, start);
     } catch (RunAborted | RuntimeException e) {
       writes.rollBack(start);
       result.database = next.database;

@@ -8,9 +8,12 @@ import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Writes into the {@link BatchKey}s of one run, and undoes the writes of a command or a job. */
@@ -110,6 +113,16 @@ final class WriteBuffer {
         // The job has left one undo for each key and part, so their order does not matter.
         undos.set(i, undos.getLast());
         undos.removeLast();
+      }
+    }
+  }
+
+  /** Visits each key that was written since the point, once, with the version that it had then. */
+  void forEachChange(Savepoint point, BiConsumer<BatchKey, BatchKey.@Nullable Version> action) {
+    Set<ByteString> seen = new HashSet<>();
+    for (Undo undo : undos.subList(point.undos, undos.size())) {
+      if (undo instanceof KeyUndo change && seen.add(change.key.name)) {
+        action.accept(change.key, change.old);
       }
     }
   }

@@ -64,6 +64,11 @@ public final class EngineErrors {
     return Reply.error("TIMEOUT the command may or may not take effect: " + reason);
   }
 
+  /** Libraries know this error by its beginning, and do not repeat the command. */
+  public static String outOfMemory(String cause) {
+    return "OOM command not allowed when " + cause;
+  }
+
   public static boolean isDiskFull(Failed failed) {
     return failed.code() == FailureCode.UNAVAILABLE && failed.message().contains("disk is full");
   }
@@ -79,8 +84,8 @@ public final class EngineErrors {
     if (failed.outcome().isUnknown()) {
       return timeout(failed.message());
     }
-    if (isDiskFull(failed)) {
-      return Reply.error("OOM command not allowed when " + failed.message());
+    if (isDiskFull(failed) || failed.code() == FailureCode.QUOTA_EXCEEDED) {
+      return Reply.error(outOfMemory(failed.message()));
     }
     return failed.code().retryable()
         ? tryAgain(failed.message())

@@ -1,5 +1,7 @@
 package dev.flotilla.redis.runtime;
 
+import com.google.protobuf.ByteString;
+
 /** Receives the engine's events, for metrics. Called from any thread; must be fast. */
 public interface EngineEvents {
   EngineEvents NONE = new EngineEvents() {};
@@ -15,6 +17,9 @@ public interface EngineEvents {
 
   /** A refused batch is tried again in pieces. */
   default void batchSplit() {}
+
+  /** The lanes themselves have refused so many commands, because this quota is full. */
+  default void refusedForQuota(ByteString prefix, int commands) {}
 
   /** Commands that only read have found so many keys, and missed so many. */
   default void lookedUp(int hits, int misses) {}

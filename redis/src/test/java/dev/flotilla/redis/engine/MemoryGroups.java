@@ -25,13 +25,20 @@ import dev.flotilla.proto.client.v1.Voter;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.FindVictims;
+import dev.flotilla.proto.kv.v1.GetQuotaUse;
 import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaQuery;
+import dev.flotilla.proto.kv.v1.QuotaResult;
+import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SetQuotas;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
@@ -41,6 +48,7 @@ import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -157,6 +165,46 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     SlotLock.Builder slot = SlotLock.newBuilder().setSlot(Slots.of(stored));
     Resolve.Builder drop = Resolve.newBuilder().setAttempt(attempt).addLocks(slot);
     return () -> execute(group, Command.newBuilder().setResolve(drop).build().toByteArray());
+  }
+
+  /** Gives every group this one quota, which is then full for so long. */
+  public void setQuota(String prefix, long fullMillis) {
+    setQuota(
+        QuotaRule.newBuilder()
+            .setPrefix(ByteString.copyFromUtf8(prefix))
+            .setFullMillis(fullMillis));
+  }
+
+  /** Gives every group this one quota, which evicts. */
+  public void setEvictingQuota(String prefix) {
+    setQuota(QuotaRule.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setEvicts(true));
+  }
+
+  private void setQuota(QuotaRule.Builder rule) {
+    SetQuotas.Builder rules = SetQuotas.newBuilder().addRules(rule);
+    byte[] command = QuotaCommand.newBuilder().setSet(rules).build().toByteArray();
+    machines.forEach(machine -> apply(machine, command, false));
+    sweep();
+  }
+
+  /** The key under that quota that a group would evict first. */
+  public String firstVictim(int group, String prefix) {
+    QuotaQuery.Builder query = QuotaQuery.newBuilder();
+    FindVictims.Builder find = query.getFindBuilder().setMaxKeys(100);
+    find.getGoalBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setEpoch(1);
+    byte[] found = machines.get(group - 1).queryOwn(query.build().toByteArray(), 0);
+    QuotaResult result = Objects.requireNonNull(Messages.parse(QuotaResult.parser(), found));
+    return result.getVictims(0).getKey().toStringUtf8();
+  }
+
+  /** The bytes under that quota. */
+  public long quotaBytes() {
+    byte[] query =
+        QuotaQuery.newBuilder().setUse(GetQuotaUse.getDefaultInstance()).build().toByteArray();
+    return machines.stream()
+        .map(machine -> Messages.parse(QuotaResult.parser(), machine.query(query, 0)))
+        .mapToLong(result -> Objects.requireNonNull(result).getUses(0).getBytes())
+        .sum();
   }
 
   /** Applies what the state machines have scheduled until now: expiries and garbage. */

@@ -181,6 +181,7 @@ public final class RedisFixture {
     public int splits;
     public int hits;
     public int misses;
+    public int refusedForQuota;
 
     /** Runs the batches that have scripts. */
     public Executor scripts = loop;
@@ -263,6 +264,11 @@ public final class RedisFixture {
       @Override
       public void yielded() {
         yields++;
+      }
+
+      @Override
+      public void refusedForQuota(ByteString prefix, int commands) {
+        refusedForQuota += commands;
       }
 
       @Override

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.backup;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.RestoreGoal;
@@ -11,12 +12,15 @@ import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.backup.restore.Rebuild;
 import dev.flotilla.backup.restore.RestoredCluster;
 import dev.flotilla.backup.write.CutFormat;
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.KvCopy;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.mvcc.MvccRestore;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
@@ -24,12 +28,15 @@ import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Quota;
+import dev.flotilla.proto.kv.v1.QuotaList;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.proto.source.v1.CutGroup;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.check.QuotaChecks;
 import dev.flotilla.simulation.model.MvccRequests;
 import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.TxnWorkload;
@@ -44,10 +51,12 @@ import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
@@ -178,6 +187,7 @@ final class RestoreCheck {
     nowMicros += MICROS_BETWEEN_RESTORES;
     Rebuild.Options options =
         new Rebuild.Options(nowMicros, labelMillis, 0, false, random.nextLong() | 1);
+    Optional<ByteString> quotas = quotasIn(old);
     RestoredCluster cluster = Rebuild.of(old, state, options, workspace, ProgressMeter.silent());
     SortedMap<Integer, StateMachine> machines = new TreeMap<>();
     for (RestoredCluster.Group group : cluster.groups()) {
@@ -214,7 +224,31 @@ final class RestoreCheck {
           machines.headMap(Topology.KEYSPACE).values(), cut.beganNanos(), cut.endedNanos());
     }
     checkNumbers(machines, owner);
+    quotas.ifPresent(
+        list -> checkQuotas(list, cluster, machines.headMap(Topology.KEYSPACE).values()));
     return found;
+  }
+
+  private static Optional<ByteString> quotasIn(List<Replay> old) {
+    return old.stream()
+        .filter(group -> !group.isKv() && group.name().equals(GroupView.META))
+        .findFirst()
+        .flatMap(meta -> MvccRestore.valueOf(meta.engine(), StateKeys.QUOTAS));
+  }
+
+  private void checkQuotas(
+      ByteString list, RestoredCluster cluster, Collection<StateMachine> groups) {
+    Optional<ByteString> restored =
+        cluster.groups().stream()
+            .filter(group -> group.layout().getId() == Topology.META)
+            .findFirst()
+            .flatMap(meta -> MvccRestore.valueOf(meta.engine(), StateKeys.QUOTAS));
+    if (!restored.equals(Optional.of(list))) {
+      throw new Violation("a backup keeps the quotas", "the restored meta has " + restored);
+    }
+    List<Quota> quotas = Protobufs.parse(QuotaList.parser(), list).getQuotasList();
+    QuotaChecks.requireCountedAfterRestore(quotas, cluster.origin().index(), groups);
+    world.marks().hitIf(!quotas.isEmpty(), Mark.QUOTA_RESTORED);
   }
 
   private static ClusterState clusterOf(int shardedGroups) {

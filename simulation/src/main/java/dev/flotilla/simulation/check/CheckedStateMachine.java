@@ -53,6 +53,10 @@ record CheckedStateMachine(
       for (int i = 0; i < entries.size(); i++) {
         checker.applied(node, entries.get(i), results.get(i));
       }
+      // A walk after every write would take too long, and a wrong count stays wrong.
+      if (entries.stream().anyMatch(entry -> !entry.fromClients())) {
+        QuotaChecks.requireRightCounts(machine, "n" + node + " at " + machine.applied());
+      }
       checker.checkState(node, machine.applied(), machine.stateHash());
     });
     return results;
@@ -146,6 +150,8 @@ record CheckedStateMachine(
             "snapshots never move a state back",
             "n" + node + " from " + before.applied + " to " + machine.applied());
       }
+      boolean hasQuota = QuotaChecks.requireRightCounts(machine, "n" + node + " by a snapshot");
+      world.marks().hitIf(hasQuota, Mark.QUOTA_IN_SNAPSHOT);
       checker.checkState(node, machine.applied(), machine.stateHash());
     });
   }

@@ -4,13 +4,18 @@ import static dev.flotilla.simulation.world.Protobufs.oneLine;
 import static dev.flotilla.simulation.world.Protobufs.parse;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Evict;
 import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.MoveResult;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.operation.CommandOperation;
@@ -56,7 +61,11 @@ public final class KvCommandChecker implements CommandChecker {
     for (int i = 0; i < results.size(); i++) {
       byte[] bytes = entry.commands().get(i);
       Command command = parse(Command.parser(), bytes);
-      if (!entry.fromClients() && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
+      QuotaCommand ofQuota = entry.fromClients() ? null : QuotaSteps.parse(bytes);
+      if (ofQuota != null) {
+        checkEviction(
+            entry.index(), ofQuota.getEvict(), parse(QuotaResult.parser(), results.get(i)));
+      } else if (!entry.fromClients() && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
         owners.stepped(
             group,
             entry.index(),
@@ -65,6 +74,28 @@ public final class KvCommandChecker implements CommandChecker {
       } else {
         checkCommand(entry.index(), command, parse(CommandResult.parser(), results.get(i)));
       }
+    }
+  }
+
+  /** An eviction must keep the rules of every delete. */
+  private void checkEviction(long index, Evict evict, QuotaResult result) {
+    for (int i = 0; i < result.getDeletesCount(); i++) {
+      ByteString key = evict.getVictims(i).getKey();
+      marks.hit(result.getDeletes(i) == 0 ? Mark.VICTIM_SPARED : Mark.KEY_EVICTED);
+      if (result.getDeletes(i) == 0) {
+        continue;
+      }
+      if (!key.toStringUtf8().startsWith(QuotaChecks.CACHE)) {
+        throw new Violation(
+            QuotaChecks.ONLY_THE_CACHE,
+            "g%d at %d: %s".formatted(group, index, key.toStringUtf8()));
+      }
+      owners.answered(group, index, Slots.of(key), Status.STATUS_OK);
+      tookEffect(
+          index,
+          key,
+          Command.newBuilder().setDelete(Delete.newBuilder().setKey(key)).build(),
+          CommandResult.newBuilder().setStatus(Status.STATUS_OK).setExisted(true).build());
     }
   }
 

@@ -2,15 +2,18 @@ package dev.flotilla.simulation.control;
 
 import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.NodeCalls;
+import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.control.quota.QuotaSurvey;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.check.PlacementLimits;
 import dev.flotilla.simulation.world.Host;
@@ -133,6 +136,17 @@ public final class Operator {
   public void set(String key, String value) {
     order(operations ->
         operations.setPlacement(Map.of(key, value), false).thenApply(_ -> key + "=" + value));
+  }
+
+  /** Sets a quota, or removes it if it has no bytes. */
+  public void changeQuota(Quota quota) {
+    RouterProcess process = world.balancers().getFirst().process();
+    QuotaSurvey survey =
+        new QuotaSurvey(new RouterGroupCalls(process.router()), process.environment().ticker());
+    order(operations ->
+        quota.getBytes() == 0
+            ? operations.removeQuota(quota.getPrefix(), false, survey)
+            : operations.setQuota(quota, false, survey));
   }
 
   /** Gives a setting its usual value again. */

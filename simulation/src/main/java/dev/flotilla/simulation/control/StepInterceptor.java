@@ -98,6 +98,9 @@ public final class StepInterceptor {
       public CompletableFuture<ByteString> command(
           int group, ByteString command, long timeoutNanos) {
         MoveCommand step = Protobufs.parse(MoveCommand.parser(), command);
+        if (step.getStepCase() == MoveCommand.StepCase.STEP_NOT_SET) {
+          return sendForQuota(process, () -> calls.command(group, command, timeoutNanos));
+        }
         return send(
             Step.of(step),
             meta.move(step.getMoveId()),
@@ -174,6 +177,13 @@ public final class StepInterceptor {
         spared ? Trouble.REPLAYED : Trouble.values()[random.nextInt(Trouble.values().length)],
         process,
         watched);
+  }
+
+  private <T> CompletableFuture<T> sendForQuota(
+      RouterProcess process, Supplier<CompletableFuture<T>> call) {
+    return random.nextInt(100) >= troublePercent
+        ? call.get()
+        : disturb(Trouble.values()[random.nextInt(Trouble.values().length)], process, call);
   }
 
   private <T> CompletableFuture<T> disturb(

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.faults;
 
+import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.RequestOrBuilder;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
@@ -36,6 +37,9 @@ public enum TxnStep {
 
   /** Null for another request to a group of sharded keys. */
   static @Nullable TxnStep of(RequestOrBuilder request) {
+    if (request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL) {
+      return null;
+    }
     if (request.hasQuery()) {
       return Protobufs.parse(Query.parser(), request.getQuery()).hasSnapshot() ? SNAPSHOT : null;
     }

@@ -4,6 +4,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.MetaChecker;
@@ -20,6 +21,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,7 @@ public final class ElasticWorkload extends Workload {
   private final KeyWatchClient watch;
   private @Nullable TxnWorkload transactions;
   private @Nullable RedisWorkload redis;
+  private @Nullable QuotaClient quotas;
   private int saturatingWrites;
 
   /**
@@ -76,6 +79,14 @@ public final class ElasticWorkload extends Workload {
     transactions = new TxnWorkload(world, plan, kv.transactions, kv.keys);
     clients.addAll(transactions.clients());
     return transactions;
+  }
+
+  /**
+   * @param operator sets a quota, or removes one that has no bytes
+   */
+  public void addQuotas(WorkloadPlan plan, Consumer<Quota> operator) {
+    quotas = new QuotaClient(world, plan, meta, operator);
+    clients.add(quotas);
   }
 
   public RedisWorkload addRedis(WorkloadPlan plan) {
@@ -204,6 +215,9 @@ public final class ElasticWorkload extends Workload {
 
   @Override
   public int checkHistory() {
+    if (quotas != null) {
+      quotas.checkAtEnd();
+    }
     return kv.checkHistory()
         + mvcc.checkHistory()
         + (transactions == null ? 0 : transactions.checkHistory())

@@ -232,7 +232,14 @@ public enum Mark {
   REDIS_WATCH_BROKEN,
   REDIS_POP_WAITED,
   PARTS_IN_MOVED_SLOT,
-  PARTS_RESTORED;
+  PARTS_RESTORED,
+
+  // Quotas
+  KEY_EVICTED,
+  VICTIM_SPARED,
+  WRITE_BEYOND_QUOTA,
+  QUOTA_IN_SNAPSHOT,
+  QUOTA_RESTORED;
 
   /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {
@@ -263,6 +270,10 @@ public enum Mark {
 
   public boolean isOfRedis() {
     return isBetween(REDIS_CONFLICT, PARTS_RESTORED);
+  }
+
+  public boolean isOfQuotas() {
+    return isBetween(KEY_EVICTED, QUOTA_RESTORED);
   }
 
   private boolean isBetween(Mark first, Mark last) {

@@ -281,7 +281,13 @@ enum Focus {
   MOVING_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.moves(seed)))),
 
   /** Cuts meet Redis's commits. */
-  CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed))));
+  CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed)))),
+
+  /** Quotas meet all faults of a cluster whose slots move. */
+  QUOTAS(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.QUOTAS))),
+
+  /** Backups of a cluster with quotas are restored. */
+  CUT_QUOTAS(new Script(seed -> ContendedRuns.cuts(seed).with(Scenario.Service.QUOTAS)));
 
   /** Gives the scenario of each seed. */
   private record Script(LongFunction<Scenario> scenarios) {}

@@ -23,7 +23,8 @@ final class Mutants {
             PlannerMutants.all(),
             BackupMutants.all(),
             TxnMutants.all(),
-            RedisMutants.all())
+            RedisMutants.all(),
+            QuotaMutants.all())
         .flatMap(List::stream)
         .toList();
   }

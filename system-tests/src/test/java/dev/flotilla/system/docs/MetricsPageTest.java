@@ -47,6 +47,7 @@ final class MetricsPageTest {
         ClusterBuilder.in(temp.resolve("data")).redisPort().upInThisJvm(1, 3)) {
       ClusterConfig config = cluster.config();
       LiveScrape.addBackupTarget(config);
+      LiveScrape.addQuota(config);
       // A leader shows more than a follower, and there may be none when its turn comes.
       LiveScrape scrape =
           Awaitility.await("metrics of a leader")

@@ -1,7 +1,10 @@
 package dev.flotilla.system.observability;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.source.WriterLease;
+import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.server.config.ClusterConfig;
@@ -18,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.awaitility.Awaitility;
 
 /** What Prometheus would get from a cluster that runs, by the job and the address of the target. */
 public record LiveScrape(List<Target> targets) {
@@ -55,6 +59,19 @@ public record LiveScrape(List<Target> targets) {
       lease.report(
           ArchiveProgress.newBuilder().setBackupMillis(source.record().getMetaMillis()).build());
     }
+  }
+
+  /** Sets a quota, because some metrics exist only for one, and waits until they are there. */
+  public static void addQuota(ClusterConfig config) {
+    String balancer = "http://" + config.balancer().advertise();
+    CommandRun run = CommandRun.quick();
+    assertThat(run.run("quota", "set", "tenant/", "--bytes", "1GiB", "-c", balancer))
+        .as(run::err)
+        .isZero();
+    Awaitility.await("the metrics of a quota")
+        .atMost(Duration.ofSeconds(60))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> of(config).names().contains("flotilla_quota_refused_writes_total"));
   }
 
   private static Target target(HttpClient http, String job, String instance)

@@ -54,6 +54,7 @@ class ObservabilityIT {
     }
     client.send("DELETE", HttpApi.keyPath("key-0")).orFail("key-0");
     LiveScrape.addBackupTarget(config);
+    LiveScrape.addQuota(config);
     // Pauses are there to be measured once there was one.
     System.gc();
   }

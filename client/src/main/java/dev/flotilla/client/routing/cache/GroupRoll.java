@@ -36,6 +36,7 @@ final class GroupRoll {
 
   final int id;
   final GroupCache view;
+  final ServedKeys served = new ServedKeys();
 
   private final RollCalls calls;
   private final RecordCache cache;
@@ -114,7 +115,8 @@ final class GroupRoll {
     }
     Round begun = new Round(leader, nowNanos, lookups, wanted(lookups));
     round = begun;
-    ByteString request = view.cursor().addAllKeys(begun.wanted).build().toByteString();
+    ByteString request =
+        served.addTo(view.cursor(), nowNanos).addAllKeys(begun.wanted).build().toByteString();
     calls.send(leader.node(), id, request, TIMEOUT_MILLIS, reply -> onLeader(begun, reply));
     askVoters(begun);
     return true;
@@ -187,6 +189,7 @@ final class GroupRoll {
       fail(answered);
       return;
     }
+    served.setWanted(page.getWantsUses(), answered.sentNanos);
     long stamp = calls.nextStamp();
     isConfirmed &= view.advance(reply, page, stamp, answered.sentNanos);
     for (int i = 0; i < page.getRecordsCount() && i < answered.wanted.size(); i++) {
@@ -275,6 +278,7 @@ final class GroupRoll {
       lookup.fetchedKeys += cache.stamp(address) > lookup.arrival ? 1 : 0;
       CachedRecord record = cache.read(address, lookup.hashes[i], key);
       lookup.records[i] = record;
+      served.add(lookup.hashes[i]);
       lookup.valueBytes += record.value().size();
       if (record.isDue(view.groupMillis()) || lookup.valueBytes > Lookup.MAX_VALUE_BYTES) {
         return false;

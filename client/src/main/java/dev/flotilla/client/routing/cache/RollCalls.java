@@ -150,6 +150,7 @@ public final class RollCalls {
         return false;
       }
       lookup.records[i] = record;
+      group.served.add(lookup.hashes[i]);
     }
     lookup.groupMillis = millis;
     events.answeredStale(lookup.groups.length);

@@ -41,6 +41,10 @@ public final class StepRouter {
     return router.slots();
   }
 
+  public int level() {
+    return router.layout().level();
+  }
+
   /** The newest known term of a group; 0 = none. */
   public long term(int group) {
     return router.leaders.term(group);

@@ -283,6 +283,8 @@ public sealed interface KvAnswer extends GroupAnswer {
     NOT_A_NUMBER(false),
     /** The operation needs a string, and the key is typed. The message names its type. */
     WRONG_TYPE(false),
+    /** The write would add bytes under a prefix whose quota is full. The message names it. */
+    QUOTA_EXCEEDED(false),
     /** A limit is exceeded. */
     OVERLOADED(true),
     /** No leader answered. */

@@ -21,6 +21,7 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.QuotaLimits;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -204,7 +205,10 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
       case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
       case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
-      case STATUS_INVALID -> invalid(group, term, result.getType(), result.getMessage());
+      case STATUS_INVALID ->
+          QuotaLimits.isRefusal(result)
+              ? Failed.notApplied(group, term, FailureCode.QUOTA_EXCEEDED, result.getMessage())
+              : invalid(group, term, result.getType(), result.getMessage());
       default -> unknownStatus(group, term, true);
     };
   }

@@ -1,0 +1,56 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.quota.QuotaStatus;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The part of a {@link Diagnosis} about quotas. A full one is only a warning: it does what it was
+ * set for, and the cluster serves all other keys.
+ */
+final class QuotaFindings {
+  private static final int NEARLY_FULL_PERCENT = 80;
+
+  private QuotaFindings() {}
+
+  static List<Finding> of(ClusterView view) {
+    List<Finding> findings = new ArrayList<>();
+    for (QuotaStatus quota : view.quotas()) {
+      String subject = "the quota on '" + quota.prefix() + "'";
+      if (quota.full()) {
+        findings.add(
+            warning(
+                subject,
+                quota.evicts()
+                    ? "its eviction has fallen far behind, so it refuses writes that add bytes"
+                    : "it is full, and refuses writes that add bytes",
+                quota.evicts() ? "write less, or add groups" : "delete keys, or raise it",
+                Runbook.QUOTA_FULL));
+      } else if (!quota.evicts() && quota.percent() >= NEARLY_FULL_PERCENT) {
+        findings.add(
+            warning(
+                subject,
+                "at least " + NEARLY_FULL_PERCENT + " % of it are used",
+                "delete keys, or raise it",
+                Runbook.QUOTA_NEARLY_FULL));
+      }
+    }
+    if (!view.quotas().isEmpty()
+        && view.groups().stream().anyMatch(group -> group.isMeta() && !group.takesWrites())) {
+      findings.add(
+          warning(
+              "the quotas",
+              "their use is not added up, so writes go on and nothing is evicted",
+              "bring meta back",
+              Runbook.NO_LEADER));
+    }
+    return findings;
+  }
+
+  private static Finding warning(String subject, String cause, String remedy, Runbook runbook) {
+    return new Finding(
+        Severity.WARN, List.of(), List.of(subject), cause, remedy, List.of(), runbook, 0);
+  }
+}

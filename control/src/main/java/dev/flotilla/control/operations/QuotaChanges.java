@@ -1,0 +1,107 @@
+package dev.flotilla.control.operations;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.kv.v1.Quota;
+import dev.flotilla.proto.kv.v1.QuotaList;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.range.RangeOrder;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Decides an operator's changes of the quotas. */
+final class QuotaChanges {
+  private static final String REDIS = "redis/";
+  private static final Pattern IN_DATABASE_NUMBER = Pattern.compile(REDIS + "[0-9]+");
+  private static final Pattern IN_DATABASE = Pattern.compile(REDIS + "[0-9]+/.*", Pattern.DOTALL);
+
+  private final ClusterState state;
+  private final SortedMap<ByteString, Quota> quotas = new TreeMap<>(RangeOrder.BYTES);
+
+  QuotaChanges(ClusterState state) {
+    if (state.level() < Levels.V0_5) {
+      throw RefusedChange.conflict(
+          "The cluster can still go back to 0.4, which knows no quotas. Once all processes are"
+              + " upgraded, run flotilla upgrade finalize.");
+    }
+    this.state = state;
+    state.quotas().forEach(quota -> quotas.put(quota.getPrefix(), quota));
+  }
+
+  Decision set(Quota quota) {
+    String name = nameOf(quota.getPrefix());
+    check(quota, quota.getPrefix().toStringUtf8());
+    for (ByteString other : quotas.keySet()) {
+      if (!other.equals(quota.getPrefix())
+          && (other.startsWith(quota.getPrefix()) || quota.getPrefix().startsWith(other))) {
+        throw RefusedChange.conflict(
+            "No quota may lie within another, and there is one on " + nameOf(other) + ".");
+      }
+    }
+    boolean isSame = quota.equals(quotas.put(quota.getPrefix(), quota));
+    if (quotas.size() > QuotaLimits.MAX_QUOTAS) {
+      throw RefusedChange.conflict("A cluster has at most " + QuotaLimits.MAX_QUOTAS + " quotas.");
+    }
+    return decision(
+        !isSame,
+        "The keys under %s may have %d bytes. Beyond that, %s."
+            .formatted(
+                name,
+                quota.getBytes(),
+                quota.getEvicts()
+                    ? "those that were unused for longest are deleted"
+                    : "writes that add bytes are refused"));
+  }
+
+  private static void check(Quota quota, String prefix) {
+    if (quota.getBytes() < 1) {
+      throw RefusedChange.invalid("A quota has at least one byte.");
+    }
+    if (IN_DATABASE_NUMBER.matcher(prefix).matches()) {
+      throw RefusedChange.invalid(
+          "'%s' ends inside the number of a Redis database. For that database, write %s/."
+              .formatted(prefix, prefix));
+    }
+    if (quota.getEvicts() && prefix.isEmpty()) {
+      throw RefusedChange.invalid("A quota on all keys may not evict. Name the cache's prefix.");
+    }
+    if (quota.getEvicts()
+        && (REDIS.startsWith(prefix) || prefix.startsWith(REDIS))
+        && !IN_DATABASE.matcher(prefix).matches()) {
+      throw RefusedChange.invalid(
+          "A quota on '%s' would evict the Redis port's own keys, such as its scripts. Name a database, as in redis/1/."
+              .formatted(prefix));
+    }
+  }
+
+  Decision remove(ByteString prefix) {
+    String name = nameOf(prefix);
+    if (quotas.remove(prefix) == null) {
+      throw RefusedChange.notFound("There is no quota on " + name + ".");
+    }
+    return decision(true, "The keys under " + name + " have no quota any more.");
+  }
+
+  /** Refuses a prefix that no quota can have. */
+  private static String nameOf(ByteString prefix) {
+    if (!QuotaLimits.isValidPrefix(prefix)) {
+      throw RefusedChange.invalid(
+          "A quota's prefix is UTF-8 without control characters, and has at most %d bytes."
+              .formatted(QuotaLimits.MAX_PREFIX_BYTES));
+    }
+    return "'" + prefix.toStringUtf8() + "'";
+  }
+
+  private Decision decision(boolean changes, String summary) {
+    StateChange change = new StateChange(state);
+    if (changes) {
+      change.put(StateKeys.QUOTAS, QuotaList.newBuilder().addAllQuotas(quotas.values()).build());
+    }
+    return new Decision(change, summary, 0, 0, List.of());
+  }
+}

@@ -1,0 +1,236 @@
+package dev.flotilla.control.quota;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.kv.v1.EvictionGoal;
+import dev.flotilla.proto.kv.v1.FindVictims;
+import dev.flotilla.proto.kv.v1.Quota;
+import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaRule;
+import dev.flotilla.proto.kv.v1.QuotaUse;
+import dev.flotilla.proto.kv.v1.SetQuotas;
+import dev.flotilla.proto.task.PeriodicTask;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces the quotas, in the rounds that the package describes. It does nothing while there are
+ * none. All methods and callbacks run on the driver's serial executor.
+ */
+public final class QuotaKeeper {
+  static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** A round then goes on without the groups that have not answered. */
+  private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  static final long FULL_MILLIS = 10_000;
+
+  /** An evicting quota refuses writes at twice its limit, if it has lost ground for so long. */
+  static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** The keys of one step. Small steps delay clients less, and large ones keep up with them. */
+  private static final int CALM_KEYS = 256;
+
+  private static final int URGENT_KEYS = 4_096;
+
+  private final GroupCalls calls;
+  private final RouterEnvironment environment;
+  private final QuotaSurvey survey;
+  private final PeriodicTask rounds;
+  private final Map<Integer, GroupEviction> evictions = new TreeMap<>();
+
+  /** The groups to which rules are on their way. */
+  private final Set<Integer> sending = new HashSet<>();
+
+  private @Nullable ClusterState state;
+  private boolean running;
+
+  /** The revision of an empty list of quotas that all groups have; 0 = there never was a list. */
+  private long emptyRevision;
+
+  public QuotaKeeper(GroupCalls calls, RouterEnvironment environment) {
+    this.calls = calls;
+    this.environment = environment;
+    survey = new QuotaSurvey(calls, environment.ticker());
+    rounds = environment.task("quotas");
+  }
+
+  public void update(ClusterState next) {
+    if (state != null && state.revisionOf(StateKeys.QUOTAS) != next.revisionOf(StateKeys.QUOTAS)) {
+      evictions.values().forEach(GroupEviction::cancelAll);
+    }
+    state = next;
+    if (!running) {
+      nextRound();
+    }
+  }
+
+  public void close() {
+    rounds.close();
+  }
+
+  private void nextRound() {
+    ClusterState basis = Objects.requireNonNull(state);
+    running = basis.revisionOf(StateKeys.QUOTAS) != emptyRevision;
+    if (running) {
+      environment.timer().after(ROUND_NANOS, this::nextRound);
+      var _ = rounds.start(() -> answers(basis).thenRun(this::decide));
+    }
+  }
+
+  private CompletableFuture<?> answers(ClusterState basis) {
+    CompletableFuture<Boolean> enough = new CompletableFuture<>();
+    environment.timer().after(PATIENCE_NANOS, () -> enough.complete(true));
+    return CompletableFuture.anyOf(enough, survey.ask(basis));
+  }
+
+  private void decide() {
+    ClusterState basis = Objects.requireNonNull(state);
+    List<Integer> groups = QuotaSurvey.groupsOf(basis);
+    evictions.keySet().retainAll(new HashSet<>(groups));
+
+    Map<Integer, QuotaSurvey.Answer> answers = survey.recentAnswers();
+    SetQuotas.Builder wanted = SetQuotas.newBuilder().setRevision(basis.revision());
+    for (Quota quota : basis.quotas()) {
+      long sum =
+          answers.values().stream()
+              .mapToLong(answer -> answer.use(quota.getPrefix()).getBytes())
+              .sum();
+      if (quota.getEvicts()) {
+        orderEviction(quota, sum, answers);
+      }
+      boolean isFull = quota.getEvicts() ? isBehind(quota, sum, answers) : sum >= quota.getBytes();
+      wanted
+          .addRulesBuilder()
+          .setPrefix(quota.getPrefix())
+          .setEvicts(quota.getEvicts())
+          .setFullMillis(isFull ? FULL_MILLIS : 0);
+    }
+    SetQuotas rules = wanted.build();
+    List<Integer> outdated =
+        answers.keySet().stream()
+            .filter(group -> !follows(Objects.requireNonNull(answers.get(group)), rules))
+            .toList();
+    outdated.forEach(group -> send(group, rules));
+    evictions.values().forEach(GroupEviction::resume);
+    if (rules.getRulesCount() == 0 && outdated.isEmpty() && answers.size() == groups.size()) {
+      emptyRevision = basis.revisionOf(StateKeys.QUOTAS);
+    }
+  }
+
+  // ---- rules ----
+
+  /** A quota that stays full is renewed when half of its time has passed. */
+  private static boolean follows(QuotaSurvey.Answer answer, SetQuotas rules) {
+    for (QuotaRule wanted : rules.getRulesList()) {
+      QuotaUse use = answer.use(wanted.getPrefix());
+      long leftMillis = use.getRule().getFullMillis();
+      if (!use.hasRule()
+          || use.getRule().getEvicts() != wanted.getEvicts()
+          || (wanted.getFullMillis() == 0 ? leftMillis > 0 : leftMillis < FULL_MILLIS / 2)) {
+        return false;
+      }
+    }
+    return answer.uses().size() == rules.getRulesCount();
+  }
+
+  /** The next round shows whether they have arrived. */
+  private void send(int group, SetQuotas rules) {
+    if (sending.add(group)) {
+      ByteString command = QuotaCommand.newBuilder().setSet(rules).build().toByteString();
+      var _ =
+          calls
+              .command(group, command, TIMEOUT_NANOS)
+              .whenComplete((_, _) -> sending.remove(group));
+    }
+  }
+
+  // ---- eviction ----
+
+  private void orderEviction(Quota quota, long sum, Map<Integer, QuotaSurvey.Answer> answers) {
+    ByteString prefix = quota.getPrefix();
+    long goal = quota.getBytes() - quota.getBytes() / 10;
+    if (sum <= goal) {
+      evictions.values().forEach(eviction -> eviction.cancel(prefix));
+    }
+    // A group that is still counting cannot evict, so the others would do its share.
+    if (sum <= quota.getBytes()
+        || answers.values().stream()
+            .map(answer -> answer.use(prefix))
+            .anyMatch(use -> use.getCounting() && use.getKeys() > 0)) {
+      return;
+    }
+    // If every group rounded up, a few large keys in many groups would all go.
+    int largest =
+        answers.entrySet().stream()
+            .max(Comparator.comparingLong(each -> each.getValue().use(prefix).getBytes()))
+            .map(Map.Entry::getKey)
+            .orElse(0);
+    int maxKeys = sum - quota.getBytes() > quota.getBytes() / 20 ? URGENT_KEYS : CALM_KEYS;
+    divide(prefix, goal, answers)
+        .forEach((group, own) -> {
+          long bytes = Objects.requireNonNull(answers.get(group)).use(prefix).getBytes();
+          FindVictims.Builder search = FindVictims.newBuilder().setGoal(own).setMaxKeys(maxKeys);
+          if (bytes > own.getBytes()) {
+            evictions
+                .computeIfAbsent(group, _ -> new GroupEviction(group, calls, environment.ticker()))
+                .order(search.setRoundsUp(group == largest).build(), bytes);
+          }
+        });
+  }
+
+  /**
+   * A group keeps its goal until an answer shows what has come of it, and the others share the rest
+   * in proportion to their bytes. Dividing all of it anew each round would take ever more from the
+   * quick groups, for as long as another is slow or silent.
+   */
+  private Map<Integer, EvictionGoal> divide(
+      ByteString prefix, long totalBytes, Map<Integer, QuotaSurvey.Answer> answers) {
+    Map<Integer, EvictionGoal> goals = new TreeMap<>();
+    long restBytes = totalBytes;
+    long restUsed = 0;
+    for (Map.Entry<Integer, QuotaSurvey.Answer> each : answers.entrySet()) {
+      GroupEviction eviction = evictions.get(each.getKey());
+      EvictionGoal kept =
+          eviction == null ? null : eviction.goalSince(prefix, each.getValue().askedNanos());
+      if (kept == null) {
+        restUsed += each.getValue().use(prefix).getBytes();
+      } else {
+        goals.put(each.getKey(), kept);
+        restBytes -= kept.getBytes();
+      }
+    }
+    double share = Math.clamp((double) restBytes / Math.max(1, restUsed), 0, 1);
+    answers.forEach((group, answer) ->
+        goals.putIfAbsent(
+            group,
+            EvictionGoal.newBuilder()
+                .setPrefix(prefix)
+                .setEpoch(answer.epoch())
+                .setBytes((long) (share * answer.use(prefix).getBytes()))
+                .build()));
+    return goals;
+  }
+
+  private boolean isBehind(Quota quota, long sum, Map<Integer, QuotaSurvey.Answer> answers) {
+    return sum / 2 > quota.getBytes()
+        && answers.entrySet().stream()
+            .anyMatch(each -> {
+              GroupEviction eviction = evictions.get(each.getKey());
+              long bytes = each.getValue().use(quota.getPrefix()).getBytes();
+              return eviction != null && eviction.isLosing(quota.getPrefix(), bytes, BEHIND_NANOS);
+            });
+  }
+}

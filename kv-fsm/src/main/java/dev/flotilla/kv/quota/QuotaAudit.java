@@ -1,0 +1,82 @@
+package dev.flotilla.kv.quota;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Compares the counts of quotas with a walk over all records. Slow. */
+public final class QuotaAudit {
+  private record Place(int slot, int quota) {}
+
+  private record Count(long bytes, long keys) {
+    static final Count NONE = new Count(0, 0);
+
+    Count plus(Count other) {
+      return new Count(bytes + other.bytes, keys + other.keys);
+    }
+  }
+
+  private QuotaAudit() {}
+
+  /** A sentence for each count that is wrong. The engine must have all writes. */
+  public static List<String> wrongCounts(KvEngine engine, QuotaLedger ledger, QuotaGroup group) {
+    if (ledger.rulesRecord().length == 0) {
+      return List.of();
+    }
+    Map<Place, Count> walked = new LinkedHashMap<>();
+    Map<Integer, Count> sums = new LinkedHashMap<>();
+    engine.scan(
+        KeyCodec.slot(0),
+        RecordKeys.allocate(Slots.COUNT, 0),
+        (key, value) -> {
+          for (CountedQuota quota : ledger.all()) {
+            if (RecordKind.of(key).countedKeys() > 0
+                && KeyCodec.userKey(key).startsWith(quota.prefix)
+                && isPassed(quota, KeyCodec.userKey(key))) {
+              long bytes = KeyCodec.userKeyBytes(key) + DataRecord.parse(value).contentBytes();
+              int slot = KeyCodec.slotOf(key);
+              walked.merge(new Place(slot, quota.id), new Count(bytes, 1), Count::plus);
+              sums.merge(
+                  quota.id, group.owns(slot) ? new Count(bytes, 1) : Count.NONE, Count::plus);
+            }
+          }
+          return true;
+        });
+    List<String> wrong = new ArrayList<>();
+    for (CountedQuota quota : ledger.all()) {
+      Count counted = new Count(quota.bytes, quota.keys);
+      Count found = sums.getOrDefault(quota.id, Count.NONE);
+      if (!counted.equals(found)) {
+        wrong.add(quota.prefix.toStringUtf8() + " has " + found + ", not " + counted);
+      }
+    }
+    ledger
+        .counts()
+        .forEach(
+            _ -> true,
+            (slot, quota, bytes, keys) -> {
+              Place place = new Place(slot, quota);
+              Count found = Objects.requireNonNullElse(walked.remove(place), Count.NONE);
+              if (!found.equals(new Count(bytes, keys))) {
+                wrong.add(place + " has " + found + ", not " + new Count(bytes, keys));
+              }
+            });
+    walked.forEach((place, found) -> wrong.add(place + " has " + found + ", and no count"));
+    return wrong;
+  }
+
+  private static boolean isPassed(CountedQuota quota, ByteString name) {
+    byte[] next = quota.uncounted;
+    return next == null || Arrays.compareUnsigned(name.toByteArray(), next) < 0;
+  }
+}

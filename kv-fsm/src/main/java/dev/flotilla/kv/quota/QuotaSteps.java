@@ -1,0 +1,222 @@
+package dev.flotilla.kv.quota;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.CountKeys;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Evict;
+import dev.flotilla.proto.kv.v1.EvictionGoal;
+import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaQuery;
+import dev.flotilla.proto.kv.v1.QuotaResult;
+import dev.flotilla.proto.kv.v1.QuotaRule;
+import dev.flotilla.proto.kv.v1.QuotaUse;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.Victim;
+import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Executes the commands of quota.proto, and answers its queries. */
+public final class QuotaSteps {
+  /** Each costs a read, so a step of the walk delays clients about as long as a batch does. */
+  private static final int WALK_KEYS = 256;
+
+  private static final int WALK_BYTES = 4 << 20;
+
+  /** Executes a write like a client's, on a key that is served and not locked. */
+  public interface Writer {
+    CommandResult execute(Command write, int slot);
+  }
+
+  private final KvEngine engine;
+  private final ReplicatedState state;
+  private final QuotaGroup group;
+  private final QuotaLedger ledger;
+  private final RecordStore records;
+  private final Writer writer;
+
+  public QuotaSteps(
+      KvEngine engine,
+      ReplicatedState state,
+      QuotaGroup group,
+      QuotaLedger ledger,
+      RecordStore records,
+      Writer writer) {
+    this.engine = engine;
+    this.state = state;
+    this.group = group;
+    this.ledger = ledger;
+    this.records = records;
+    this.writer = writer;
+  }
+
+  /** Null if the bytes are no step that this version knows. */
+  public static @Nullable QuotaCommand parse(byte[] bytes) {
+    QuotaCommand command = Messages.parse(QuotaCommand.parser(), bytes);
+    return command == null || command.getStepCase() == QuotaCommand.StepCase.STEP_NOT_SET
+        ? null
+        : command;
+  }
+
+  public QuotaResult execute(QuotaCommand command) {
+    QuotaResult.Builder result = QuotaResult.newBuilder().setEpoch(group.epoch());
+    switch (command.getStepCase()) {
+      case SET -> ledger.set(command.getSet());
+      case COUNT -> walk();
+      case EVICT -> evict(command.getEvict(), result);
+      case STEP_NOT_SET -> throw new IllegalArgumentException("no step");
+    }
+    return result.build();
+  }
+
+  // ---- the first walk ----
+
+  /** The command for the next step of a walk; null if all quotas are counted. */
+  public byte @Nullable [] nextWalkStep() {
+    if (uncounted() == null) {
+      return null;
+    }
+    CountKeys.Builder step = CountKeys.newBuilder().setAfterIndex(state.applied().index());
+    return QuotaCommand.newBuilder().setCount(step).build().toByteArray();
+  }
+
+  private @Nullable CountedQuota uncounted() {
+    for (int i = 0; i < ledger.size(); i++) {
+      if (ledger.get(i).uncounted != null) {
+        return ledger.get(i);
+      }
+    }
+    return null;
+  }
+
+  private void walk() {
+    CountedQuota quota = uncounted();
+    if (quota == null) {
+      return;
+    }
+    List<ByteString> names = new ArrayList<>();
+    state.scanArea(
+        KeyCodec.ordered(ByteString.copyFrom(Objects.requireNonNull(quota.uncounted))),
+        quota.indexEnd(),
+        (key, _) -> names.add(KeyCodec.orderedKey(key)) && names.size() <= WALK_KEYS);
+    int next = 0;
+    // The limit counts values that a summary has spared too, because replicas must stop alike.
+    for (long bytes = 0; next < Math.min(names.size(), WALK_KEYS) && bytes < WALK_BYTES; next++) {
+      byte[] key = KeyCodec.data(names.get(next));
+      DataRecord record = Objects.requireNonNull(records.data(key));
+      ledger.add(quota, KeyCodec.slotOf(key), QuotaLedger.bytesOf(key, record), 1);
+      bytes += record.valueBytes();
+    }
+    quota.uncounted = next < names.size() ? names.get(next).toByteArray() : null;
+    ledger.saveProgress(quota);
+  }
+
+  // ---- eviction ----
+
+  /** The quota of a goal that still holds and is not reached; otherwise null. */
+  private @Nullable CountedQuota above(EvictionGoal goal) {
+    CountedQuota quota = ledger.named(goal.getPrefix());
+    return quota != null
+            && quota.evicts
+            && quota.uncounted == null
+            && goal.getEpoch() == group.epoch()
+            && quota.bytes > Math.max(0, goal.getBytes())
+        ? quota
+        : null;
+  }
+
+  private void evict(Evict evict, QuotaResult.Builder result) {
+    CountedQuota quota = above(evict.getGoal());
+    if (quota == null) {
+      return;
+    }
+    for (Victim victim : evict.getVictimsList()) {
+      boolean isWanted = quota.bytes > evict.getGoal().getBytes();
+      long revision = isWanted && victim.getKey().startsWith(quota.prefix) ? delete(victim) : 0;
+      quota.evictedKeys += revision == 0 ? 0 : 1;
+      result.addDeletes(revision);
+    }
+    ledger.saveProgress(quota);
+    result.setMore(quota.bytes > evict.getGoal().getBytes());
+  }
+
+  /** Returns the revision of the delete; 0 if the key stays. */
+  private long delete(Victim victim) {
+    int slot = Slots.of(victim.getKey());
+    if (!group.serves(slot) || records.locks().on(slot, victim.getKey()) != null) {
+      return 0;
+    }
+    Delete.Builder delete =
+        Delete.newBuilder()
+            .setKey(victim.getKey())
+            .setCondition(Conditions.changeRevisionIs(victim.getChangeRevision()));
+    CommandResult done = writer.execute(Command.newBuilder().setDelete(delete).build(), slot);
+    return done.getStatus() == Status.STATUS_OK ? done.getRevision() : 0;
+  }
+
+  // ---- queries ----
+
+  /**
+   * Null if the bytes are no such query.
+   *
+   * @param isOwn whether a node asks. Only it may search, which moves the search's hand
+   */
+  public @Nullable QuotaResult answer(byte[] bytes, boolean isOwn, long nowMillis) {
+    QuotaQuery query = Messages.parse(QuotaQuery.parser(), bytes);
+    if (query == null || !(query.hasUse() || (query.hasFind() && isOwn))) {
+      return null;
+    }
+    QuotaResult.Builder result = QuotaResult.newBuilder().setEpoch(group.epoch());
+    CountedQuota quota = query.hasFind() ? above(query.getFind().getGoal()) : null;
+    if (query.hasUse()) {
+      addUses(nowMillis, result);
+    } else if (quota != null) {
+      new VictimSearch(engine, group, records, ledger.uses(), quota, query.getFind())
+          .run(nowMillis, result);
+    }
+    return result.build();
+  }
+
+  private void addUses(long nowMillis, QuotaResult.Builder result) {
+    Map<Integer, QuotaUse.Builder> byId = new HashMap<>();
+    for (CountedQuota quota : ledger.all()) {
+      QuotaRule.Builder rule =
+          QuotaRule.newBuilder()
+              .setPrefix(quota.prefix)
+              .setEvicts(quota.evicts)
+              .setFullMillis(Math.max(0, quota.fullUntilMillis - nowMillis));
+      byId.put(
+          quota.id,
+          result
+              .addUsesBuilder()
+              .setRule(rule)
+              .setBytes(quota.bytes)
+              .setKeys(quota.keys)
+              .setCounting(quota.uncounted != null)
+              .setEvictedKeys(quota.evictedKeys)
+              .setRefusedWrites(quota.refusedWrites));
+    }
+    // The target of a move may count the frozen slots already.
+    ledger
+        .counts()
+        .forEach(
+            slot -> group.owns(slot) && !group.serves(slot),
+            (_, id, bytes, keys) -> {
+              QuotaUse.Builder use = Objects.requireNonNull(byId.get(id));
+              use.setBytes(use.getBytes() - bytes).setKeys(use.getKeys() - keys);
+            });
+  }
+}

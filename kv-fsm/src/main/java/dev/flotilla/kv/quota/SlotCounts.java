@@ -1,0 +1,89 @@
+package dev.flotilla.kv.quota;
+
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordFormat;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.slot.Slots;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.function.IntPredicate;
+
+/** The stored bytes and keys of each quota in each slot. A count of no keys has no record. */
+final class SlotCounts {
+  private static final byte[] HEAD = KeyCodec.QUOTA_COUNTS;
+
+  interface Visitor {
+    void visit(int slot, int quota, long bytes, long keys);
+  }
+
+  private final ReplicatedState state;
+
+  SlotCounts(ReplicatedState state) {
+    this.state = state;
+  }
+
+  void add(int slot, int quota, long moreBytes, long moreKeys) {
+    byte[] key = key(slot, quota);
+    byte[] before = state.get(key);
+    long bytes = moreBytes;
+    long keys = moreKeys;
+    if (before != null) {
+      RecordReader reader = new RecordReader(before, RecordFormat.VERSION);
+      bytes += reader.readNumber();
+      keys += reader.readNumber();
+    }
+    // A count is no reason to stop a replica, even a wrong one.
+    if (keys <= 0 || bytes <= 0) {
+      state.staged().delete(key);
+    } else {
+      RecordWriter writer =
+          new RecordWriter(1 + RecordWriter.sizeOf(bytes) + RecordWriter.sizeOf(keys));
+      writer.writeByte(RecordFormat.VERSION).writeNumber(bytes).writeNumber(keys);
+      state.staged().put(key, writer.toArray());
+    }
+  }
+
+  void remove(int quota) {
+    for (int slot = 0; slot < Slots.COUNT; slot++) {
+      byte[] key = key(slot, quota);
+      if (state.get(key) != null) {
+        state.staged().delete(key);
+      }
+    }
+  }
+
+  /** Visits the counts in these slots. The visitor must not read records. */
+  void forEach(IntPredicate slots, Visitor visitor) {
+    state
+        .staged()
+        .scanSeries(() -> {
+          for (int from = 0; from < Slots.COUNT; from++) {
+            int to = from;
+            while (to < Slots.COUNT && slots.test(to)) {
+              to++;
+            }
+            if (to > from) {
+              state.scanArea(key(from, 0), key(to, 0), (key, value) -> visit(key, value, visitor));
+              from = to;
+            }
+          }
+        });
+  }
+
+  private static boolean visit(byte[] key, byte[] value, Visitor visitor) {
+    RecordReader reader = new RecordReader(value, RecordFormat.VERSION);
+    int slot = ByteBuffer.wrap(key).getShort(HEAD.length);
+    visitor.visit(slot, key[key.length - 1] & 0xFF, reader.readNumber(), reader.readNumber());
+    return true;
+  }
+
+  private static byte[] key(int slot, int quota) {
+    byte[] key = Arrays.copyOf(HEAD, HEAD.length + 3);
+    key[HEAD.length] = (byte) (slot >>> 8);
+    key[HEAD.length + 1] = (byte) slot;
+    key[HEAD.length + 2] = (byte) quota;
+    return key;
+  }
+}

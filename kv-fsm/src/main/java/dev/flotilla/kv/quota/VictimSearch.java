@@ -1,0 +1,176 @@
+package dev.flotilla.kv.quota;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.proto.kv.v1.FindVictims;
+import dev.flotilla.proto.kv.v1.QuotaResult;
+import dev.flotilla.proto.kv.v1.Victim;
+import dev.flotilla.slot.KeyHash;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One search for keys to evict. A sample of the last uses says from which age on a key is among the
+ * oldest eighth. The search then goes on through the quota's names in their order, like the hand of
+ * a clock, and reads only the records of such keys. Comparing neighbours instead would evict hot
+ * keys wherever they share a prefix.
+ */
+final class VictimSearch {
+  static final int MAX_KEYS = 4_096;
+
+  private static final double OLDEST_SHARE = 1.0 / 8;
+
+  /** Of the keys without a known use, it reads at most four for each that it takes. */
+  private static final double MIN_TAKEN_SHARE = 1.0 / 4;
+
+  private static final int SAMPLES = 512;
+  private static final int NAMES_PER_KEY = 16;
+  private static final int MAX_NAME_BYTES = 256 << 10;
+  private static final int MAX_READ_BYTES = 8 << 20;
+
+  /**
+   * @param writesSince to its slot, which orders the keys whose uses are unknown
+   */
+  private record Candidate(Victim victim, long bytes, long age, long writesSince) {}
+
+  private static final Comparator<Candidate> OLDEST_FIRST =
+      Comparator.comparingLong(Candidate::age).thenComparingLong(Candidate::writesSince).reversed();
+
+  private final KvEngine engine;
+  private final QuotaGroup group;
+  private final RecordStore records;
+  private final LastUses uses;
+  private final CountedQuota quota;
+  private final FindVictims request;
+  private final long excessBytes;
+  private final List<ByteString> names = new ArrayList<>();
+
+  /** Of the quota's keys, those that count as old. */
+  private final double oldShare;
+
+  private long minAge;
+
+  /** Of the keys with that age, those that are taken. */
+  private double takenShare = 1;
+
+  private long namesLeft;
+  private long nameBytes;
+
+  VictimSearch(
+      KvEngine engine,
+      QuotaGroup group,
+      RecordStore records,
+      LastUses uses,
+      CountedQuota quota,
+      FindVictims request) {
+    this.engine = engine;
+    this.group = group;
+    this.records = records;
+    this.uses = uses;
+    this.quota = quota;
+    this.request = request;
+    excessBytes = quota.bytes - request.getGoal().getBytes();
+    double needed = Math.max(OLDEST_SHARE, (double) excessBytes / quota.bytes);
+    // The oldest keys may be locked, or on their way to another group.
+    oldShare = Math.min(1, Math.scalb(needed, quota.failedSearches));
+  }
+
+  void run(long nowMillis, QuotaResult.Builder result) {
+    chooseAge();
+    long neededKeys = Math.ceilDiv(excessBytes, Math.max(1, quota.bytes / Math.max(1, quota.keys)));
+    int maxKeys = Math.clamp(request.getMaxKeys(), 1, MAX_KEYS);
+    int wanted = (int) Math.min(maxKeys, Math.ceil(neededKeys / takenShare));
+    namesLeft = (long) NAMES_PER_KEY * maxKeys;
+    boolean sawAll = collectNames(wanted);
+    List<Candidate> candidates = read(nowMillis);
+    if (candidates.isEmpty()) {
+      result.setMore(oldShare < 1 || !sawAll);
+      quota.failedSearches += oldShare < 1 ? 1 : 0;
+      return;
+    }
+    quota.failedSearches = 0;
+    candidates.sort(OLDEST_FIRST);
+    long left = excessBytes;
+    for (Candidate next : candidates.subList(0, (int) Math.ceil(candidates.size() * takenShare))) {
+      if (left <= 0 || (next.bytes > 2 * left && !request.getRoundsUp())) {
+        return;
+      }
+      result.addVictims(next.victim);
+      left -= next.bytes;
+    }
+  }
+
+  private void chooseAge() {
+    double unknownShare = 1 - Math.min(1, (double) uses.size(quota.id) / Math.max(1, quota.keys));
+    if (oldShare >= 1) {
+      minAge = 0;
+    } else if (unknownShare >= oldShare) {
+      minAge = LastUses.UNKNOWN;
+      takenShare = Math.max(MIN_TAKEN_SHARE, oldShare / unknownShare);
+    } else {
+      long[] ages = uses.sampleAges(quota.id, SAMPLES);
+      minAge = ages[(int) (ages.length * (1 - oldShare) / (1 - unknownShare)) % ages.length];
+    }
+  }
+
+  /** Returns whether it has seen every name. */
+  private boolean collectNames(int wanted) {
+    byte[] hand = KeyCodec.ordered(quota.searchFrom);
+    return collectNames(hand, quota.indexEnd(), wanted)
+        && collectNames(KeyCodec.ordered(quota.prefix), hand, wanted);
+  }
+
+  private boolean collectNames(byte[] from, byte @Nullable [] to, int wanted) {
+    boolean[] complete = {true};
+    engine.scan(
+        from,
+        to,
+        (key, _) -> {
+          ByteString name = KeyCodec.orderedKey(key);
+          if (names.size() >= wanted || nameBytes >= MAX_NAME_BYTES || namesLeft-- <= 0) {
+            quota.searchFrom = name;
+            complete[0] = false;
+          } else if (uses.ageOf(KeyHash.of(name)) >= minAge && isFree(name)) {
+            names.add(name);
+            nameBytes += name.size();
+          }
+          return complete[0];
+        });
+    return complete[0];
+  }
+
+  private boolean isFree(ByteString name) {
+    int slot = Slots.of(name);
+    return group.serves(slot) && records.locks().on(slot, name) == null;
+  }
+
+  private List<Candidate> read(long nowMillis) {
+    List<Candidate> candidates = new ArrayList<>(names.size());
+    long readBytes = 0;
+    for (ByteString name : names) {
+      if (readBytes >= MAX_READ_BYTES) {
+        quota.searchFrom = name;
+        break;
+      }
+      byte[] key = KeyCodec.data(name);
+      DataRecord record = Objects.requireNonNull(records.data(key));
+      readBytes += record.isTyped() ? record.valueBytes() : record.start().length;
+      if (record.isLive(nowMillis)) {
+        candidates.add(
+            new Candidate(
+                Victim.newBuilder().setKey(name).setChangeRevision(record.changeRevision()).build(),
+                QuotaLedger.bytesOf(key, record),
+                uses.ageOf(KeyHash.of(name)),
+                group.revision(KeyCodec.slotOf(key)) - record.changeRevision()));
+      }
+    }
+    return candidates;
+  }
+}

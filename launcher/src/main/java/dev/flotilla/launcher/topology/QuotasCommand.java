@@ -1,0 +1,152 @@
+package dev.flotilla.launcher.topology;
+
+import dev.flotilla.control.quota.QuotaReport;
+import dev.flotilla.control.quota.QuotaStatus;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.connect.TopologyApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.status.QuotaTable;
+import dev.flotilla.launcher.terminal.Amounts;
+import dev.flotilla.launcher.terminal.OneLine;
+import dev.flotilla.launcher.terminal.Terminal;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+
+/** {@code flotilla quota}. */
+@Command(
+    name = "quota",
+    description = {
+      "Shows each quota with its use, and what it has refused or evicted.",
+      "A quota limits the bytes under a prefix, as flotilla du counts them."
+    },
+    commandListHeading = "%nTo change them:%n",
+    footer = {
+      "  flotilla quota set redis/1/ --bytes 2GiB --evict    a cache",
+      "  flotilla quota set redis/0/acme: --bytes 10GiB      a tenant",
+      "  flotilla quota remove redis/1/"
+    })
+public final class QuotasCommand implements Callable<Integer> {
+  @Mixin private ClientOptions options = new ClientOptions();
+
+  private final Terminal terminal;
+  private final InputStream answers;
+
+  public QuotasCommand(Terminal terminal) {
+    this(terminal, System.in);
+  }
+
+  QuotasCommand(Terminal terminal, InputStream answers) {
+    this.terminal = terminal;
+    this.answers = answers;
+  }
+
+  @Override
+  public Integer call() {
+    QuotaReport report = new TopologyApi(options.client()).quotas();
+    options.print(
+        terminal,
+        report,
+        report.quotas().isEmpty()
+            ? "There is no quota. To set one: flotilla quota set PREFIX --bytes SIZE"
+            : QuotaTable.text(report.quotas(), terminal));
+    return ExitCode.DONE;
+  }
+
+  @Command(
+      name = "set",
+      description = {
+        "Adds a quota, or changes the one with this prefix.",
+        "Beyond it, writes that add bytes are refused. If it would evict keys at once, the command shows how much, and asks."
+      })
+  int set(
+      @Mixin ClientOptions options,
+      @Option(
+              names = "--bytes",
+              paramLabel = "SIZE",
+              required = true,
+              converter = FlagValues.Size.class,
+              description = "The limit for all groups together, as in 2GiB.")
+          long bytes,
+      @Option(
+              names = "--evict",
+              description =
+                  "Deletes the keys that were unused for longest, instead of refusing writes.")
+          boolean evict,
+      @Option(names = "--yes", description = "Does not ask before it evicts.") boolean yes,
+      @Parameters(paramLabel = "PREFIX", description = "As in redis/1/ for Redis's database 1.")
+          String prefix)
+      throws IOException {
+    HttpApi http = options.client();
+    TopologyApi api = new TopologyApi(http);
+    if (evict && !yes) {
+      long used = usedBytes(http, api.setQuota(prefix, bytes, true, true), prefix);
+      if (used > bytes) {
+        confirm(options, prefix, used, used - (bytes - bytes / 10));
+      }
+    }
+    QuotaReport report = api.setQuota(prefix, bytes, evict, false);
+    options.print(terminal, report, OneLine.printable(report.summary()));
+    if (prefix.endsWith("*")) {
+      terminal.problem("warning: a prefix is no pattern, so its * stands for itself.");
+    }
+    return ExitCode.DONE;
+  }
+
+  /** A quota that exists has counted its keys already. */
+  private long usedBytes(HttpApi http, QuotaReport planned, String prefix) {
+    for (QuotaStatus quota : planned.quotas()) {
+      if (quota.prefix().equals(prefix) && !quota.counting() && quota.silentGroups().isEmpty()) {
+        return quota.usedBytes();
+      }
+    }
+    terminal.progress("Counting the keys");
+    String query = HttpApi.query("prefix", prefix, "largest", 0, "progress", true);
+    JsonNode sizes = http.getWithProgress("/api/sizes" + query, _ -> {});
+    if (sizes.path("restricted").asBoolean(false)) {
+      throw CommandFailure.failed(
+          "You may not read all keys under this prefix, so it is unknown how much would be evicted.",
+          "Nothing was changed. To set the quota anyway, add --yes.");
+    }
+    return sizes.path("bytes").asLong();
+  }
+
+  private void confirm(ClientOptions options, String prefix, long usedBytes, long evictedBytes)
+      throws IOException {
+    String effect =
+        "The keys under '%s' have %s, so this quota would delete about %s of them at once."
+            .formatted(prefix, Amounts.bytes(usedBytes), Amounts.bytes(evictedBytes));
+    if (!terminal.isInteractive() || options.json()) {
+      throw CommandFailure.failed(effect, "Nothing was changed. To go on, add --yes.");
+    }
+    terminal.line(effect);
+    terminal.line("Type yes to go on.");
+    String answer =
+        new BufferedReader(new InputStreamReader(answers, StandardCharsets.UTF_8)).readLine();
+    if (answer == null || !Set.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT))) {
+      throw CommandFailure.failed("Nothing was changed.", "");
+    }
+  }
+
+  @Command(name = "remove", description = "Removes a quota. Its keys stay.")
+  int remove(
+      @Mixin ClientOptions options,
+      @Parameters(paramLabel = "PREFIX", description = "The prefix of the quota.") String prefix) {
+    QuotaReport report = new TopologyApi(options.client()).removeQuota(prefix);
+    options.print(terminal, report, OneLine.printable(report.summary()));
+    return ExitCode.DONE;
+  }
+}

@@ -1,0 +1,113 @@
+package dev.flotilla.launcher.topology;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.control.quota.QuotaReport;
+import dev.flotilla.control.quota.QuotaStatus;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.data.FakeBalancer;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class QuotasCommandTest {
+  private static final long MIB = 1 << 20;
+
+  private final FakeBalancer balancer = new FakeBalancer();
+  private final CommandRun run = CommandRun.quick();
+
+  @AfterEach
+  void close() {
+    balancer.close();
+  }
+
+  private static QuotaStatus cache(long usedBytes, boolean counting) {
+    return new QuotaStatus("c/", 10 * MIB, true, usedBytes, 7, 3, 0, false, counting, List.of());
+  }
+
+  private void answer(String method, String summary, QuotaStatus... quotas) {
+    balancer.answerNext(
+        method, 200, Json.text(new QuotaReport(summary, false, false, List.of(quotas))));
+  }
+
+  private String[] set(String... more) {
+    return Stream.concat(
+            Stream.of("set", "c/", "--bytes", "10MiB", "--evict", "-c", balancer.url()),
+            Stream.of(more))
+        .toArray(String[]::new);
+  }
+
+  private int runWithoutTerminal(String... arguments) {
+    return run.run(new QuotasCommand(run.terminal), arguments);
+  }
+
+  @Test
+  void theListShowsEachQuotaAndWhatIsUnusual() {
+    answer(
+        "GET",
+        "",
+        cache(9 * MIB, false),
+        new QuotaStatus("t/", MIB, false, MIB, 2, 0, 5, true, false, List.of()));
+
+    assertThat(run.run("quota", "-c", balancer.url())).isEqualTo(ExitCode.DONE);
+    assertThat(run.outLines())
+        .containsExactly(
+            "PREFIX     USED    LIMIT    %  KEYS  BEYOND   EVICTED  REFUSED",
+            "c/      9.0 MiB   10 MiB   90     7  evicts         3        0",
+            "t/      1.0 MiB  1.0 MiB  100     2  refuses        0        5  full");
+  }
+
+  @Test
+  void withoutATerminalAQuotaThatWouldEvictNeedsYes() {
+    answer("PUT", "", cache(0, true));
+    balancer.answerNext("GET", 200, "{\"bytes\":" + 30 * MIB + "}");
+    answer("PUT", "It is set.");
+
+    assertThat(runWithoutTerminal(set())).isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("have 30 MiB", "about 21 MiB", "--yes");
+    assertThat(run.out()).isEmpty();
+
+    assertThat(runWithoutTerminal(set("--yes"))).isEqualTo(ExitCode.DONE);
+    assertThat(run.outLines()).containsExactly("It is set.");
+  }
+
+  @Test
+  void nobodyIsAskedIfTheKeysFit() {
+    answer("PUT", "", cache(10 * MIB, false));
+    answer("PUT", "It is set.");
+
+    assertThat(runWithoutTerminal(set())).isEqualTo(ExitCode.DONE);
+  }
+
+  @Test
+  void aCountOfOnlySomeKeysIsNotTrusted() {
+    answer("PUT", "", cache(0, true));
+    balancer.answerNext("GET", 200, "{\"bytes\":0,\"restricted\":true}");
+
+    assertThat(runWithoutTerminal(set())).isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("unknown how much");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"yes, true", "no, false", "'', false"})
+  void aTerminalIsAsked(String typed, boolean goesOn) {
+    answer("PUT", "", cache(30 * MIB, false));
+    answer("PUT", "It is set.");
+    Terminal terminal = new Terminal(run.terminal.out(), run.terminal.out(), true, false);
+    InputStream keyboard = new ByteArrayInputStream(typed.getBytes(StandardCharsets.UTF_8));
+
+    assertThat(run.run(new QuotasCommand(terminal, keyboard), set()))
+        .isEqualTo(goesOn ? ExitCode.DONE : ExitCode.FAILED);
+    assertThat(run.out()).contains("about 21 MiB");
+    assertThat(run.out().contains("It is set.")).isEqualTo(goesOn);
+  }
+}

@@ -1,0 +1,59 @@
+package dev.flotilla.balancer;
+
+import dev.flotilla.control.quota.QuotaStatus;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * The metrics of each quota. They are those of the whole cluster, so all balancers show the same.
+ */
+final class QuotaMetrics {
+  private final PrometheusRegistry registry;
+  private final Supplier<List<QuotaStatus>> quotas;
+
+  private QuotaMetrics(PrometheusRegistry registry, Supplier<List<QuotaStatus>> quotas) {
+    this.registry = registry;
+    this.quotas = quotas;
+  }
+
+  static void register(PrometheusRegistry registry, Supplier<List<QuotaStatus>> quotas) {
+    QuotaMetrics all = new QuotaMetrics(registry, quotas);
+    all.gauge("limit_bytes", "A quota's limit.", QuotaStatus::limitBytes);
+    all.gauge("used_bytes", "The bytes under a quota, in all groups.", QuotaStatus::usedBytes);
+    all.gauge("evicts", "Whether a quota evicts keys.", quota -> quota.evicts() ? 1 : 0);
+    all.gauge("full", "Whether a quota refuses writes.", quota -> quota.full() ? 1 : 0);
+    all.counter(
+        "evicted_keys", "Keys that a quota has evicted, in all groups.", QuotaStatus::evictedKeys);
+    all.counter(
+        "refused_writes",
+        "Writes that a quota has refused, through any balancer or none.",
+        QuotaStatus::refusedWrites);
+  }
+
+  private void gauge(String name, String help, ToDoubleFunction<QuotaStatus> value) {
+    GaugeWithCallback.builder()
+        .name("flotilla_quota_" + name)
+        .help(help)
+        .labelNames("quota")
+        .callback(
+            row -> quotas.get().forEach(each -> row.call(value.applyAsDouble(each), each.prefix())))
+        .register(registry);
+  }
+
+  /** Until every group has answered, a counter would be too low, and then seem to jump. */
+  private void counter(String name, String help, ToDoubleFunction<QuotaStatus> value) {
+    CounterWithCallback.builder()
+        .name("flotilla_quota_" + name)
+        .help(help)
+        .labelNames("quota")
+        .callback(row ->
+            quotas.get().stream()
+                .filter(each -> !each.counting())
+                .forEach(each -> row.call(value.applyAsDouble(each), each.prefix())))
+        .register(registry);
+  }
+}

@@ -1,0 +1,141 @@
+package dev.flotilla.balancer.view;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.quota.QuotaStatus;
+import dev.flotilla.control.quota.QuotaSurvey;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Quota;
+import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.task.PeriodicTask;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The quotas as this balancer knows them. While there are any, it asks the groups for their use
+ * once a second, and tells one of them how many writes the Redis port has refused. Thread-safe.
+ */
+public final class QuotaWatch implements AutoCloseable {
+  private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final GroupCalls groups;
+  private final RouterEnvironment environment;
+  private final QuotaSurvey survey;
+  private final PeriodicTask polls;
+
+  private volatile List<QuotaStatus> last = List.of();
+  private volatile List<Quota> quotas = List.of();
+
+  // Guarded by this.
+  private @Nullable MetaCopy newest;
+  private @Nullable ClusterState parsed;
+  private long quotasRevision;
+  private final Map<ByteString, Integer> unreported = new HashMap<>();
+  private boolean polling;
+  private boolean closed;
+
+  public QuotaWatch(GroupCalls groups, RouterEnvironment environment) {
+    this.groups = groups;
+    this.environment = environment;
+    survey = new QuotaSurvey(groups, environment.ticker());
+    polls = environment.task("quota-use");
+  }
+
+  public QuotaSurvey survey() {
+    return survey;
+  }
+
+  /** As of the last poll, ascending by prefix. It never waits. */
+  public List<QuotaStatus> last() {
+    return last;
+  }
+
+  /** The quota whose prefix the name begins with. */
+  public Optional<Quota> over(ByteString name) {
+    return quotas.stream().filter(quota -> name.startsWith(quota.getPrefix())).findFirst();
+  }
+
+  /** Takes the newest copy of the layout's keys in {@code meta}. */
+  public void learn(MetaCopy copy) {
+    MetaCopy.Entry entry = copy.entries().get(StateKeys.QUOTAS);
+    synchronized (this) {
+      newest = copy;
+      if ((entry == null ? 0 : entry.revision()) == quotasRevision) {
+        return;
+      }
+      quotasRevision = entry == null ? 0 : entry.revision();
+      quotas = state().quotas();
+      publish();
+      if (polling) {
+        return;
+      }
+      polling = true;
+    }
+    poll();
+  }
+
+  /** Counts writes that no group has seen. */
+  public synchronized void countRefused(ByteString prefix, int writes) {
+    if (over(prefix).isPresent()) {
+      unreported.merge(prefix, writes, Integer::sum);
+    }
+  }
+
+  /** Parsed when it is needed, because the layout changes many times a second during moves. */
+  private synchronized ClusterState state() {
+    MetaCopy copy = Objects.requireNonNull(newest);
+    if (parsed == null || parsed.revision() != copy.revision()) {
+      parsed = ClusterState.of(copy).orElseThrow();
+    }
+    return parsed;
+  }
+
+  private synchronized void publish() {
+    last = survey.statuses(state());
+  }
+
+  private void poll() {
+    synchronized (this) {
+      polling = !closed && !quotas.isEmpty();
+      if (!polling) {
+        return;
+      }
+    }
+    environment.timer().after(INTERVAL_NANOS, this::poll);
+    var _ =
+        polls.start(() -> {
+          ClusterState state = state();
+          reportRefusals(state);
+          return survey.fetch(state).thenRun(this::publish);
+        });
+  }
+
+  /** A report that is lost is not repeated, because it may have arrived. */
+  private void reportRefusals(ClusterState state) {
+    Tick.Builder tick = Tick.newBuilder();
+    synchronized (this) {
+      unreported.forEach(
+          (prefix, writes) -> tick.addRefusedBuilder().setPrefix(prefix).setCount(writes));
+      unreported.clear();
+    }
+    if (tick.getRefusedCount() > 0) {
+      ByteString command = Command.newBuilder().setTick(tick).build().toByteString();
+      var _ = groups.command(QuotaSurvey.groupsOf(state).getFirst(), command, INTERVAL_NANOS);
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    polls.close();
+  }
+}

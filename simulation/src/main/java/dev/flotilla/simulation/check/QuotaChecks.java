@@ -1,0 +1,110 @@
+package dev.flotilla.simulation.check;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.proto.kv.v1.GetQuotaUse;
+import dev.flotilla.proto.kv.v1.Quota;
+import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaQuery;
+import dev.flotilla.proto.kv.v1.QuotaResult;
+import dev.flotilla.proto.kv.v1.QuotaUse;
+import dev.flotilla.proto.kv.v1.SetQuotas;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/** The rules of quotas. */
+public final class QuotaChecks {
+  /** The prefix of the only quota that ever evicts. */
+  public static final String CACHE = "cache/";
+
+  public static final String ONLY_THE_CACHE = "no key outside an evicting quota is evicted";
+
+  private static final byte[] GET_USE =
+      QuotaQuery.newBuilder().setUse(GetQuotaUse.getDefaultInstance()).build().toByteArray();
+
+  private QuotaChecks() {}
+
+  /** Any state machine may be passed. Returns whether it has a quota. */
+  static boolean requireRightCounts(StateMachine machine, String where) {
+    StateMachine real =
+        machine instanceof CheckedStateMachine checked ? checked.machine() : machine;
+    if (!(real instanceof KvStateMachine kv) || usesOf(kv).isEmpty()) {
+      return false;
+    }
+    List<String> wrong = kv.wrongQuotaCounts();
+    if (!wrong.isEmpty()) {
+      throw new Violation("a quota's count equals a walk", where + ": " + wrong.getFirst());
+    }
+    return true;
+  }
+
+  private static List<QuotaUse> usesOf(StateMachine machine) {
+    return Protobufs.parse(QuotaResult.parser(), machine.queryOwn(GET_USE, 0)).getUsesList();
+  }
+
+  /** Of a cluster at rest: every group has counted every quota, and each quota does its work. */
+  public static void requireEnforced(List<Quota> quotas, Collection<StateMachine> groups) {
+    List<List<QuotaUse>> uses = requireCounted(quotas, groups, "at the end");
+    for (int i = 0; i < quotas.size(); i++) {
+      Quota quota = quotas.get(i);
+      int place = i;
+      List<QuotaUse> parts = uses.stream().map(group -> group.get(place)).toList();
+      long sum = parts.stream().mapToLong(QuotaUse::getBytes).sum();
+      boolean isFull = !quota.getEvicts() && sum >= quota.getBytes();
+      if ((quota.getEvicts() && sum > quota.getBytes())
+          || parts.stream().anyMatch(part -> isFull != part.getRule().getFullMillis() > 0)) {
+        throw new Violation(
+            "a quota that is exceeded evicts or refuses",
+            Protobufs.oneLine(quota) + " has " + parts.stream().map(Protobufs::oneLine).toList());
+      }
+    }
+  }
+
+  /** Gives restored groups their quotas as the keeper would, and checks what they count. */
+  public static void requireCountedAfterRestore(
+      List<Quota> quotas, long revision, Collection<StateMachine> groups) {
+    SetQuotas.Builder rules = SetQuotas.newBuilder().setRevision(revision);
+    quotas.forEach(quota -> rules.addRulesBuilder().setPrefix(quota.getPrefix()));
+    for (StateMachine group : groups) {
+      applyOwn(group, QuotaCommand.newBuilder().setSet(rules).build().toByteArray());
+      while (usesOf(group).stream().anyMatch(QuotaUse::getCounting)) {
+        applyOwn(group, group.wake().orElseThrow().command());
+      }
+    }
+    requireCounted(quotas, groups, "after a restore");
+  }
+
+  private static List<List<QuotaUse>> requireCounted(
+      List<Quota> quotas, Collection<StateMachine> groups, String where) {
+    List<List<QuotaUse>> all = new ArrayList<>();
+    for (StateMachine group : groups) {
+      requireRightCounts(group, where);
+      all.add(usesOf(group));
+      List<ByteString> counted =
+          all.getLast().stream()
+              .filter(use -> !use.getCounting())
+              .map(use -> use.getRule().getPrefix())
+              .toList();
+      if (!counted.equals(quotas.stream().map(Quota::getPrefix).toList())) {
+        throw new Violation(
+            "every group counts every quota",
+            where + ": " + counted.stream().map(ByteString::toStringUtf8).toList());
+      }
+    }
+    return all;
+  }
+
+  private static void applyOwn(StateMachine machine, byte[] command) {
+    AppliedPosition last = machine.applied();
+    machine.apply(
+        List.of(
+            new CommittedEntry(
+                last.index() + 1, last.term(), machine.clockMillis(), false, List.of(command))));
+  }
+}

@@ -1,0 +1,139 @@
+package dev.flotilla.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.control.quota.QuotaSurvey;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Quota;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.QuotaChecks;
+import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import dev.flotilla.slot.Slots;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Sets and removes quotas, and fills a cache, a tenant, and the keys next to the cache. Further
+ * quotas only count the keys of the other clients, which no write may fail for.
+ */
+final class QuotaClient extends SequentialClient {
+  private static final String TENANT = "tenant/";
+
+  /** Just before and just after the cache. */
+  private static final List<String> NEIGHBOURS = List.of("cache.", "cache0");
+
+  private static final List<Quota> QUOTAS =
+      List.of(
+          quota(QuotaChecks.CACHE, 1_500).setEvicts(true).build(),
+          quota(TENANT, 600).build(),
+          quota("redis/", Long.MAX_VALUE).build(),
+          quota(KeyHistory.CHECKED.toStringUtf8(), Long.MAX_VALUE).build(),
+          quota("hot", Long.MAX_VALUE).build());
+
+  private static final int CACHE_KEYS = 100;
+
+  private final MetaChecker meta;
+  private final Consumer<Quota> operator;
+
+  /** Of each key outside the cache whose only write had an outcome: whether it took effect. */
+  private final Map<ByteString, Boolean> outcomes = new LinkedHashMap<>();
+
+  private int operations;
+
+  QuotaClient(World world, WorkloadPlan plan, MetaChecker meta, Consumer<Quota> operator) {
+    super(world, plan, world.randomStream(26_000, 0));
+    this.meta = meta;
+    this.operator = operator;
+  }
+
+  private static Quota.Builder quota(String prefix, long bytes) {
+    return Quota.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setBytes(bytes);
+  }
+
+  @Override
+  void begin() {
+    operations++;
+    changeSomeQuota();
+    for (int i = 0; i < 3; i++) {
+      byte[] key = Operations.bytes(QuotaChecks.CACHE + random.nextInt(CACHE_KEYS));
+      int ttlMillis = random.nextInt(4) == 0 ? 1 + random.nextInt(500) : 0;
+      var _ = send(KeyWrites.put(key, new byte[random.nextInt(100)], Conditions.NONE, ttlMillis));
+    }
+    String prefix = random.nextBoolean() ? TENANT : NEIGHBOURS.get(random.nextInt(2));
+    KvRequest.Write write =
+        KeyWrites.put(Operations.bytes(prefix + operations), new byte[50], Conditions.NONE, 0);
+    var _ = send(write).thenAccept(answer -> world.check(() -> note(write.key(), answer)));
+    think();
+  }
+
+  private void changeSomeQuota() {
+    ClusterState state = meta.state();
+    Quota quota = QUOTAS.get(operations % QUOTAS.size());
+    if (state != null && !state.quotas().contains(quota)) {
+      if (random.nextInt(3) > 0) {
+        operator.accept(quota);
+      }
+    } else if (random.nextInt(60) == 0) {
+      operator.accept(quota.toBuilder().clearBytes().build());
+    }
+  }
+
+  private CompletableFuture<KvAnswer> send(KvRequest request) {
+    Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
+    return balancer.process().router().execute(request, CallOptions.DEFAULT);
+  }
+
+  private void note(ByteString key, KvAnswer answer) {
+    if (answer instanceof KvAnswer.Failed failed
+        && failed.code() == KvAnswer.FailureCode.QUOTA_EXCEEDED) {
+      marks.hit(Mark.WRITE_BEYOND_QUOTA);
+      if (!key.toStringUtf8().startsWith(TENANT)) {
+        throw new Violation("a quota refuses only its own keys", key.toStringUtf8());
+      }
+    }
+    if (!answer.outcome().isUnknown()) {
+      outcomes.put(key, answer.outcome() == KvAnswer.OutcomeCode.APPLIED);
+    }
+  }
+
+  /** Call it some seconds after the last write and the last move. */
+  void checkAtEnd() {
+    ClusterState state = Objects.requireNonNull(meta.state());
+    Map<Integer, StateMachine> leaders = new TreeMap<>();
+    for (int group : QuotaSurvey.groupsOf(state)) {
+      Host leader = Objects.requireNonNull(world.leader(group));
+      leaders.put(group, Objects.requireNonNull(leader.stateMachine(group)));
+    }
+    QuotaChecks.requireEnforced(state.quotas(), leaders.values());
+    outcomes.forEach((key, applied) -> {
+      StateMachine owner =
+          Objects.requireNonNull(leaders.get(state.slots().groupOf(Slots.of(key))));
+      byte[] get = Query.newBuilder().setGet(Get.newBuilder().setKey(key)).build().toByteArray();
+      Status found = Protobufs.parse(QueryResult.parser(), owner.queryOwn(get, 0)).getStatus();
+      if (found != (applied ? Status.STATUS_OK : Status.STATUS_NOT_FOUND)) {
+        throw new Violation(
+            applied ? QuotaChecks.ONLY_THE_CACHE : "a refused write has no effect",
+            key.toStringUtf8() + " is " + found);
+      }
+    });
+  }
+}

@@ -1,0 +1,53 @@
+package dev.flotilla.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Quotas count, refuse and evict, while processes die, slots move and backups are restored. */
+@Tag("slow")
+class QuotaSimulationTest {
+  /** At least one of each kind of run. */
+  private static final int SEEDS = Math.max(12, SimulationTest.SEEDS / 15);
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  @Test
+  void everythingHoldsOverManySeeds() {
+    assertThat(SimulationTest.run(Profile.QUOTAS, SEEDS).hits())
+        .containsKeys(Mark.KEY_EVICTED, Mark.WRITE_BEYOND_QUOTA);
+  }
+
+  @Test
+  void everyRarePathIsReached() {
+    List<Mark> wanted = Stream.of(Mark.values()).filter(Mark::isOfQuotas).toList();
+    Marks marks = new Marks();
+    for (long seed = 1; seed <= 40 && !marks.hits().keySet().containsAll(wanted); seed++) {
+      RunResult result = Simulation.run(seed, Profile.QUOTAS);
+      assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.QUOTAS)).isTrue();
+      marks.addAll(result.marks());
+    }
+    assertThat(marks.hits().keySet()).containsAll(wanted);
+  }
+
+  @Test
+  void theSameSeedGivesTheSameRun() {
+    Scenario scenario = ContendedRuns.moves(1).with(Scenario.Service.QUOTAS);
+
+    assertThat(Simulation.run(scenario).traceHash())
+        .isEqualTo(Simulation.run(scenario).traceHash());
+  }
+}

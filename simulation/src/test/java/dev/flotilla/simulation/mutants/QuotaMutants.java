@@ -1,0 +1,45 @@
+package dev.flotilla.simulation.mutants;
+
+import java.util.List;
+
+/** The counts of quotas, and what they evict. */
+final class QuotaMutants {
+  private QuotaMutants() {}
+
+  static List<Mutant> all() {
+    return List.of(
+        of("quota-forgotten-in-restart", "a replica that starts again counts from nothing")
+            .edit("QuotaLedger", "reassign(_ -> false, group::owns);", ""),
+        of("quota-kept-through-snapshot", "a replica keeps its counts when it gets a snapshot")
+            .edit(
+                "QuotaLedger",
+                "uses.setActive(false);",
+                "if (quotas.length > 0) { return; } uses.setActive(false);"),
+        of("quota-ignores-moves", "a count stays with the group that a slot has left")
+            .edit("KvState", "quotas.reassign(slotTable::owns, table::owns);", ""),
+        of("quota-counts-before-the-walk", "a key that is written ahead of the walk counts twice")
+            .edit("QuotaLedger", "if (quota.counts(key)) {", "if (key.length > 0) {"),
+        of("quota-lost-in-restore", "a restored cluster has no quotas")
+            .in(Focus.CUT_QUOTAS)
+            .edit("Rebuild", "keys.put(StateKeys.QUOTAS, quotas)", "quotas.size()"),
+        of("quota-without-walk", "the keys that a restore has brought are never counted")
+            .in(Focus.CUT_QUOTAS)
+            .edit(
+                "QuotaLedger",
+                "byId[quota.id] = quota; saveProgress(quota);",
+                "byId[quota.id] = quota; if (revision > 1_000_000) { quota.uncounted = null; } saveProgress(quota);"),
+        of("eviction-passes-its-prefix", "the search goes on into the keys after the quota")
+            .edit(
+                "CountedQuota",
+                "return end == null ?",
+                "return end == null || evicts && uncounted == null ?")
+            .edit("QuotaSteps", "&& victim.getKey().startsWith(quota.prefix)", ""),
+        of("every-quota-evicts", "a quota that is to refuse evicts too")
+            .edit("QuotaKeeper", "if (quota.getEvicts()) {", "if (sum >= 0) {")
+            .edit("QuotaKeeper", ".setEvicts(quota.getEvicts())", ".setEvicts(true)"));
+  }
+
+  private static Mutant of(String name, String what) {
+    return Mutant.of(name, "quotas", what).in(Focus.QUOTAS).within(20);
+  }
+}
