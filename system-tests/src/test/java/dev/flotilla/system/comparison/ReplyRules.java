@@ -22,7 +22,18 @@ final class ReplyRules {
         return null;
       }
     }
+    if (name.equals("DUMP")) {
+      return difference(withoutFooter(expected), withoutFooter(actual));
+    }
     return difference(comparable(name, command, expected), comparable(name, command, actual));
+  }
+
+  /** The last ten bytes of a payload follow from the server's version. */
+  private static Frame withoutFooter(Frame dump) {
+    int end = dump.text().length() - 10;
+    return dump.type() == '$' && end > 0
+        ? new Frame('$', dump.text().substring(0, end), dump.items())
+        : dump;
   }
 
   /** A group stores no expiry beyond 2^62 milliseconds, so times near that count as the same. */
