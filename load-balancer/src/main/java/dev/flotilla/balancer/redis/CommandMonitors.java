@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.redis.command.CommandFlag.ADMIN;
+import static dev.flotilla.redis.command.CommandFlag.FEEDS_CONNECTION;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.NO_AUTH;
-import static dev.flotilla.redis.command.CommandFlag.NO_MULTI;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
@@ -64,7 +64,7 @@ final class CommandMonitors {
         NOSCRIPT,
         LOADING,
         STALE,
-        NO_MULTI);
+        FEEDS_CONNECTION);
   }
 
   private static boolean mayWatch(RedisClient client) {

@@ -2,7 +2,6 @@ package dev.flotilla.balancer.redis;
 
 import static dev.flotilla.redis.command.CommandFlag.ADMIN;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
-import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
@@ -44,7 +43,7 @@ final class SlowLogCommands {
   private static final String SLOWER_THAN = "slowlog-log-slower-than";
   private static final String MAX_LENGTH = "slowlog-max-len";
   private static final int USUAL_COUNT = 10;
-  private static final CommandFlag[] FLAGS = {ADMIN, NOSCRIPT, LOADING, STALE};
+  private static final CommandFlag[] FLAGS = {ADMIN, LOADING, STALE};
 
   private final ClusterLoad load;
 

@@ -48,6 +48,9 @@ public enum CommandFlag implements CommandTrait {
   BARRIER,
   /** It runs at once in a MULTI, instead of being queued. */
   RUNS_IN_MULTI,
+  /** Lines follow its reply without being asked for, so a MULTI may not queue it. */
+  FEEDS_CONNECTION,
+
   /** A subscriber may send it in RESP2. */
   RUNS_WHILE_SUBSCRIBED,
   /** It changes what the connection's later commands mean, as MULTI and SELECT do. */

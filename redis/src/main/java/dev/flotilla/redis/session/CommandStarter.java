@@ -284,7 +284,9 @@ final class CommandStarter {
 
   void enqueue(CommandSpec spec, List<ByteString> command, boolean local) {
     try {
-      if (spec.has(CommandFlag.NO_MULTI) || spec.action().changesSubscriptions()) {
+      if (spec.has(CommandFlag.NO_MULTI)
+          || spec.has(CommandFlag.FEEDS_CONNECTION)
+          || spec.action().changesSubscriptions()) {
         throw new CommandError("ERR Command not allowed inside a transaction");
       }
       answers.answerNow(

@@ -32,13 +32,13 @@ class RedisComparisonTest {
   /** The commands that are not drawn at random, each with the reason. */
   private static final Map<String, String> NOT_DRAWN =
       Map.of(
-          "auth|hello|quit|reset|client\\|reply",
+          "auth|hello|quit|reset|client\\|reply|monitor|readonly|readwrite",
           "They change the connection, and passwords are tokens here.",
           "info|config(\\|(get|resetstat))?|client\\|(list|info|kill|unblock)",
           "They describe or change this server and its clients.",
           "config\\|set",
           "It changes nothing here.",
-          "(memory|latency)(\\|(usage|latest|histogram))?",
+          "(memory|latency|slowlog)(\\|(usage|latest|histogram|get|len|reset))?",
           "They give this server's own sizes and times.",
           "(script|function)\\|kill",
           "Only a script that runs long can be killed, and here a limit ends it.",
