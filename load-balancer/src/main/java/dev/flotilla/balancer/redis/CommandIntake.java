@@ -27,6 +27,7 @@ final class CommandIntake {
   private final UnansweredCommands unanswered;
   private final RedisClient client;
   private boolean waitsForRoom;
+  private boolean tookPublish;
   private long waitingSinceNanos;
 
   CommandIntake(
@@ -48,16 +49,18 @@ final class CommandIntake {
   }
 
   /**
-   * Takes as many commands as it can.
+   * Takes as many commands as it can. Returns whether a PUBLISH was among them.
    *
    * @param inTurn whether all connections that have waited longer have just had their chance
    */
-  void take(boolean inTurn, long now) {
+  boolean take(boolean inTurn, long now) {
+    tookPublish = false;
     boolean hasRoom = true;
     while (hasRoom && !reader.isEmpty() && mayTakeMore()) {
       hasRoom = step(inTurn, now);
     }
     setWaiting(!hasRoom, now);
+    return tookPublish;
   }
 
   boolean waitsForRoom() {
@@ -123,6 +126,7 @@ final class CommandIntake {
     reader.take();
     setWaiting(false, now);
     connection.noteProgress(now);
+    tookPublish |= command != null && command.spec.action() == SessionAction.PUBLISH;
     // EXEC takes over what the session has kept.
     boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
     unanswered.add(

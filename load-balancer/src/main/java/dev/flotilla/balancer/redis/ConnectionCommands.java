@@ -167,7 +167,7 @@ final class ConnectionCommands {
         ? CompletableFuture.completedFuture(identity.logIn(login.user, login.password))
         : keys.thenApplyAsync(
             _ -> identity.logIn(login.user, login.password),
-            client.connection().channel().eventLoop());
+            task -> client.connection().act(_ -> task.run()));
   }
 
   private static CompletableFuture<Reply> hello(RedisClient client, List<ByteString> words) {

@@ -126,6 +126,17 @@ final class ConnectionLoop implements ReadLoop {
     pollSoon();
   }
 
+  /** Completes when the loop has read what its sockets have now, or has ended. */
+  CompletableFuture<Void> nextRead() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    // Unlike a task, one that the loop schedules itself waits for its next look at the sockets.
+    Runnable task =
+        () -> {
+          var _ = loop.schedule(() -> done.complete(null), 0, TimeUnit.NANOSECONDS);
+        };
+    return Network.execute(loop, task) ? done : CompletableFuture.allOf();
+  }
+
   /** Acts on one of its connections. */
   void act(RedisConnection connection, Consumer<RedisConnection> action) {
     run(() -> inTurn(connection, action));

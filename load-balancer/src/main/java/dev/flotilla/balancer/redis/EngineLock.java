@@ -32,21 +32,24 @@ final class EngineLock implements Executor {
   }
 
   /**
+   * @param home the connection's own loop
    * @param isAlone whether the engine has nothing of the connection
    */
-  EngineAccess forConnection(BooleanSupplier isAlone) {
-    return new Access(isAlone);
+  EngineAccess forConnection(EventLoop home, BooleanSupplier isAlone) {
+    return new Access(home, isAlone);
   }
 
   /** Only the connection's own loop changes it: another thread finds it joined already. */
   @SuppressWarnings("LockNotBeforeTry") // the callers of enter have the try
   private final class Access implements EngineAccess {
+    private final EventLoop home;
     private final BooleanSupplier isAlone;
     private boolean joined;
     private boolean locked;
     private int depth;
 
-    Access(BooleanSupplier isAlone) {
+    Access(EventLoop home, BooleanSupplier isAlone) {
+      this.home = home;
       this.isAlone = isAlone;
     }
 
@@ -64,11 +67,13 @@ final class EngineLock implements Executor {
     @Override
     public void join() {
       if (!joined) {
+        // Another thread would take a lock that nobody releases, and so stop the whole port.
+        if (!home.inEventLoop() || (depth == 0 && !lock.isHeldByCurrentThread())) {
+          throw new IllegalStateException("a connection is used outside its turn");
+        }
         if (depth > 0) {
           lock.lock();
           locked = true;
-        } else if (!lock.isHeldByCurrentThread()) {
-          throw new IllegalStateException("a connection is used outside its turn");
         }
         joined = true;
       }

@@ -9,9 +9,11 @@ import io.netty.channel.ChannelFutureListener;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +41,7 @@ final class RedisClients {
   private final RedisOptions options;
   private final RedisHost host;
   private final List<ConnectionLoop> loops;
+  private final Map<ConnectionLoop, PublishOrder> publishOrders = new IdentityHashMap<>();
   private final EngineLock engineLock;
   private final RedisMetrics metrics;
   private final SpareMemory spare;
@@ -54,6 +57,7 @@ final class RedisClients {
     this.options = options;
     this.host = host;
     this.loops = caches.stream().map(ConnectionLoop::new).toList();
+    loops.forEach(loop -> publishOrders.put(loop, new PublishOrder(loop, loops)));
     this.engineLock = new EngineLock(loops.getFirst().loop());
     this.metrics = metrics;
     this.spare = new SpareMemory(host.gate().limits());
@@ -67,6 +71,10 @@ final class RedisClients {
   /** The engine runs on the first. */
   List<ConnectionLoop> loops() {
     return loops;
+  }
+
+  PublishOrder publishOrder(ConnectionLoop loop) {
+    return Objects.requireNonNull(publishOrders.get(loop));
   }
 
   EngineLock engineLock() {

@@ -91,6 +91,9 @@ final class RedisConnection {
   /** Null unless the port has decided to close it. */
   private @Nullable CloseReason closedFor;
 
+  /** How often {@link PublishOrder} will call {@link #release}. */
+  private int holds;
+
   private boolean workIsDue;
   private long discardedBytes;
 
@@ -108,7 +111,7 @@ final class RedisConnection {
       boolean tls,
       boolean readsStale) {
     this.home = home;
-    this.access = clients.engineLock().forConnection(() -> client().session().isAlone());
+    this.access = clients.engineLock().forConnection(home.loop(), () -> client().session().isAlone());
     Gate gate = clients.host().gate();
     this.channel = channel;
     this.clients = clients;
@@ -245,8 +248,10 @@ final class RedisConnection {
     if (state != State.OPEN) {
       return;
     }
-    intake.take(inTurn, now());
-    if (state != State.CLOSED && !unanswered.isEmpty()) {
+    if (intake.take(inTurn, now()) && clients.publishOrder(home).hold(this)) {
+      holds++;
+    }
+    if (holds == 0 && state != State.CLOSED && !unanswered.isEmpty()) {
       client.session().flush();
     }
     if ((input == Input.ENDED && reader.isEmpty())
@@ -261,6 +266,12 @@ final class RedisConnection {
         reader.isEmpty()
             || isBlocked()
             || (!reader.isFull() && intake.waitsForRoom() && !writer.isEmpty()));
+  }
+
+  /** Starts the commands that were held back with a PUBLISH. */
+  void release() {
+    holds--;
+    client.session().flush();
   }
 
   /** Libraries send all of a pipeline again if its end is not answered. */
@@ -393,6 +404,9 @@ final class RedisConnection {
     }
     settle();
     boolean ending = state == State.FINISHING;
+    if (ending) {
+      setReading(true); // only its own loop knows whether the input has ended meanwhile
+    }
     if (isBlocked() && input == Input.ENDED) {
       quit();
     } else if (ending
@@ -487,7 +501,6 @@ final class RedisConnection {
     }
     intake.stop();
     client.session().endInput();
-    setReading(true);
     workSoon();
   }
 

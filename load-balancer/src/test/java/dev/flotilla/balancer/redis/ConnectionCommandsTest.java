@@ -10,10 +10,18 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
+@ParameterizedClass(name = "{0} event loops")
+@ValueSource(ints = {1, 4})
 final class ConnectionCommandsTest {
-  private final TestRedisPort port = new TestRedisPort();
+  private final TestRedisPort port;
   private RespSocket client;
+
+  ConnectionCommandsTest(int eventLoops) {
+    port = new TestRedisPort(eventLoops);
+  }
 
   @BeforeEach
   void connect() throws IOException {

@@ -25,14 +25,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** What becomes of commands and replies when either side ends the connection, or refuses. */
 @Tag("slow")
+@ParameterizedClass(name = "{0} event loops")
+@ValueSource(ints = {1, 4})
 final class ConnectionEndTest {
-  private final TestRedisPort port = new TestRedisPort();
+  private final TestRedisPort port;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Logger logger = (Logger) LoggerFactory.getLogger("dev.flotilla.balancer.redis");
   private final List<String> log = new CopyOnWriteArrayList<>();
@@ -45,6 +48,10 @@ final class ConnectionEndTest {
           }
         }
       };
+
+  ConnectionEndTest(int eventLoops) {
+    port = new TestRedisPort(eventLoops);
+  }
 
   @BeforeEach
   void listen() {

@@ -20,12 +20,20 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
+@ParameterizedClass(name = "{0} event loops")
+@ValueSource(ints = {1, 4})
 final class RedisAccessTest {
   private static final String NO_AUTH = "-NOAUTH Authentication required.";
 
-  private final TestRedisPort port = new TestRedisPort();
+  private final TestRedisPort port;
   private final TestAccess access = new TestAccess(table(0));
+
+  RedisAccessTest(int eventLoops) {
+    port = new TestRedisPort(eventLoops);
+  }
 
   private static AccessTable table(int annasRate) {
     return TestAccess.table().toBuilder()

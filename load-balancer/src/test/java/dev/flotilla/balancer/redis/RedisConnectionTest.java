@@ -28,14 +28,22 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients that send too much, too slowly or nonsense, that do not read, and that leave. */
 @Tag("slow")
+@ParameterizedClass(name = "{0} event loops")
+@ValueSource(ints = {1, 4})
 final class RedisConnectionTest {
   private static final String MEBIBYTE = "v".repeat(1 << 20);
 
-  private final TestRedisPort port = new TestRedisPort();
+  private final TestRedisPort port;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+  RedisConnectionTest(int eventLoops) {
+    port = new TestRedisPort(eventLoops);
+  }
 
   @AfterEach
   void allIsGivenBack() throws Exception {

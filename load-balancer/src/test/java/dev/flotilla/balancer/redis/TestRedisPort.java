@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.redis;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
@@ -69,7 +71,6 @@ final class TestRedisPort implements AutoCloseable {
   // Settings, which count until the first connection.
   AccessControl access = new AccessControl(AccessSource.OPEN, null);
   AuditTrail.Options auditing = AuditTrail.Options.DEFAULT;
-  int eventLoops = 1;
   int maxOperations = 64;
   int maxConnections = 400;
   Set<String> proxies = Set.of();
@@ -79,6 +80,7 @@ final class TestRedisPort implements AutoCloseable {
 
   volatile int level = Levels.NEWEST;
 
+  private final int eventLoops;
   private final AtomicLong nanos = new AtomicLong();
   private Network network;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
@@ -86,6 +88,14 @@ final class TestRedisPort implements AutoCloseable {
   private LoneLoad lone;
   private RedisHost host;
   private RedisPort port;
+
+  TestRedisPort() {
+    this(1);
+  }
+
+  TestRedisPort(int eventLoops) {
+    this.eventLoops = eventLoops;
+  }
 
   private final class Cluster extends NoGroups {
     @Override
@@ -187,6 +197,8 @@ final class TestRedisPort implements AutoCloseable {
       port =
           RedisPort.start(new RedisOptions(listen, listen, maxConnections), host, loops, registry);
       open.push(port);
+      // Connections take the loops in turn. With several, the first three avoid the engine's.
+      assertThat(network.nextLoop()).isSameAs(loops.getFirst().loop());
     }
     return port;
   }

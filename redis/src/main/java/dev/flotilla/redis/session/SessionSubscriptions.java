@@ -18,15 +18,16 @@ final class SessionSubscriptions {
   private @Nullable Subscriber subscriber;
   private @Nullable CompletableFuture<?> beforePublish;
   private boolean isKnownToBroker;
+  private int awaitedChanges;
 
   SessionSubscriptions(SessionContext context, SessionPeer peer) {
     this.context = context;
     this.peer = peer;
   }
 
-  /** It stays so, because the broker may still call a subscriber that has ended. */
+  /** After a subscription it stays so, because the broker may call a subscriber that has ended. */
   boolean isKnownToBroker() {
-    return isKnownToBroker;
+    return isKnownToBroker || awaitedChanges > 0;
   }
 
   int channels() {
@@ -64,7 +65,13 @@ final class SessionSubscriptions {
     if (changes == null) {
       changes = context.broker().changesOf(channel);
       if (changes != null) {
-        var unused = changes.thenRun(() -> context.environment().loop().execute(askAgain));
+        awaitedChanges++;
+        Runnable onLoop =
+            () -> {
+              awaitedChanges--;
+              askAgain.run();
+            };
+        var unused = changes.thenRun(() -> context.environment().loop().execute(onLoop));
       }
     }
     beforePublish = changes == null || changes.isDone() ? null : changes;
