@@ -26,7 +26,7 @@ final class JournalQueries {
   private static final JournalRecord TOO_LARGE = without(JournalRecord.State.STATE_TOO_LARGE);
 
   /** A request that names no key is never larger. */
-  private static final int MAX_CURSOR_BYTES = 22;
+  private static final int MAX_CURSOR_BYTES = 80;
 
   private final KvState state;
   private final RecordStore records;
@@ -48,7 +48,11 @@ final class JournalQueries {
         request == null || request.getKeysCount() > 0 || request.getServedHashesCount() > 0
             ? null
             : state.journal().tryRead(request, minIndex);
-    return page == null ? Optional.empty() : Optional.of(encode(page));
+    if (request == null || page == null) {
+      return Optional.empty();
+    }
+    countServed(request);
+    return Optional.of(encode(page));
   }
 
   byte[] answer(byte[] bytes) {
@@ -56,6 +60,7 @@ final class JournalQueries {
     if (request == null) {
       return INVALID;
     }
+    countServed(request);
     JournalPage.Builder page = state.journal().read(request, state.applied().index());
     for (int i = 0; i < request.getServedHashesCount(); i++) {
       state.quotas().noteServed(request.getServedHashes(i));
@@ -72,6 +77,13 @@ final class JournalQueries {
     return encode(page);
   }
 
+  /** The records that it fetches count only here, when the cache has served them. */
+  private void countServed(ReadJournal request) {
+    if (request.getServedKeys() > 0) {
+      state.countCachedReads(request.getServedKeys(), request.getServedSlotsList());
+    }
+  }
+
   private byte[] encode(JournalPage.Builder page) {
     return page.setHasClaims(!state.claims().isEmpty())
         .setWantsUses(state.quotas().followsReads())
@@ -82,7 +94,6 @@ final class JournalQueries {
   /** Only the time of an entry lets a key count as absent, because a majority has seen that. */
   private JournalRecord read(ByteString key) {
     int slot = Slots.of(key);
-    state.countRequest(slot);
     if (key.isEmpty() || !state.serves(slot)) {
       return UNAVAILABLE;
     }

@@ -1,5 +1,7 @@
 package dev.flotilla.kv;
 
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.List;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.quota.QuotaGroup;
@@ -35,6 +37,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private long requests;
+  private final AtomicLong cachedReads = new AtomicLong();
   private final SlotSampler sampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
@@ -197,13 +200,19 @@ final class KvState extends MovableState implements QuotaGroup {
     sampler.count(slot);
   }
 
+  /** The same for reads that a balancer's cache has served. Any thread may call it. */
+  void countCachedReads(int count, List<Integer> sampledSlots) {
+    cachedReads.addAndGet(count);
+    sampler.countAll(count, sampledSlots);
+  }
+
   SlotSampler sampler() {
     return sampler;
   }
 
   @Override
   protected long requests() {
-    return requests;
+    return requests + cachedReads.get();
   }
 
   @Override

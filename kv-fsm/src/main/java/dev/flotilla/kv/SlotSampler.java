@@ -1,10 +1,12 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.slot.Slots;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Samples the slots of a group's requests, to find the busiest. It is no part of the replicated
- * state. One thread counts, and another may take the samples.
+ * state. One thread counts single requests, and any may do the rest.
  */
 public final class SlotSampler {
   /** The mean number of requests for each sample. */
@@ -12,6 +14,9 @@ public final class SlotSampler {
 
   /** Enough to know a share to about four percentage points. */
   private static final int KEPT = 512;
+
+  /** Bounds the work of one report, which no balancer reaches. */
+  private static final int MAX_REPORTED = 1 << 20;
 
   /**
    * @param requests an estimate
@@ -21,9 +26,9 @@ public final class SlotSampler {
 
   // Used by the counting thread only.
   private int skip;
-  private int random = 1;
 
   // Guarded by this.
+  private int random = 1;
   private final short[] kept = new short[KEPT];
   private long samples;
 
@@ -36,6 +41,19 @@ public final class SlotSampler {
   /** Gaps vary, or a client that goes through its keys in turn would seem to use only some. */
   private synchronized void sample(int slot) {
     skip = 1 + next(2 * PERIOD - 1);
+    keep(slot);
+  }
+
+  /** Counts requests that were served elsewhere, of which these slots are a sample. */
+  synchronized void countAll(int requests, List<Integer> slots) {
+    if (!slots.isEmpty()) {
+      for (int left = (Math.min(requests, MAX_REPORTED) + next(PERIOD)) / PERIOD; left > 0; left--) {
+        keep(Math.floorMod(slots.get(next(slots.size())), Slots.COUNT));
+      }
+    }
+  }
+
+  private void keep(int slot) {
     // Reservoir sampling: the kept samples stand for the whole time, not for its last moment.
     long place = samples < KEPT ? samples : next((int) Math.min(samples + 1, Integer.MAX_VALUE));
     if (place < KEPT) {

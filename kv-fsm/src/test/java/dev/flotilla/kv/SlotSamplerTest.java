@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import java.util.List;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 
@@ -37,5 +38,18 @@ final class SlotSamplerTest {
   @Test
   void aShortBurstAtTheEndCountsByItsSize() {
     assertThat(after(200_000, i -> i >= 190_000 ? 7 : i % 5_000).share()).isLessThan(0.1);
+  }
+
+  @Test
+  void readsFromCachesCountByTheirNumberAndNotByTheirSamples() {
+    for (int i = 0; i < 10_000; i++) {
+      sampler.countAll(3, List.of(7, 7, 7));
+    }
+    sampler.countAll(10_000, List.of(1, 2, 3, 4));
+    SlotSampler.Busiest busiest = after(20_000, i -> i % 5_000);
+
+    assertThat(busiest.slot()).isEqualTo(7);
+    assertThat(busiest.share()).isCloseTo(0.5, within(0.07));
+    assertThat(busiest.requests()).isCloseTo(60_000, withinPercentage(3));
   }
 }

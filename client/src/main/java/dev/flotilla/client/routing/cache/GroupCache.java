@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * One group's records in the cache, and the position of its leader's journal at which they hold.
  */
 final class GroupCache {
+  final ServedSlots servedSlots;
+
   private final int group;
   private final RecordCache cache;
   private final CacheEvents events;
@@ -36,6 +38,7 @@ final class GroupCache {
   private long askedNanos;
 
   GroupCache(int group, RecordCache cache, CacheEvents events) {
+    this.servedSlots = new ServedSlots(group);
     this.group = group;
     this.cache = cache;
     this.events = events;
@@ -70,7 +73,9 @@ final class GroupCache {
 
   ReadJournal.Builder cursor() {
     // An empty request would ask only for the term.
-    return ReadJournal.newBuilder().setJournal(journal).setPosition(journal == 0 ? 1 : position);
+    return servedSlots.tell(
+        ReadJournal.newBuilder().setJournal(journal).setPosition(journal == 0 ? 1 : position),
+        askedNanos);
   }
 
   /**

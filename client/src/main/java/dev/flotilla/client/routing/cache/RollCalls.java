@@ -154,7 +154,16 @@ public final class RollCalls {
     }
     lookup.groupMillis = millis;
     events.answeredStale(lookup.groups.length);
+    countServed(lookup);
     return true;
+  }
+
+  private static void countServed(Lookup lookup) {
+    for (int i = 0; i < lookup.groups.length; i++) {
+      if (lookup.needsRecord(i)) {
+        lookup.groups[i].view.servedSlots.add(lookup.keys.get(i));
+      }
+    }
   }
 
   /** Finds the keys' groups. False if roll calls cannot serve them. */
@@ -240,6 +249,7 @@ public final class RollCalls {
     if (!lookup.lacksRecord) {
       events.hit(lookup.groups.length - lookup.fetchedKeys);
       events.fetched(lookup.fetchedKeys);
+      countServed(lookup);
       end(lookup, true);
     } else if (lookup.rounds == MAX_ROUNDS || !await(lookup)) {
       passOn(lookup);

@@ -38,9 +38,10 @@ final class CachedCall extends Lookup {
     this.startNanos = router.now();
   }
 
+  /** Whoever asks for a lease wants to wait only for the leader, and not for a majority. */
   static boolean suits(KvRequest.Read read, long timeoutNanos) {
     return read.message().hasGet()
-        && read.consistency() != KvRequest.Consistency.STALE
+        && read.consistency() == KvRequest.Consistency.LINEARIZABLE
         && !read.key().isEmpty()
         && timeoutNanos >= MIN_TIMEOUT_NANOS;
   }
