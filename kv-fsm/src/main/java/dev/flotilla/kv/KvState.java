@@ -1,7 +1,5 @@
 package dev.flotilla.kv;
 
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.List;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.quota.QuotaGroup;
@@ -20,6 +18,8 @@ import dev.flotilla.proto.mvcc.v1.MovedIn;
 import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The state of slots and their keys. {@link StateAudit} verifies digest and counts. */

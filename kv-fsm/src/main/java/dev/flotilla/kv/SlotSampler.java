@@ -47,7 +47,9 @@ public final class SlotSampler {
   /** Counts requests that were served elsewhere, of which these slots are a sample. */
   synchronized void countAll(int requests, List<Integer> slots) {
     if (!slots.isEmpty()) {
-      for (int left = (Math.min(requests, MAX_REPORTED) + next(PERIOD)) / PERIOD; left > 0; left--) {
+      for (int left = (Math.min(requests, MAX_REPORTED) + next(PERIOD)) / PERIOD;
+          left > 0;
+          left--) {
         keep(Math.floorMod(slots.get(next(slots.size())), Slots.COUNT));
       }
     }

@@ -111,7 +111,8 @@ final class RedisConnection {
       boolean tls,
       boolean readsStale) {
     this.home = home;
-    this.access = clients.engineLock().forConnection(home.loop(), () -> client().session().isAlone());
+    this.access =
+        clients.engineLock().forConnection(home.loop(), () -> client().session().isAlone());
     Gate gate = clients.host().gate();
     this.channel = channel;
     this.clients = clients;

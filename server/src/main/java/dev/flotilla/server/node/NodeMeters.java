@@ -121,7 +121,10 @@ record NodeMeters(
     page.with("outcome", "unknown").counter("raft_proposals", help, of.proposalsUnknown);
     page.gauge(
         "raft_proposals_pending", "Requests accepted and not answered yet.", of.pendingRequests());
-    page.counter("raft_reads", "Queries answered. A roll call counts once, however many cached reads it confirms.", of.reads);
+    page.counter(
+        "raft_reads",
+        "Queries answered. A roll call counts once, however many cached reads it confirms.",
+        of.reads);
     page.counter(
         "raft_snapshot_taken", "Checkpoints taken to send as snapshots.", of.snapshotsTaken);
     page.counter("raft_snapshot_failed", "Snapshots that could not be sent.", of.snapshotsFailed);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +37,11 @@ final class RedisCallers implements AutoCloseable {
   }
 
   void start(String name, int balancer, Step step) {
-    Caller caller = new Caller(name + " at " + balancer, balancer, step);
+    startAt(cluster.port(balancer), name + " at " + balancer, step);
+  }
+
+  void startAt(int port, String name, Step step) {
+    Caller caller = new Caller(name, port, step);
     callers.add(caller);
     caller.thread.start();
   }
@@ -117,14 +122,14 @@ final class RedisCallers implements AutoCloseable {
   }
 
   private final class Caller {
-    private final int balancer;
+    private final int port;
     private final Step step;
     private final Thread thread;
     private final AtomicLong successes = new AtomicLong();
     private volatile @Nullable RespSocket socket;
 
-    Caller(String name, int balancer, Step step) {
-      this.balancer = balancer;
+    Caller(String name, int port, Step step) {
+      this.port = port;
       this.step = step;
       this.thread = Thread.ofPlatform().name(name).daemon().unstarted(this::run);
     }
@@ -144,7 +149,7 @@ final class RedisCallers implements AutoCloseable {
 
     /** Returns whether the test has ended. */
     private boolean useOneConnection() throws IOException {
-      try (RespSocket open = cluster.connect(balancer)) {
+      try (RespSocket open = new RespSocket(new Socket(), port)) {
         socket = open;
         open.socket().setSoTimeout(0);
         while (!stopping) {

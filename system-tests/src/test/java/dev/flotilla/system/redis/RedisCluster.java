@@ -1,6 +1,7 @@
 package dev.flotilla.system.redis;
 
 import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.system.cluster.TwoBalancerCluster;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
@@ -9,8 +10,11 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 
 /** Nodes that all have the groups g1 and g2, and two balancers with a Redis port each. */
 final class RedisCluster extends TwoBalancerCluster {
@@ -38,10 +42,42 @@ final class RedisCluster extends TwoBalancerCluster {
   }
 
   static RedisCluster start(ClusterBuilder builder) throws IOException {
+    return start(builder, _ -> {});
+  }
+
+  /**
+   * @param first starts those processes that need other variables, or another release
+   */
+  static RedisCluster start(ClusterBuilder builder, Consumer<RedisCluster> first)
+      throws IOException {
     int port = FreePorts.base();
     RedisCluster cluster = new RedisCluster(builder, List.of(port, port + 1));
+    first.accept(cluster);
     cluster.found();
     return cluster;
+  }
+
+  @Override
+  public void startAll() {
+    processes().stream().filter(process -> !process.isAlive()).forEach(ServerProcess::start);
+  }
+
+  /** What {@code flotilla_cache_keys_total} of balancer 0 or 1 has for this result. */
+  long cachedKeys(int balancer, String result) {
+    String metrics =
+        Awaitility.await("the metrics")
+            .atMost(PATIENCE)
+            .until(
+                () -> admin().page(balancerAddresses().get(balancer), "/metrics"),
+                Optional::isPresent)
+            .orElseThrow();
+    return cachedKeys(metrics, result);
+  }
+
+  static long cachedKeys(String metrics, String result) {
+    String series = "flotilla_cache_keys_total{result=\"" + result + "\"} ";
+    String line = metrics.lines().filter(it -> it.startsWith(series)).findFirst().orElseThrow();
+    return (long) Double.parseDouble(line.substring(series.length()));
   }
 
   /** The Redis port of balancer 0 or 1. */
