@@ -71,6 +71,7 @@ final class TestRedisPort implements AutoCloseable {
   // Settings, which count until the first connection.
   AccessControl access = new AccessControl(AccessSource.OPEN, null);
   AuditTrail.Options auditing = AuditTrail.Options.DEFAULT;
+  int eventLoops;
   int maxOperations = 64;
   int maxConnections = 400;
   Set<String> proxies = Set.of();
@@ -80,7 +81,6 @@ final class TestRedisPort implements AutoCloseable {
 
   volatile int level = Levels.NEWEST;
 
-  private final int eventLoops;
   private final AtomicLong nanos = new AtomicLong();
   private Network network;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
