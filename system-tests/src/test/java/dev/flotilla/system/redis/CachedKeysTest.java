@@ -117,7 +117,8 @@ final class CachedKeysTest {
     await()
         .until(() -> {
           long before = count.call();
-          return read.call().equals(value) && read.call().equals(value) && count.call() > before;
+          List<String> twice = List.of(read.call(), read.call());
+          return twice.stream().allMatch(value::equals) && count.call() > before;
         });
   }
 

@@ -56,10 +56,13 @@ final class CachedReadsIT {
   private final AtomicLong raised = new AtomicLong();
   private final AtomicLong perhapsRaised = new AtomicLong();
   private RedisCallers callers;
+  private TestReporter figures;
+  private long phaseNanos = System.nanoTime();
 
   @Test
-  void readsFromCachesAreStrictlySerializableOrWithinTheBound(TestReporter figures)
+  void readsFromCachesAreStrictlySerializableOrWithinTheBound(TestReporter reporter)
       throws Exception {
+    figures = reporter;
     start();
     try (RedisCallers running = new RedisCallers(cluster)) {
       callers = running;
@@ -68,7 +71,7 @@ final class CachedReadsIT {
         lists.startStaleCaller(callers, stalePort + balancer);
         callers.startAt(stalePort + balancer, "counter at " + balancer, this::raiseCounter);
       }
-      callers.awaitProgress();
+      endPhase("the start");
       jumpClocks();
       for (int balancer = 0; balancer < 2; balancer++) {
         pauseLeader("g" + (1 + balancer));
@@ -77,10 +80,10 @@ final class CachedReadsIT {
         cutOffBalancer(balancer);
       }
       cluster.node(cluster.awaitLeaderOf("g1")).kill();
-      callers.awaitProgress();
+      endPhase("a killed leader");
       cluster.bringBack();
       cluster.run("groups", "add", "g3");
-      callers.awaitProgress();
+      endPhase("a new group");
       figures.publishEntry("successes", callers.successes().toString());
     }
     cluster.awaitNoTransactions();
@@ -91,7 +94,7 @@ final class CachedReadsIT {
           .isPositive()
           .isBetween(raised.get(), raised.get() + perhapsRaised.get());
     }
-    assertHits(figures);
+    assertHits();
   }
 
   private void start() throws IOException {
@@ -126,7 +129,7 @@ final class CachedReadsIT {
         Integer.toString(eventLoops));
   }
 
-  private void assertHits(TestReporter figures) {
+  private void assertHits() {
     long allHits = 0;
     for (int balancer = 0; balancer < 2; balancer++) {
       long hits = cluster.cachedKeys(balancer, "hit");
@@ -161,6 +164,14 @@ final class CachedReadsIT {
     return !isFault(reply);
   }
 
+  /** Waits until every caller has got on, and prints how long the phase took. */
+  private void endPhase(String name) {
+    callers.awaitProgress();
+    long now = System.nanoTime();
+    figures.publishEntry(name, name + ": " + (now - phaseNanos) / 1_000_000 + " ms");
+    phaseNanos = now;
+  }
+
   private static ConditionFactory await(String what) {
     return Awaitility.await(what)
         .atMost(RedisCluster.PATIENCE)
@@ -186,14 +197,14 @@ final class CachedReadsIT {
             long off = node.getDate() - ahead.toMillis() - System.currentTimeMillis();
             return Math.abs(off) < JUMP.toMillis() / 2;
           });
-      callers.awaitProgress();
+      endPhase("clocks at " + ahead);
     }
   }
 
   private void pauseLeader(String group) {
     ServerProcess leader = cluster.node(cluster.awaitLeaderOf(group));
     leader.signal("STOP");
-    callers.awaitProgress();
+    endPhase("a paused leader");
     leader.signal("CONT");
     cluster.awaitHealthy();
   }
@@ -208,7 +219,7 @@ final class CachedReadsIT {
         network.dropFrom(leader, network.address(other), 100);
       }
     }
-    callers.awaitProgress();
+    endPhase("a leader that is cut off");
     assertThat(network.dropped(leader)).as("packets dropped").isPositive();
     cluster.ids().forEach(network::letThrough);
     cluster.awaitHealthy();
@@ -247,7 +258,7 @@ final class CachedReadsIT {
       process.signal("CONT");
       assertNotOld(next(stale));
     }
-    callers.awaitProgress();
+    endPhase("a paused balancer");
   }
 
   private void cutOffBalancer(int balancer) throws IOException {
@@ -259,6 +270,6 @@ final class CachedReadsIT {
     }
     assertThat(cluster.ids()).anyMatch(node -> network.dropped(node) > 0);
     cluster.ids().forEach(network::letThrough);
-    callers.awaitProgress();
+    endPhase("a balancer that was cut off");
   }
 }
