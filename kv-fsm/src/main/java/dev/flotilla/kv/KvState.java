@@ -19,7 +19,6 @@ import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The state of slots and their keys. {@link StateAudit} verifies digest and counts. */
@@ -37,7 +36,6 @@ final class KvState extends MovableState implements QuotaGroup {
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private long requests;
-  private final AtomicLong cachedReads = new AtomicLong();
   private final SlotSampler sampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
@@ -202,7 +200,6 @@ final class KvState extends MovableState implements QuotaGroup {
 
   /** The same for reads that a balancer's cache has served. Any thread may call it. */
   void countCachedReads(int count, List<Integer> sampledSlots) {
-    cachedReads.addAndGet(count);
     sampler.countAll(count, sampledSlots);
   }
 
@@ -212,7 +209,7 @@ final class KvState extends MovableState implements QuotaGroup {
 
   @Override
   protected long requests() {
-    return requests + cachedReads.get();
+    return requests + sampler.reported();
   }
 
   @Override

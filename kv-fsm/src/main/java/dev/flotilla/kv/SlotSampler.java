@@ -31,6 +31,7 @@ public final class SlotSampler {
   private int random = 1;
   private final short[] kept = new short[KEPT];
   private long samples;
+  private long reported;
 
   void count(int slot) {
     if (--skip <= 0) {
@@ -46,6 +47,7 @@ public final class SlotSampler {
 
   /** Counts requests that were served elsewhere, of which these slots are a sample. */
   synchronized void countAll(int requests, List<Integer> slots) {
+    reported += requests;
     if (!slots.isEmpty()) {
       for (int left = (Math.min(requests, MAX_REPORTED) + next(PERIOD)) / PERIOD;
           left > 0;
@@ -53,6 +55,11 @@ public final class SlotSampler {
         keep(Math.floorMod(slots.get(next(slots.size())), Slots.COUNT));
       }
     }
+  }
+
+  /** All that {@link #countAll} has counted. */
+  synchronized long reported() {
+    return reported;
   }
 
   private void keep(int slot) {

@@ -48,6 +48,7 @@ final class SlotSamplerTest {
     sampler.countAll(10_000, List.of(1, 2, 3, 4));
     SlotSampler.Busiest busiest = after(20_000, i -> i % 5_000);
 
+    assertThat(sampler.reported()).isEqualTo(40_000);
     assertThat(busiest.slot()).isEqualTo(7);
     assertThat(busiest.share()).isCloseTo(0.5, within(0.07));
     assertThat(busiest.requests()).isCloseTo(60_000, withinPercentage(3));
