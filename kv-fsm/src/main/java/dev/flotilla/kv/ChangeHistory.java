@@ -17,6 +17,7 @@ import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +31,17 @@ final class ChangeHistory {
   private static final int MAX_PAGE_EVENTS = 1_000;
   private static final int MAX_PAGE_BYTES = 1 << 20;
 
-  /** A change's tag is the number of its key's type, and this bit. */
+  /** A change's tag is the number of its key's type, and the following bits. */
+  private static final int TYPE = 0x0F;
+
   private static final int EXPIRED = 0x80;
+  private static final int EVICTED = 0x40;
+
+  /** It leaves the key's value as it is. Its own value is the note, which may be empty. */
+  private static final int NOTE = 0x20;
+
+  /** A note follows it. */
+  private static final int NOTED = 0x10;
 
   private final ChangeBuffer changes = new ChangeBuffer();
   private final int maxBytes;
@@ -41,6 +51,9 @@ final class ChangeHistory {
 
   /** The history is complete from this index on. */
   private long oldest = 1;
+
+  /** The bits for the change that is being stored. */
+  private int cause;
 
   ChangeHistory(int maxBytes) {
     this.maxBytes = Integer.highestOneBit(maxBytes);
@@ -75,7 +88,7 @@ final class ChangeHistory {
   }
 
   void remove(byte[] recordKey, long revision, ValueType type) {
-    add(KeyCodec.userKey(recordKey), revision, null, type.getNumber());
+    add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | cause);
   }
 
   void expire(byte[] recordKey, DataRecord record) {
@@ -83,12 +96,42 @@ final class ChangeHistory {
   }
 
   void put(byte[] recordKey, long revision, ByteString value) {
-    add(KeyCodec.userKey(recordKey), revision, value, 0);
+    add(KeyCodec.userKey(recordKey), revision, value, cause);
   }
 
   /** Watchers never see the value of a typed key. */
   void putTyped(byte[] recordKey, long revision, ValueType type) {
-    add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber());
+    add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber() | cause);
+  }
+
+  /** Only the key's expiry has changed. */
+  void touch(byte[] recordKey) {
+    if (cause != NOTED) {
+      add(KeyCodec.userKey(recordKey), 0, ByteString.EMPTY, NOTE);
+    }
+  }
+
+  /**
+   * @param store changes the key at most once
+   */
+  void withNote(byte[] recordKey, ByteString note, Runnable store) {
+    cause = NOTED;
+    try {
+      store.run();
+    } finally {
+      cause = 0;
+    }
+    add(KeyCodec.userKey(recordKey), 0, note, NOTE);
+  }
+
+  /** The key that this removes is evicted. */
+  <T> T evicting(Supplier<T> remove) {
+    cause = EVICTED;
+    try {
+      return remove.get();
+    } finally {
+      cause = 0;
+    }
   }
 
   private void add(ByteString key, long revision, @Nullable ByteString value, int tag) {
@@ -133,6 +176,9 @@ final class ChangeHistory {
     long entry = 0;
     int offset = 0;
     for (long at = changes.find(query.getRevision()); at < changes.end(); at = changes.next(at)) {
+      if (has(at, NOTE) && !query.getWithNotes()) {
+        continue; // nor does it count, so that offsets mean the same at older replicas
+      }
       offset = changes.index(at) == entry ? offset + 1 : 0;
       entry = changes.index(at);
       if (entry == query.getRevision() && offset < query.getOffset()) {
@@ -170,7 +216,11 @@ final class ChangeHistory {
   }
 
   private int typeAt(long position) {
-    return changes.tag(position) & ~EXPIRED;
+    return changes.tag(position) & TYPE;
+  }
+
+  private boolean has(long position, int bit) {
+    return (changes.tag(position) & bit) != 0;
   }
 
   private boolean isWanted(long position, ReadEvents query) {
@@ -185,13 +235,18 @@ final class ChangeHistory {
             .setModRevision(changes.index(position))
             .setVersion(changes.revision(position));
     Event.Builder event = Event.newBuilder();
-    if (!changes.hasValue(position)) {
+    if (has(position, NOTE)) {
+      event.setNote(requireNonNull(changes.value(position)));
+    } else if (!changes.hasValue(position)) {
       event.setType(Event.EventType.DELETE);
     } else if (!query.getOmitValues()) {
       kv.setValue(requireNonNull(changes.value(position)));
     }
     if (query.getKnowsTypes()) {
-      event.setValueType(typeAt(position)).setExpired((changes.tag(position) & EXPIRED) != 0);
+      event.setValueType(typeAt(position)).setExpired(has(position, EXPIRED));
+      event
+          .setEvicted(has(position, EVICTED))
+          .setNoted(query.getWithNotes() && has(position, NOTED));
     }
     return event.setKv(kv).build();
   }

@@ -43,9 +43,10 @@ final class KeyValues implements TxnGroup {
       state.quotas().countRefusals(full, 1);
       return KeyResult.overQuota(full);
     }
-    if (evaluation.write() != null) {
-      state.raiseRevision(slot, evaluation.write().slotRevision());
-      store(key, before, evaluation.write());
+    if (command.getNote().isEmpty() || evaluation.result().code() != KeyResult.Code.OK) {
+      store(slot, key, before, evaluation.write());
+    } else {
+      withNote(key, command.getNote(), () -> store(slot, key, before, evaluation.write()));
     }
     return evaluation.result();
   }
@@ -57,7 +58,20 @@ final class KeyValues implements TxnGroup {
 
   /** Executes the delete of an eviction. */
   CommandResult evict(Command delete, int slot) {
-    return execute(Objects.requireNonNull(KeyOperations.of(delete)), delete, slot, false).toProto();
+    KeyOperation operation = Objects.requireNonNull(KeyOperations.of(delete));
+    return state.history().evicting(() -> execute(operation, delete, slot, false)).toProto();
+  }
+
+  @Override
+  public void withNote(byte[] recordKey, ByteString note, Runnable store) {
+    state.history().withNote(recordKey, note, store);
+  }
+
+  private void store(int slot, byte[] key, KeyState before, @Nullable KeyWrite write) {
+    if (write != null) {
+      state.raiseRevision(slot, write.slotRevision());
+      store(key, before, write);
+    }
   }
 
   @Override
@@ -69,6 +83,9 @@ final class KeyValues implements TxnGroup {
     }
     records.replaceKey(key, stored, record);
     if (!write.isEvent()) {
+      if (record != null) {
+        state.history().touch(key);
+      }
       return;
     }
     if (record == null) {

@@ -36,6 +36,9 @@ final class OperationChecks {
         return "a key has either a time to live or a time of expiry";
       }
     }
+    if (command.getNote().size() > (write == null ? 0 : TxnLimits.MAX_NOTE_BYTES)) {
+      return "the note is too long, or not of a write";
+    }
     return key.isEmpty() ? "the key is empty" : null;
   }
 

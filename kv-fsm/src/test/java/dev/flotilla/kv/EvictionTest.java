@@ -8,10 +8,15 @@ import static dev.flotilla.kv.QuotaOrders.goal;
 import static dev.flotilla.kv.QuotaOrders.use;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.EvictionGoal;
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Victim;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.mvcc.v1.QueryResult;
+import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -66,6 +71,23 @@ class EvictionTest {
     assertThat(present(replica, hot)).isEqualTo(1_000);
     assertThat(present(replica, cold)).isEqualTo(500);
     assertThat(use(replica).getEvictedKeys()).isEqualTo(500);
+  }
+
+  @Test
+  void watchersCanTellAnEvictionFromADelete() throws InvalidProtocolBufferException {
+    fill(names("a", 10));
+    evictDownTo(replica, "c/", 5 * BYTES);
+    fill(List.of("c/deleted"));
+    replica.applyEntry(Commands.delete("c/deleted"));
+
+    ReadEvents.Builder removals =
+        ReadEvents.newBuilder().setRevision(1).setKnowsTypes(true).setOnlyRemovals(true);
+    byte[] page =
+        replica.machine.query(Query.newBuilder().setEvents(removals).build().toByteArray(), 0);
+
+    assertThat(QueryResult.parseFrom(page).getEvents().getEventsList())
+        .extracting(Event::getEvicted)
+        .containsExactly(true, true, true, true, true, false);
   }
 
   @Test

@@ -281,7 +281,8 @@ public final class BalancerServer implements AutoCloseable {
               options.version(),
               watch::keys,
               quotas);
-      closers.push(RedisPort.start(options.redis(), host, loops.all(), registry)::close);
+      closers.push(
+          RedisPort.start(options.redis(), host, loops.all(), registry).withRandomIds()::close);
     }
     // Closed before the server, which would otherwise wait for their open streams.
     closers.push(watch::close);

@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -433,6 +435,45 @@ public final class KeyWatch {
   /** Ends the watch. May be called by any thread. */
   public void close() {
     loop.execute(this::end);
+  }
+
+  /**
+   * Ends the watch, so that another can go on without a gap. May be called by any thread.
+   *
+   * @param next gets the position after the last change that was delivered, if the watch had begun
+   */
+  public void handOver(Consumer<Optional<WatchPosition>> next) {
+    loop.execute(() -> {
+      Optional<WatchPosition> last = begun ? Optional.of(position()) : Optional.empty();
+      end();
+      next.accept(last);
+    });
+  }
+
+  /**
+   * A watch that cannot reach a group is silent, like one without changes. This tells them apart.
+   * May be called by any thread.
+   *
+   * @param then hears after that time whether all changes from before this call have been delivered
+   */
+  public void checkProgress(long nanos, Consumer<Boolean> then) {
+    loop.execute(() -> {
+      EpochRound<MvccAnswer> asked = watches.askAllGroups();
+      loop.after(
+          nanos,
+          () -> {
+            boolean answered = asked.result().state() == Future.State.SUCCESS;
+            asked.stop();
+            then.accept(answered && !closed && hasReached(asked.result().resultNow()));
+          });
+    });
+  }
+
+  private boolean hasReached(EpochRound.Result<MvccAnswer> found) {
+    return found.layout().kvGroups().stream()
+        .allMatch(group ->
+            found.answers().get(group) instanceof MvccAnswer.Read state
+                && isPast(group, state.result().getRevision()));
   }
 
   void fail() {

@@ -21,11 +21,19 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
   private static final int REMOVAL = 3;
   private static final int EDITED_VALUE = 4;
 
+  /** A note, which the kind of the write follows. */
+  private static final int NOTE = 5;
+
   /**
    * @param expiresAtMillis of the key's stored record, which cannot change under the lock; 0 =
    *     never
    */
-  public record Entry(ByteString key, long expiresAtMillis, PendingWrite write) {
+  public record Entry(ByteString key, long expiresAtMillis, PendingWrite write, ByteString note) {
+
+    public Entry(ByteString key, long expiresAtMillis, PendingWrite write) {
+      this(key, expiresAtMillis, write, ByteString.EMPTY);
+    }
+
     public boolean writes() {
       return !(write instanceof PendingWrite.None);
     }
@@ -36,6 +44,9 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
     writer.writeNumber(number).writeNumber(preparedAtMillis);
     for (Entry entry : entries) {
       writer.writeNumber(entry.key.size()).writeBytes(entry.key).writeNumber(entry.expiresAtMillis);
+      if (!entry.note.isEmpty()) {
+        writer.writeByte(NOTE).writeNumber(entry.note.size()).writeBytes(entry.note);
+      }
       switch (entry.write) {
         case PendingWrite.None _ -> writer.writeByte(NONE);
         case PendingWrite.Value(DataRecord record, List<PartEdit> edits) -> {
@@ -59,13 +70,16 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
     List<Entry> entries = new ArrayList<>();
     while (!reader.atEnd()) {
       ByteString key = ByteString.copyFrom(reader.readBytes());
-      entries.add(new Entry(key, reader.readNumber(), readWrite(reader)));
+      long expiresAtMillis = reader.readNumber();
+      int kind = reader.readByte();
+      ByteString note = kind == NOTE ? ByteString.copyFrom(reader.readBytes()) : ByteString.EMPTY;
+      PendingWrite write = readWrite(kind == NOTE ? reader.readByte() : kind, reader);
+      entries.add(new Entry(key, expiresAtMillis, write, note));
     }
     return new LockRecord(number, preparedAtMillis, entries, bytes);
   }
 
-  private static PendingWrite readWrite(RecordReader reader) {
-    int kind = reader.readByte();
+  private static PendingWrite readWrite(int kind, RecordReader reader) {
     return switch (kind) {
       case NONE -> PendingWrite.NONE;
       case VALUE -> new PendingWrite.Value(DataRecord.parse(reader.readBytes()), List.of());
@@ -89,7 +103,8 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
                 new PendingWrite.Expiry(shift.applyAsLong(atMillis));
             case PendingWrite.None _, PendingWrite.Removal _ -> entry.write;
           };
-      shifted.add(new Entry(entry.key, shift.applyAsLong(entry.expiresAtMillis), write));
+      shifted.add(
+          new Entry(entry.key, shift.applyAsLong(entry.expiresAtMillis), write, entry.note));
     }
     return of(number, preparedAtMillis, shifted);
   }

@@ -40,12 +40,13 @@ import dev.flotilla.kv.state.StateDigest;
  * {@code BatchResult} after the fingerprint, and that of a transaction a {@code TxnAnswer}. An
  * attempt is {@code ballot(8) random(8) anchorSlot(2)}. A lock's write is 0 for none, {@code 1
  * length data} for a value, {@code 2 expiresAt} for a new expiry, 3 for a removal, and {@code 4
- * length data count { number(8) edit }*} for a value with edits of its parts. An edit is 0 for a
- * delete, {@code 1 length content}, or {@code 2 count { offset remove length bytes }*}. A partsId
- * is {@code revision(8) ordinal(2)}. Locks, decisions, fences, typed keys, parts and garbage
- * records exist from level 5 on, and quotas from level 6. Numbers in keys are big endian, so that
- * keys sort by number. Numbers in values are varints (7 bits per byte, low first) unless a width is
- * given. Times are milliseconds of the replicated clock, 0 = never.
+ * length data count { number(8) edit }*} for a value with edits of its parts. {@code 5 length note}
+ * may come before it. An edit is 0 for a delete, {@code 1 length content}, or {@code 2 count {
+ * offset remove length bytes }*}. A partsId is {@code revision(8) ordinal(2)}. Locks, decisions,
+ * fences, typed keys, parts and garbage records exist from level 5 on, and quotas from level 6.
+ * Numbers in keys are big endian, so that keys sort by number. Numbers in values are varints (7
+ * bits per byte, low first) unless a width is given. Times are milliseconds of the replicated
+ * clock, 0 = never.
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a
  * slot can be moved or dropped as one range. The slot table is not part of a slot, and the indexes,

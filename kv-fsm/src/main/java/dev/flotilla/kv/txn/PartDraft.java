@@ -66,6 +66,10 @@ final class PartDraft {
     final byte[] recordKey;
     final int ordinal = keys.size();
     PendingWrite write = PendingWrite.NONE;
+
+    /** Of the last write that has one. */
+    ByteString note = ByteString.EMPTY;
+
     private @Nullable EditedParts parts;
     private boolean isHeld;
     private @Nullable DataRecord held;
@@ -258,6 +262,7 @@ final class PartDraft {
     }
     Evaluation evaluation = operation.evaluate(command, state);
     KeyWrite write = evaluation.write();
+    key.note = command.getNote().isEmpty() ? key.note : command.getNote();
     String problem = write == null ? null : key.add(write, command.getPut().getEditsList());
     return problem == null ? evaluation.result().toProto() : StepChecks.invalid(problem);
   }
@@ -310,7 +315,7 @@ final class PartDraft {
       long expiresAtMillis = stored == null ? 0 : stored.expiresAtMillis();
       bySlot
           .computeIfAbsent(key.slot, _ -> new ArrayList<>())
-          .add(new LockRecord.Entry(key.name, expiresAtMillis, key.write));
+          .add(new LockRecord.Entry(key.name, expiresAtMillis, key.write, key.note));
     }
     return bySlot;
   }
@@ -321,8 +326,10 @@ final class PartDraft {
     for (Key key : keys.values()) {
       if (!(key.write instanceof PendingWrite.None)) {
         KeyState before = new KeyState(key.stored(), group.revision(key.slot) + 1, nowMillis);
-        store(group, records, key.recordKey, before, key.write);
+        store(group, records, key.recordKey, before, key.write, key.note);
         slots.add(key.slot);
+      } else if (!key.note.isEmpty()) {
+        group.withNote(key.recordKey, key.note, () -> {});
       }
     }
     return slots;
@@ -330,6 +337,20 @@ final class PartDraft {
 
   /** Stores what a transaction does to one key, with one revision and at most one event. */
   static void store(
+      TxnGroup group,
+      RecordStore records,
+      byte[] recordKey,
+      KeyState before,
+      PendingWrite write,
+      ByteString note) {
+    if (note.isEmpty()) {
+      store(group, records, recordKey, before, write);
+    } else {
+      group.withNote(recordKey, note, () -> store(group, records, recordKey, before, write));
+    }
+  }
+
+  private static void store(
       TxnGroup group, RecordStore records, byte[] recordKey, KeyState before, PendingWrite write) {
     DataRecord after = write.applyTo(before.stored(), before.nextRevision());
     // Nobody has seen a key that the transaction created and deleted again.

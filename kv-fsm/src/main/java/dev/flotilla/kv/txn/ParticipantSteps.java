@@ -99,10 +99,13 @@ public final class ParticipantSteps {
     records.replace(key, locks, null);
     for (LockRecord.Entry entry : locks.entries()) {
       byte[] recordKey = KeyCodec.data(KeyCodec.slotOf(key), entry.key());
+      if (commits && !entry.writes() && !entry.note().isEmpty()) {
+        group.withNote(recordKey, entry.note(), () -> {});
+      }
       if (commits && entry.writes()) {
         KeyState before =
             new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
-        PartDraft.store(group, records, recordKey, before, entry.write());
+        PartDraft.store(group, records, recordKey, before, entry.write(), entry.note());
       } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
         records.expiry().add(entry.expiresAtMillis(), recordKey); // the sweep may have dropped it
       }

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.txn;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.quota.QuotaLedger;
@@ -36,4 +37,11 @@ public interface TxnGroup {
    * @param before the key as it was when the write was evaluated
    */
   void store(byte[] recordKey, KeyState before, KeyWrite write);
+
+  /**
+   * Gives watchers the note of a write.
+   *
+   * @param store stores the write, if it has changed the key
+   */
+  void withNote(byte[] recordKey, ByteString note, Runnable store);
 }

@@ -151,7 +151,8 @@ final class ClientCommands {
         (client.isMonitor() ? "O" : "")
             + (client.isSubscriber() ? "P" : "")
             + (queued >= 0 ? "x" : "")
-            + (connection.isBlocked() ? "b" : "");
+            + (connection.isBlocked() ? "b" : "")
+            + TrackingCommands.flagsOf(client);
     PortCommand last = client.lastCommand;
     // Libraries parse these fields by name, and some fail if one of Redis's is missing.
     return new StringJoiner(" ", "", "\n")
@@ -166,7 +167,7 @@ final class ClientCommands {
         .add("db=" + client.session().database())
         .add("sub=" + client.session().channels())
         .add("psub=" + client.session().patterns())
-        .add("ssub=0")
+        .add("ssub=" + client.session().shardedChannels())
         .add("multi=" + queued)
         .add("qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0")
         .add("omem=" + connection.unsentBytes())
@@ -174,7 +175,7 @@ final class ClientCommands {
         .add("events=r")
         .add("cmd=" + (last == null ? "NULL" : last.spec.name()))
         .add("user=" + client.identity().user().replaceAll("\\s", "_"))
-        .add("redir=-1")
+        .add("redir=" + TrackingCommands.redirectOf(client))
         .add("resp=" + client.version().number())
         .add("lib-name=" + client.library)
         .add("lib-ver=" + client.libraryVersion)

@@ -5,6 +5,7 @@ import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.RedisEngine;
+import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.Workers;
@@ -34,10 +35,11 @@ final class CommandService {
     LocalCommands local = new LocalCommands(RedisCommands.builder());
     ConnectionCommands.register(local);
     new ClientCommands(clients).register(local);
+    new TrackingCommands(clients).register(local);
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
-    new ServerSettings(host, clients, slowLog, port).register(local);
+    new ServerSettings(host, clients, slowLog, this::notifications, port).register(local);
     new ServerInfo(host, clients, commands.values(), this::channels, port).register(local);
     table = local.table().build();
     for (CommandSpec spec : table.all()) {
@@ -57,6 +59,7 @@ final class CommandService {
             host.gate().limits().maxValueBytes(),
             clients.metrics());
     clients.loops().forEach(loop -> readPaths.put(loop, engine.readPath(loop)));
+    clients.engineLock().execute(engine.notifications()::refresh);
   }
 
   RedisHost host() {
@@ -69,6 +72,10 @@ final class CommandService {
 
   CommandTable table() {
     return table;
+  }
+
+  NotificationSetting notifications() {
+    return engine.notifications();
   }
 
   private Channels channels() {

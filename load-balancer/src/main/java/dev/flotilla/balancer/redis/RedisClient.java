@@ -146,7 +146,7 @@ final class RedisClient implements SessionPeer {
   }
 
   boolean isSubscriber() {
-    return session.channels() + session.patterns() > 0;
+    return session.isSubscriber();
   }
 
   boolean isMonitor() {

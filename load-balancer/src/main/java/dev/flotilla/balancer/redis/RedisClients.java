@@ -162,6 +162,10 @@ final class RedisClients {
     }
   }
 
+  void skipIds(long count) {
+    lastId.addAndGet(count);
+  }
+
   long nextId() {
     return lastId.incrementAndGet();
   }

@@ -98,7 +98,7 @@ public final class RedisPort implements AutoCloseable {
     long pause = CHECK_PAUSE.toNanos();
     this.checking =
         loop.scheduleWithFixedDelay(
-            () -> checks.start(clients::check), pause, pause, TimeUnit.NANOSECONDS);
+            () -> checks.start(this::startCheck), pause, pause, TimeUnit.NANOSECONDS);
   }
 
   /**
@@ -222,7 +222,24 @@ public final class RedisPort implements AutoCloseable {
 
   /** Applies the limits on time now, and waits until it has. */
   void check() {
-    clients.check().join();
+    startCheck().join();
+  }
+
+  private CompletableFuture<Void> startCheck() {
+    CommandService loaded = service;
+    if (loaded != null) {
+      clients.engineLock().execute(loaded.notifications()::refresh);
+    }
+    return clients.check();
+  }
+
+  /**
+   * Lets the ids of its connections begin at a random million. Behind a proxy, an id from another
+   * balancer, as in a REDIRECT, then gets an error instead of naming the wrong connection.
+   */
+  public RedisPort withRandomIds() {
+    clients.skipIds(1_000_000L * host.environment().random().nextInt(1_000));
+    return this;
   }
 
   /** Takes no more commands, answers those that it has taken, and closes the connections. */

@@ -243,7 +243,8 @@ final class ServerInfo {
         .forEach((field, count) ->
             out.add(field, Math.max(0, count - countsAtReset.getOrDefault(field, 0L))));
     out.add("pubsub_channels", channels.get().names().size())
-        .add("pubsub_patterns", channels.get().patterns());
+        .add("pubsub_patterns", channels.get().patterns())
+        .add("pubsubshard_channels", channels.get().shardedNames().size());
   }
 
   private Map<String, Long> counts() {

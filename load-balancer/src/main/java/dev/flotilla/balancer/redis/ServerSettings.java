@@ -14,6 +14,8 @@ import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Pops;
+import dev.flotilla.redis.pubsub.EventFlags;
+import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.CommandContext;
@@ -26,19 +28,26 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * CONFIG, WAIT and their relatives, which describe in Redis's terms how the cluster keeps its data.
  */
 final class ServerSettings {
-  private static final String EVENTS = "notify-keyspace-events";
   private static final String POLICY = "maxmemory-policy";
 
   private final RedisHost host;
+  private final Supplier<NotificationSetting> notifications;
   private final SlowLogCommands slowLog;
   private final SortedMap<String, String> settings = new TreeMap<>();
 
-  ServerSettings(RedisHost host, RedisClients clients, SlowLogCommands slowLog, int port) {
+  ServerSettings(
+      RedisHost host,
+      RedisClients clients,
+      SlowLogCommands slowLog,
+      Supplier<NotificationSetting> notifications,
+      int port) {
+    this.notifications = notifications;
     this.slowLog = slowLog;
     this.host = host;
     settings.put("appendfsync", "always");
@@ -49,7 +58,7 @@ final class ServerSettings {
     settings.put("maxclients", Integer.toString(clients.maxConnections()));
     settings.put("maxmemory", "0");
     settings.put(POLICY, "noeviction");
-    settings.put(EVENTS, "Egx");
+    settings.put(NotificationConfig.NAME, EventFlags.WHILE_UNSET);
     settings.put("port", Integer.toString(port));
     settings.put("proto-max-bulk-len", Integer.toString(host.gate().limits().maxValueBytes()));
     settings.put("save", "");
@@ -70,7 +79,7 @@ final class ServerSettings {
     local.addWaiting(
         "CONFIG|SET parameter value [parameter value ...]",
         -4,
-        "Changes the settings of the slow log. Others succeed only if they hold already.",
+        "Changes notify-keyspace-events or the settings of the slow log. Others succeed only if they hold already.",
         (client, words) -> set(client, words.subList(2, words.size())),
         ADMIN,
         NOSCRIPT,
@@ -125,6 +134,7 @@ final class ServerSettings {
       });
     }
     found.replace(POLICY, host.evictionPolicy(client.database()));
+    found.replace(NotificationConfig.NAME, notifications.get().text());
     List<Reply> items = new ArrayList<>();
     found.forEach((name, value) -> items.addAll(List.of(Reply.bulk(name), Reply.bulk(value))));
     return Reply.map(items);
@@ -132,6 +142,7 @@ final class ServerSettings {
 
   /** Applications set what they need when they start, and give up if that is refused. */
   private CompletableFuture<Reply> set(RedisClient client, List<ByteString> pairs) {
+    ByteString events = null;
     if (pairs.size() % 2 != 0) {
       throw Errors.syntax();
     }
@@ -148,22 +159,24 @@ final class ServerSettings {
             "ERR Unknown option or number of arguments for CONFIG SET - '", pairs.get(i), "'");
       }
       String wanted = pairs.get(i + 1).toStringUtf8();
-      if (!(name.equals(EVENTS) ? coversEvents(fixed, wanted) : fixed.equalsIgnoreCase(wanted))) {
+      if (name.equals(NotificationConfig.NAME)) {
+        events = pairs.get(i + 1);
+      } else if (!fixed.equalsIgnoreCase(wanted)) {
         throw new CommandError(
             "ERR CONFIG SET failed (possibly related to argument '%s') - it is fixed at '%s' in Flotilla"
                 .formatted(name, fixed));
       }
     }
-    return ofSlowLog.isEmpty()
-        ? CompletableFuture.completedFuture(Reply.OK)
-        : slowLog.set(client, ofSlowLog);
-  }
-
-  /** Flags without E or without a class of events turn notifications off, which cannot be done. */
-  private static boolean coversEvents(String fixed, String wanted) {
-    return wanted.contains("E")
-        && wanted.chars().anyMatch(flag -> flag != 'E')
-        && wanted.chars().allMatch(flag -> fixed.indexOf(flag) >= 0);
+    CompletableFuture<Reply> first =
+        ofSlowLog.isEmpty()
+            ? CompletableFuture.completedFuture(Reply.OK)
+            : slowLog.set(client, ofSlowLog);
+    if (events == null) {
+      return first;
+    }
+    return first.thenCombine(
+        NotificationConfig.set(host, notifications.get(), client, events),
+        (one, other) -> one.equals(Reply.OK) ? other : one);
   }
 
   private Reply replicas(List<ByteString> words) {

@@ -138,14 +138,14 @@ final class ConnectionCommandsTest {
 
   @Test
   void askingForWhatHoldsAlreadySucceeds() throws IOException {
+    port.level = Levels.V0_4;
     for (String events : List.of("xE", "Eg", "gxE")) {
       assertThat(client.call("CONFIG SET notify-keyspace-events " + events)).isEqualTo("+OK");
     }
     for (String events : List.of("KEA", "Kx", "E$", "x", "E", "ex")) {
-      assertThat(client.call("CONFIG SET notify-keyspace-events " + events))
-          .startsWith("-ERR CONFIG SET failed")
-          .contains("'Egx'");
+      assertThat(client.call("CONFIG SET notify-keyspace-events " + events)).contains("level 6");
     }
+    assertThat(client.call("CONFIG SET notify-keyspace-events Km")).contains("Invalid event class");
     assertThat(client.call("CONFIG SET MAXMEMORY-POLICY NoEviction timeout 0")).isEqualTo("+OK");
     assertThat(client.call("CONFIG SET timeout 0 appendonly no")).contains("'appendonly'");
     assertThat(client.call("CONFIG SET timeout 0 save")).isEqualTo("-ERR syntax error");

@@ -35,6 +35,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.testing.RespSocket;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -98,8 +99,12 @@ final class TestRedisPort implements AutoCloseable {
   }
 
   private final class Cluster extends NoGroups {
+
     @Override
     public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+      if (request instanceof KvRequest.Read read && read.key().equals(NotificationSetting.KEY)) {
+        return CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));
+      }
       requests.add(request);
       if (request instanceof KvRequest.Read read) {
         if (read.key().toStringUtf8().endsWith("/large")) {

@@ -48,7 +48,7 @@ public enum CommandOperation implements Operation<Command> {
               || put.getExpiresAtMillis() != 0
               || put.getKeepParts()
               || put.getEditsCount() > 0
-          ? Levels.V0_4
+          ? Math.max(Levels.V0_4, super.level(command))
           : super.level(command);
     }
 
@@ -102,7 +102,7 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      return command.getAdd().hasCondition() ? Levels.V0_4 : level();
+      return Math.max(command.getAdd().hasCondition() ? Levels.V0_4 : 0, super.level(command));
     }
   },
 
@@ -124,7 +124,8 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      return command.getTouch().getExpiresAtMillis() != 0 ? Levels.V0_4 : super.level(command);
+      return Math.max(
+          command.getTouch().getExpiresAtMillis() != 0 ? Levels.V0_4 : 0, super.level(command));
     }
   },
 
@@ -256,6 +257,9 @@ public enum CommandOperation implements Operation<Command> {
 
   @Override
   public int level(Command command) {
+    if (!command.getNote().isEmpty()) {
+      return Math.max(Levels.V0_5, level);
+    }
     int needed = condition(command).hasChangeRevisionIs() ? Levels.V0_4 : level;
     List<Command> inner = inner(command);
     for (int i = 0; i < inner.size(); i++) {
@@ -364,6 +368,7 @@ public enum CommandOperation implements Operation<Command> {
     return key(command).size()
         + valueBytes(command)
         + partBytes(command)
+        + command.getNote().size()
         + bytesOfAll(inner(command));
   }
 

@@ -50,5 +50,8 @@ public final class TxnLimits {
   /** Keeps a fence far from overflow. */
   public static final long MAX_BALLOT = 1L << 62;
 
+  /** Of the note of one write. */
+  public static final int MAX_NOTE_BYTES = 64 << 10;
+
   private TxnLimits() {}
 }

@@ -13,6 +13,7 @@ final class CommandDescriptions {
     KeyPositions.Range range =
         switch (command.keyPositions()) {
           case KeyPositions.Range fixed -> fixed;
+          case KeyPositions.OfChannels sharded -> sharded.channels();
           case KeyPositions.FirstAndCounted _, KeyPositions.FirstAndStored _ ->
               new KeyPositions.Range(1, 1, 1);
           default -> new KeyPositions.Range(0, 0, 0);
@@ -39,7 +40,8 @@ final class CommandDescriptions {
         flags.add(flag.name().toLowerCase(Locale.ROOT));
       }
     }
-    if (!(command.keyPositions() instanceof KeyPositions.Range)) {
+    if (!(command.keyPositions() instanceof KeyPositions.Range
+        || command.keyPositions() instanceof KeyPositions.OfChannels)) {
       flags.add("movablekeys");
     }
     return flags;
@@ -76,6 +78,7 @@ final class CommandDescriptions {
               ? List.of()
               : List.of(
                   keySpec(flags, index(first), range(last < 0 ? last : last - first, step, 0)));
+      case KeyPositions.OfChannels _ -> List.of();
       case KeyPositions.Counted counted -> List.of(counted(flags, counted));
       case KeyPositions.FirstAndCounted both ->
           List.of(keySpec(flags, index(1), range(0, 1, 0)), counted(flags, both.sources()));

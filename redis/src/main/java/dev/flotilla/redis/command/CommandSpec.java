@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param handler null if the session or the connection runs the command
  * @param awaitedType what a blocking command waits for
  * @param plainSet how to tell whether a call needs no read; null if each does
+ * @param notifies null if it has no event of its own
  * @param level of the cluster that it needs; 0 = it needs no cluster
  */
 public record CommandSpec(
@@ -34,6 +35,7 @@ public record CommandSpec(
     SessionAction action,
     @Nullable KeyType awaitedType,
     PlainSet.@Nullable Form plainSet,
+    CommandTrait.@Nullable Notifies notifies,
     int level) {
 
   static CommandSpec of(
@@ -48,11 +50,13 @@ public record CommandSpec(
     SessionAction action = SessionAction.NONE;
     KeyType awaitedType = null;
     PlainSet.Form plainSet = null;
+    CommandTrait.Notifies notifies = null;
     int level = Levels.V0_4;
     for (CommandTrait trait : traits) {
       switch (trait) {
         case CommandFlag flag -> flags.add(flag);
         case SessionAction own -> action = own;
+        case CommandTrait.Notifies event -> notifies = event;
         case PlainSet.Form form -> plainSet = form;
         case CommandTrait.Level needed -> level = needed.number();
         case CommandTrait.WaitsFor awaited -> {
@@ -80,6 +84,7 @@ public record CommandSpec(
         action,
         awaitedType,
         plainSet,
+        notifies,
         level);
   }
 

@@ -174,7 +174,8 @@ final class Introspection {
     if (command == null) {
       throw new CommandError("ERR Invalid command specified");
     }
-    if (command.keyPositions().equals(KeyPositions.NONE)) {
+    if (command.keyPositions().equals(KeyPositions.NONE)
+        || command.keyPositions() instanceof KeyPositions.OfChannels) {
       throw new CommandError("ERR The command has no key arguments");
     }
     if (!command.accepts(line.size())) {

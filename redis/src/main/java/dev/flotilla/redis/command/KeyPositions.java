@@ -135,4 +135,12 @@ public sealed interface KeyPositions {
       return List.of();
     }
   }
+
+  /** Sharded channels, whose positions Redis gives like those of keys. */
+  record OfChannels(Range channels) implements KeyPositions {
+    @Override
+    public List<ByteString> keys(List<ByteString> arguments) {
+      return List.of();
+    }
+  }
 }

@@ -19,14 +19,19 @@ public enum SessionAction implements CommandTrait {
   PING,
   SUBSCRIBE,
   SUBSCRIBE_TO_PATTERNS,
+  SUBSCRIBE_TO_SHARDED,
   UNSUBSCRIBE,
-  UNSUBSCRIBE_FROM_PATTERNS;
+  UNSUBSCRIBE_FROM_PATTERNS,
+  UNSUBSCRIBE_FROM_SHARDED;
 
   public boolean subscribes() {
-    return this == SUBSCRIBE || this == SUBSCRIBE_TO_PATTERNS;
+    return this == SUBSCRIBE || this == SUBSCRIBE_TO_PATTERNS || this == SUBSCRIBE_TO_SHARDED;
   }
 
   public boolean changesSubscriptions() {
-    return subscribes() || this == UNSUBSCRIBE || this == UNSUBSCRIBE_FROM_PATTERNS;
+    return subscribes()
+        || this == UNSUBSCRIBE
+        || this == UNSUBSCRIBE_FROM_PATTERNS
+        || this == UNSUBSCRIBE_FROM_SHARDED;
   }
 }

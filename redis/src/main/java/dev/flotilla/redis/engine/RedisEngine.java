@@ -9,6 +9,7 @@ import dev.flotilla.redis.lane.Lanes;
 import dev.flotilla.redis.lane.ReadMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
+import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.read.ReadLoop;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
@@ -17,6 +18,7 @@ import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.Waiters;
@@ -59,12 +61,20 @@ public final class RedisEngine {
             events,
             listing,
             waiters,
-            broker.channels(),
+            broker,
             random);
     Lanes lanes = new Lanes(laneContext);
     parts =
         new SessionContext(
-            table, maxValueBytes, environment, lanes, listing, waiters, broker, random);
+            table,
+            maxValueBytes,
+            environment,
+            lanes,
+            listing,
+            waiters,
+            broker,
+            new TrackedKeys(environment.watches(), tasks),
+            random);
   }
 
   /** The way of the reads of one event loop's sessions. */
@@ -83,6 +93,10 @@ public final class RedisEngine {
 
   public Channels channels() {
     return parts.broker().channels();
+  }
+
+  public NotificationSetting notifications() {
+    return parts.broker().notifications();
   }
 
   ReadMemory memory() {

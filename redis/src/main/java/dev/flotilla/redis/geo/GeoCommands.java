@@ -3,6 +3,7 @@ package dev.flotilla.redis.geo;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
@@ -17,6 +18,7 @@ import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandHandler;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.zset.ScoreUpdate;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,6 +86,7 @@ public final class GeoCommands {
             "Stores the members in a circle or a box.",
             GeoSearch.handler(Form.IN_OPTIONS, true),
             WRITE,
+            notifies(KeyEvent.GEOSEARCHSTORE),
             DENYOOM)
         .add(
             "GEORADIUS" + AROUND_PLACE + STORE,
@@ -92,6 +95,7 @@ public final class GeoCommands {
             "Returns or stores the members around a place.",
             GeoSearch.handler(Form.AROUND_PLACE, true),
             WRITE,
+            notifies(KeyEvent.GEORADIUSSTORE),
             DENYOOM)
         .add(
             "GEORADIUS_RO" + AROUND_PLACE,
@@ -107,6 +111,7 @@ public final class GeoCommands {
             "Returns or stores the members around a member.",
             GeoSearch.handler(Form.AROUND_MEMBER, true),
             WRITE,
+            notifies(KeyEvent.GEORADIUSSTORE),
             DENYOOM)
         .add(
             "GEORADIUSBYMEMBER_RO" + AROUND_MEMBER,

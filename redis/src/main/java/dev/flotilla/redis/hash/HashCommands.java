@@ -4,6 +4,8 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
 
@@ -23,6 +25,7 @@ import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeHash.Field;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -41,6 +44,7 @@ public final class HashCommands {
             "Sets fields, and counts the new ones.",
             HashCommands::hset,
             WRITE,
+            alwaysNotifies(KeyEvent.HSET),
             DENYOOM,
             FAST)
         .add(
@@ -50,6 +54,7 @@ public final class HashCommands {
             "Sets fields.",
             HashCommands::hmset,
             WRITE,
+            alwaysNotifies(KeyEvent.HSET),
             DENYOOM,
             FAST)
         .add(
@@ -59,6 +64,7 @@ public final class HashCommands {
             "Sets a field if it is absent.",
             HashCommands::hsetnx,
             WRITE,
+            notifies(KeyEvent.HSET),
             DENYOOM,
             FAST)
         .add(
@@ -68,6 +74,7 @@ public final class HashCommands {
             "Removes fields.",
             HashCommands::hdel,
             WRITE,
+            notifies(KeyEvent.HDEL),
             FAST)
         .add(
             "HINCRBY key field increment",
@@ -76,6 +83,7 @@ public final class HashCommands {
             "Adds to a field's integer.",
             HashCommands::hincrby,
             WRITE,
+            alwaysNotifies(KeyEvent.HINCRBY),
             DENYOOM,
             FAST)
         .add(
@@ -85,6 +93,7 @@ public final class HashCommands {
             "Adds to a field's number.",
             HashCommands::hincrbyfloat,
             WRITE,
+            alwaysNotifies(KeyEvent.HINCRBYFLOAT),
             DENYOOM,
             FAST)
         .add(

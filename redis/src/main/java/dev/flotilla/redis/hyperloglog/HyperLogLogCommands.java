@@ -6,6 +6,8 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -18,6 +20,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -43,6 +46,7 @@ public final class HyperLogLogCommands {
             "Adds elements, and tells whether the estimate may have changed.",
             HyperLogLogCommands::add,
             WRITE,
+            notifies(KeyEvent.PFADD),
             DENYOOM,
             FAST,
             READS_STRINGS)
@@ -61,6 +65,7 @@ public final class HyperLogLogCommands {
             "Adds the elements of other HyperLogLogs.",
             HyperLogLogCommands::merge,
             WRITE,
+            alwaysNotifies(KeyEvent.PFADD),
             DENYOOM,
             READS_STRINGS)
         .add(

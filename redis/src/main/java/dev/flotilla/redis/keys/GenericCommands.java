@@ -4,6 +4,7 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -19,6 +20,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.NotReadYet;
@@ -79,7 +81,8 @@ public final class GenericCommands {
             KeyPositions.FIRST_TWO,
             "Renames a key, and replaces what had that name.",
             GenericCommands::rename,
-            WRITE)
+            WRITE,
+            notifies(KeyEvent.RENAME_TO))
         .add(
             "RENAMENX key newkey",
             3,
@@ -87,6 +90,7 @@ public final class GenericCommands {
             "Renames a key if the new name is free.",
             GenericCommands::renamenx,
             WRITE,
+            notifies(KeyEvent.RENAME_TO),
             FAST)
         .add(
             "COPY source destination [DB destination-db] [REPLACE]",
@@ -95,6 +99,7 @@ public final class GenericCommands {
             "Copies a key with its expiry.",
             GenericCommands::copy,
             WRITE,
+            notifies(KeyEvent.COPY_TO),
             DENYOOM)
         .add(
             "MOVE key db",
@@ -103,6 +108,7 @@ public final class GenericCommands {
             "Moves a key to another database.",
             GenericCommands::move,
             WRITE,
+            notifies(KeyEvent.MOVE_TO),
             FAST);
     table
         .group(CommandGroup.SERVER)

@@ -3,6 +3,7 @@ package dev.flotilla.redis.keys;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -16,6 +17,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.ItemSummary;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -76,6 +78,7 @@ public final class LifetimeCommands {
             "Lets a key expire after so many seconds.",
             expire("expire", Scale.SECONDS),
             WRITE,
+            notifies(KeyEvent.EXPIRE),
             FAST)
         .add(
             "PEXPIRE key milliseconds" + CONDITIONS,
@@ -84,6 +87,7 @@ public final class LifetimeCommands {
             "Lets a key expire after so many milliseconds.",
             expire("pexpire", Scale.MILLIS),
             WRITE,
+            notifies(KeyEvent.EXPIRE),
             FAST)
         .add(
             "EXPIREAT key unix-time-seconds" + CONDITIONS,
@@ -92,6 +96,7 @@ public final class LifetimeCommands {
             "Lets a key expire at a time in seconds since 1970.",
             expire("expireat", Scale.UNIX_SECONDS),
             WRITE,
+            notifies(KeyEvent.EXPIRE),
             FAST)
         .add(
             "PEXPIREAT key unix-time-milliseconds" + CONDITIONS,
@@ -100,6 +105,7 @@ public final class LifetimeCommands {
             "Lets a key expire at a time in milliseconds since 1970.",
             expire("pexpireat", Scale.UNIX_MILLIS),
             WRITE,
+            notifies(KeyEvent.EXPIRE),
             FAST)
         .add(
             "TTL key",
@@ -140,6 +146,7 @@ public final class LifetimeCommands {
             "Removes the expiry of a key.",
             LifetimeCommands::persist,
             WRITE,
+            notifies(KeyEvent.PERSIST),
             FAST);
   }
 

@@ -37,10 +37,15 @@ final class CommitPlan {
   /**
    * @param contended the key of the last conflict, or null
    * @param messages the writes that publish its messages
+   * @param notes for the watchers of its keys
    * @param makesRoom whether a group with a full disk is to accept it
    */
   CommitPlan(
-      BatchReads reads, @Nullable ByteString contended, List<Command> messages, boolean makesRoom) {
+      BatchReads reads,
+      @Nullable ByteString contended,
+      List<Command> messages,
+      Map<BatchKey, ByteString> notes,
+      boolean makesRoom) {
     this.reads = reads;
     int anchor = 0;
     int anchorRank = -1;
@@ -49,6 +54,7 @@ final class CommitPlan {
       if (op == null) {
         continue;
       }
+      op = notes.isEmpty() ? op : withNote(op, notes.get(key));
       writes |= !op.hasCheck();
       checksAbsence |= key.checked && key.changeRevision == 0;
       bytes += CommandOperation.of(op).bytes(op);
@@ -73,6 +79,20 @@ final class CommitPlan {
     if (makesRoom) {
       ops.replaceAll(op -> op.hasCheck() ? op : op.toBuilder().setMakesRoom(true).build());
     }
+  }
+
+  private static Command withNote(Command op, @Nullable ByteString note) {
+    if (note == null) {
+      return op;
+    }
+    Command.Builder noted = op.toBuilder().setNote(note);
+    if (op.hasCheck()) {
+      // The key has come and gone within the batch, and only a write carries a note.
+      Check absent = op.getCheck();
+      noted.setDelete(
+          Delete.newBuilder().setKey(absent.getKey()).setCondition(absent.getCondition()));
+    }
+    return noted.build();
   }
 
   private static int rank(BatchKey key, Command op) {

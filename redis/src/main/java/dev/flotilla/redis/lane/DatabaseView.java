@@ -39,6 +39,9 @@ final class DatabaseView implements KeyView {
       opened.checked |= opened.isRead();
       run.space.grows();
     }
+    if (caller != null && caller.trace != null) {
+      caller.trace.open(opened, write);
+    }
     return opened;
   }
 

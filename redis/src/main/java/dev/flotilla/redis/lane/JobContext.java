@@ -16,6 +16,7 @@ import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.DatabaseKeys;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
@@ -47,6 +48,7 @@ final class JobContext implements CommandContext {
   private final LaneRun run;
   private final Job job;
   private final JobResult result;
+  final @Nullable JobTrace trace;
   private KeyRights rights = KeyRights.ALL;
   private DatabaseView view;
   private @Nullable RandomGenerator random;
@@ -65,6 +67,8 @@ final class JobContext implements CommandContext {
     this.run = run;
     this.job = job;
     this.result = job.result;
+    this.trace = JobTrace.isWanted(run.context, job) ? new JobTrace(run) : null;
+    result.trace = trace;
     this.view = inDatabase(job.database);
   }
 
@@ -146,6 +150,9 @@ final class JobContext implements CommandContext {
             ? handleWithWaits(handler, arguments, set, start)
             : handle(handler, arguments, set, start);
     run.quotas.note(spec, run, start);
+    if (trace != null && !(reply instanceof Reply.Failure)) {
+      trace.end(spec, arguments, database());
+    }
     run.writes.release(start);
     return reply;
   }
@@ -155,6 +162,9 @@ final class JobContext implements CommandContext {
       List<ByteString> arguments,
       @Nullable PlainSet set,
       WriteBuffer.Savepoint start) {
+    if (trace != null) {
+      trace.begin(countsLookups);
+    }
     try {
       if (set == null) {
         return handler.run(this, arguments);
@@ -163,13 +173,21 @@ final class JobContext implements CommandContext {
       return Reply.OK;
     } catch (CommandError e) {
       run.writes.rollBack(start);
+      forgetTrace();
       return e.reply();
     } catch (NotReadYet e) {
       if (!run.isDiscarded() || run.interruption != null) {
         throw e;
       }
       run.writes.rollBack(start);
+      forgetTrace();
       return NOT_READ;
+    }
+  }
+
+  private void forgetTrace() {
+    if (trace != null) {
+      trace.begin(false);
     }
   }
 
@@ -426,13 +444,20 @@ final class JobContext implements CommandContext {
   }
 
   @Override
-  public long publish(ByteString channel, ByteString message) {
+  public long publish(ByteString channel, ByteString message, boolean isSharded) {
     ByteString key = MessageLog.rightsKey(channel);
     if (!rights.mayWrite(key)) {
       throw denial(key, true, PubSubCommands.NO_PERMISSION);
     }
-    run.writes.publish(channel, message);
-    return run.context.channels.receivers(channel);
+    run.writes.publish(new MessageLog.Message(channel, message, isSharded));
+    return isSharded ? channels().shardedSubscribers(channel) : channels().receivers(channel);
+  }
+
+  @Override
+  public void report(ByteString key, KeyEvent event) {
+    if (trace != null) {
+      trace.report(RedisKeys.of(database(), key), event);
+    }
   }
 
   @Override

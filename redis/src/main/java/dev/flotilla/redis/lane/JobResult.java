@@ -6,6 +6,7 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.waiting.Wait;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -60,6 +61,8 @@ public final class JobResult {
   /** Only those that the audit log wants. */
   Set<Access> unnamed = Set.of();
 
+  @Nullable JobTrace trace;
+
   JobResult(int database) {
     this.database = database;
   }
@@ -95,5 +98,14 @@ public final class JobResult {
   /** Not null if its command would block. */
   public @Nullable Unserved unserved() {
     return unserved;
+  }
+
+  /** The stored keys that it has read, if its connection tracks them. */
+  public Collection<ByteString> keysRead() {
+    return trace == null ? List.of() : trace.read();
+  }
+
+  public Collection<ByteString> keysChanged() {
+    return trace == null ? List.of() : trace.changed();
   }
 }

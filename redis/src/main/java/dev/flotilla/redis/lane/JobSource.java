@@ -22,8 +22,23 @@ public final class JobSource {
   /** The router reads it on other threads. */
   private volatile boolean inputEnded;
 
+  /** Whether its jobs tell which keys they read and change. */
+  boolean tracks;
+
+  /** Marks its changes, so that it can tell them from those of others; 0 = it need not. */
+  long origin;
+
   public JobSource(Auditor auditor) {
     this.auditor = auditor;
+  }
+
+  public boolean tracksKeys() {
+    return tracks;
+  }
+
+  public void setTracking(boolean on, long mark) {
+    tracks = on;
+    origin = mark;
   }
 
   /** No further command will come, so the client may have gone. */

@@ -95,6 +95,10 @@ final class LaneBatch {
     return jobs.list();
   }
 
+  boolean keepsTrace(Job job) {
+    return JobTrace.isWanted(context, job);
+  }
+
   void start() {
     guarded(this::attempt);
   }
@@ -309,6 +313,7 @@ final class LaneBatch {
             run.reads,
             contended,
             run.writes.messageWrites(context.maxValueBytes),
+            JobTrace.notes(context, jobs.list()),
             run.space.makesRoom() && context.router.layout().level() >= Levels.V0_5);
     run.quotas.mark(plan.ops());
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {

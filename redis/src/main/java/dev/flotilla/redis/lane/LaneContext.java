@@ -4,6 +4,8 @@ import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.listing.DatabaseListing;
+import dev.flotilla.redis.pubsub.Broker;
+import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.tree.PageCache;
@@ -23,6 +25,7 @@ public final class LaneContext {
   final DatabaseListing listing;
   final Waiters waiters;
   final Channels channels;
+  final NotificationSetting notifications;
   final RandomGenerator random;
   final PageCache cache = new PageCache(CACHE_BYTES);
   final RollCalls records;
@@ -41,7 +44,7 @@ public final class LaneContext {
       EngineEvents events,
       DatabaseListing listing,
       Waiters waiters,
-      Channels channels,
+      Broker broker,
       RandomGenerator random) {
     this.router = router;
     this.table = table;
@@ -50,7 +53,8 @@ public final class LaneContext {
     this.events = events;
     this.listing = listing;
     this.waiters = waiters;
-    this.channels = channels;
+    this.channels = broker.channels();
+    this.notifications = broker.notifications();
     this.random = random;
     this.records = records;
     this.shared = new SharedCommits(router, environment.loop());

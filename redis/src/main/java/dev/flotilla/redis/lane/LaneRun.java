@@ -130,6 +130,7 @@ final class LaneRun {
     } catch (RunAborted | RuntimeException e) {
       writes.rollBack(start);
       result.database = next.database;
+      result.trace = null;
       result.reply = replyTo(e);
     }
     if (plain) {

@@ -56,6 +56,7 @@ final class LoneWrites {
     PlainSet set =
         batch.jobs().size() == 1 && job.watched == null ? job.commands.getFirst().plainSet() : null;
     if (set == null
+        || batch.keepsTrace(job)
         || job.keys.size() != 1
         || job.keys.getFirst().size() > RedisKeys.MAX_KEY_BYTES) {
       return false;

@@ -64,8 +64,7 @@ final class WriteBuffer {
 
   private final List<Undo> undos = new ArrayList<>();
 
-  /** Channels and their messages, in turn. */
-  private final List<ByteString> messages = new ArrayList<>();
+  private final List<MessageLog.Message> messages = new ArrayList<>();
 
   private int messagesBeforeJob;
   private int job;
@@ -127,10 +126,9 @@ final class WriteBuffer {
     }
   }
 
-  void publish(ByteString channel, ByteString message) {
-    messages.add(channel);
+  void publish(MessageLog.Message message) {
     messages.add(message);
-    grow(channel.size() + message.size() + MESSAGE_OVERHEAD_BYTES);
+    grow(message.channel().size() + message.text().size() + MESSAGE_OVERHEAD_BYTES);
   }
 
   List<Command> messageWrites(int maxValueBytes) {
@@ -184,7 +182,7 @@ final class WriteBuffer {
     return item == null ? 0 : item.value().size();
   }
 
-  private void grow(int more) {
+  void grow(int more) {
     bytes += more;
     if (bytes > MAX_BYTES) {
       overflowed = true;

@@ -4,6 +4,8 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
@@ -18,6 +20,7 @@ import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeList;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
 /** The family of lists, and those of its commands that push or use positions. */
@@ -34,6 +37,7 @@ public final class ListCommands {
             "Adds elements at the start.",
             (context, arguments) -> push(context, arguments, false, true),
             WRITE,
+            notifies(KeyEvent.LPUSH),
             DENYOOM,
             FAST)
         .add(
@@ -43,6 +47,7 @@ public final class ListCommands {
             "Adds elements at the end.",
             (context, arguments) -> push(context, arguments, true, true),
             WRITE,
+            notifies(KeyEvent.RPUSH),
             DENYOOM,
             FAST)
         .add(
@@ -52,6 +57,7 @@ public final class ListCommands {
             "Adds elements at the start of a list that exists.",
             (context, arguments) -> push(context, arguments, false, false),
             WRITE,
+            notifies(KeyEvent.LPUSH),
             DENYOOM,
             FAST)
         .add(
@@ -61,6 +67,7 @@ public final class ListCommands {
             "Adds elements at the end of a list that exists.",
             (context, arguments) -> push(context, arguments, true, false),
             WRITE,
+            notifies(KeyEvent.RPUSH),
             DENYOOM,
             FAST)
         .add("LLEN key", 2, FIRST, "Counts the elements.", ListCommands::llen, READONLY, FAST)
@@ -78,6 +85,7 @@ public final class ListCommands {
             "Replaces the element at a position.",
             ListCommands::lset,
             WRITE,
+            alwaysNotifies(KeyEvent.LSET),
             DENYOOM)
         .add(
             "LRANGE key start stop",
@@ -92,7 +100,8 @@ public final class ListCommands {
             FIRST,
             "Keeps only the elements between two positions.",
             ListCommands::ltrim,
-            WRITE);
+            WRITE,
+            alwaysNotifies(KeyEvent.LTRIM));
     ListSearches.register(table);
     ListPops.register(table);
   }

@@ -5,6 +5,7 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.MAKES_ROOM;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
@@ -20,6 +21,7 @@ import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeList;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,7 @@ final class ListPops {
             "Removes and returns the first elements.",
             (context, arguments) -> pop(context, arguments, false),
             WRITE,
+            notifies(KeyEvent.LPOP),
             FAST)
         .add(
             "RPOP key [count]",
@@ -48,6 +51,7 @@ final class ListPops {
             "Removes and returns the last elements.",
             (context, arguments) -> pop(context, arguments, true),
             WRITE,
+            notifies(KeyEvent.RPOP),
             FAST)
         .add(
             "BLPOP key [key ...] timeout",
@@ -56,6 +60,7 @@ final class ListPops {
             "Waits for one of the lists, and takes its first element.",
             (context, arguments) -> blockingPop(context, arguments, false),
             WRITE,
+            notifies(KeyEvent.LPOP),
             NOSCRIPT,
             new CommandTrait.WaitsFor(KeyType.LIST))
         .add(
@@ -65,6 +70,7 @@ final class ListPops {
             "Waits for one of the lists, and takes its last element.",
             (context, arguments) -> blockingPop(context, arguments, true),
             WRITE,
+            notifies(KeyEvent.RPOP),
             NOSCRIPT,
             new CommandTrait.WaitsFor(KeyType.LIST))
         .add(
@@ -169,10 +175,12 @@ final class ListPops {
 
   private static @Nullable Reply takeSeveral(CommandContext context, Pops.Several pop) {
     ByteString key = Pops.firstPresent(context, pop.keys(), KeyType.LIST);
-    return key == null
-        ? null
-        : Reply.array(
-            Reply.bulk(key), take(TreeList.open(context, key), pop.count(), pop.fromEnd()));
+    if (key == null) {
+      return null;
+    }
+    context.report(key, pop.fromEnd() ? KeyEvent.RPOP : KeyEvent.LPOP);
+    return Reply.array(
+        Reply.bulk(key), take(TreeList.open(context, key), pop.count(), pop.fromEnd()));
   }
 
   private static Reply blockingMove(CommandContext context, List<ByteString> arguments, Ends ends) {
@@ -198,6 +206,8 @@ final class ListPops {
     if (!rotates && element != null) {
       destination.save();
     }
+    context.report(arguments.get(2), ends.toEnd ? KeyEvent.RPUSH : KeyEvent.LPUSH);
+    context.report(arguments.get(1), ends.fromEnd ? KeyEvent.RPOP : KeyEvent.LPOP);
     return Reply.bulk(element);
   }
 

@@ -3,6 +3,7 @@ package dev.flotilla.redis.list;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
@@ -18,6 +19,7 @@ import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeList;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -36,6 +38,7 @@ final class ListSearches {
             "Adds an element next to another.",
             ListSearches::linsert,
             WRITE,
+            notifies(KeyEvent.LINSERT),
             DENYOOM)
         .add(
             "LREM key count element",
@@ -43,7 +46,8 @@ final class ListSearches {
             FIRST,
             "Removes the elements that equal the given one.",
             ListSearches::lrem,
-            WRITE)
+            WRITE,
+            notifies(KeyEvent.LREM))
         .add(
             "LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]",
             -3,

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The subscribers of one balancer, and their two sources. It is confined to the engine's loop. */
+/** The subscribers of one balancer, and their sources. It is confined to the engine's loop. */
 public final class Broker {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -20,6 +20,8 @@ public final class Broker {
   private final UnconfirmedChanges pending = new UnconfirmedChanges();
   final TaskLoop loop;
   private final MessageFeed messages;
+  private final MessageFeed shardedMessages;
+  private final NotificationSetting notifications;
   private final KeyEvents keyEvents;
 
   /**
@@ -27,8 +29,14 @@ public final class Broker {
    */
   public Broker(KvService router, Watches watches, TaskLoop loop, KeyInterval keys) {
     this.loop = loop;
-    this.messages = new MessageFeed(router, watches, loop, subscriptions);
-    this.keyEvents = new KeyEvents(watches, loop, keys, subscriptions);
+    this.messages = new MessageFeed(router, watches, loop, subscriptions, false);
+    this.shardedMessages = new MessageFeed(router, watches, loop, subscriptions, true);
+    this.notifications = new NotificationSetting(router, loop);
+    this.keyEvents = new KeyEvents(watches, loop, keys, subscriptions, notifications);
+  }
+
+  public NotificationSetting notifications() {
+    return notifications;
   }
 
   public Channels channels() {
@@ -50,6 +58,8 @@ public final class Broker {
    */
   void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> change) {
     Runnable end = pending.begin(changing);
+    MessageFeed feed = changing.getFirst().isSharded() ? shardedMessages : messages;
+    Consumer<ChangeOutcome> catchUp = done -> feed.catchUp(changing, done);
     Consumer<Boolean> then =
         caughtUp -> {
           end.run();
@@ -60,13 +70,13 @@ public final class Broker {
           keyEvents::begin,
           begun -> {
             if (begun) {
-              within(messages::catchUp, done -> then.accept(done && keyEvents.isLive()));
+              within(catchUp, done -> then.accept(done && keyEvents.isLive()));
             } else {
               then.accept(false);
             }
           });
     } else {
-      within(messages::catchUp, then);
+      within(catchUp, then);
     }
   }
 

@@ -5,7 +5,10 @@ import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.KeyEvent;
+import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.StandingWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
@@ -13,37 +16,60 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Turns the removals of keys into the notifications {@code del} and {@code expired}. */
+/**
+ * Turns the changes of keys into keyspace notifications. A commit of the Redis port names its
+ * events in notes. Those of any other change follow from the change itself.
+ */
+@SuppressWarnings("EnumOrdinal") // its lists are made from the constants
 final class KeyEvents implements StandingWatch.User {
-  private record Database(ByteString prefix, ByteString deleted, ByteString expired) {
+
+  private record Database(ByteString keyspace, List<ByteString> keyevents) {
     static Database of(int number) {
+      ByteString keyevent = ByteString.copyFromUtf8("__keyevent@" + number + "__:");
       return new Database(
-          ByteString.copyFromUtf8("redis/" + number + "/"),
-          ByteString.copyFromUtf8("__keyevent@" + number + "__:del"),
-          ByteString.copyFromUtf8("__keyevent@" + number + "__:expired"));
+          ByteString.copyFromUtf8("__keyspace@" + number + "__:"),
+          NAMES.stream().map(keyevent::concat).toList());
     }
   }
+
+  private static final List<ByteString> PREFIXES =
+      List.of(ByteString.copyFromUtf8("__keyspace@"), ByteString.copyFromUtf8("__keyevent@"));
+
+  private static final List<ByteString> NAMES =
+      Stream.of(KeyEvent.values()).map(event -> ByteString.copyFromUtf8(event.text())).toList();
 
   private static final List<Database> DATABASES =
       IntStream.range(0, CommandContext.DATABASES).mapToObj(Database::of).toList();
 
-  private static final List<ByteString> CHANNELS =
-      DATABASES.stream()
-          .flatMap(database -> Stream.of(database.deleted, database.expired))
-          .toList();
-
   private final Subscriptions subscriptions;
+  private final NotificationSetting setting;
   private final StandingWatch watch;
   private List<ChangeOutcome> waiting = new ArrayList<>();
 
-  KeyEvents(Watches watches, TaskLoop loop, KeyInterval keys, Subscriptions subscriptions) {
+  KeyEvents(
+      Watches watches,
+      TaskLoop loop,
+      KeyInterval keys,
+      Subscriptions subscriptions,
+      NotificationSetting setting) {
     this.subscriptions = subscriptions;
+    this.setting = setting;
     this.watch = new StandingWatch(watches, loop, keys, EventFilter.REMOVALS, this);
+    setting.onChange(() ->
+        watch.setFilter(setting.flags().needsNotes() ? EventFilter.NOTES : EventFilter.REMOVALS));
   }
 
-  /** Whether a subscription covers any of the notifications. */
+  /** Whether a subscription may cover any notification, whatever the setting is. */
   static boolean concerns(Topic topic) {
-    return CHANNELS.stream().anyMatch(topic.matcher());
+    if (topic.isSharded()) {
+      return false;
+    }
+    if (topic.isPattern()) {
+      ByteString start = Glob.of(topic.name()).literalPrefix();
+      return PREFIXES.stream()
+          .anyMatch(prefix -> prefix.startsWith(start) || start.startsWith(prefix));
+    }
+    return PREFIXES.stream().anyMatch(topic.name()::startsWith);
   }
 
   boolean isLive() {
@@ -61,8 +87,7 @@ final class KeyEvents implements StandingWatch.User {
 
   @Override
   public boolean needsWatch() {
-    return !waiting.isEmpty()
-        || CHANNELS.stream().anyMatch(channel -> subscriptions.receivers(channel) > 0);
+    return !waiting.isEmpty() || subscriptions.wantsKeyEvents();
   }
 
   @Override
@@ -73,23 +98,61 @@ final class KeyEvents implements StandingWatch.User {
   }
 
   @Override
-  public void changed(List<Event> events) {
-    for (Event event : events) {
-      ByteString key = event.getKv().getKey();
-      for (Database database : DATABASES) {
-        if (key.startsWith(database.prefix)) {
-          ByteString channel = event.getExpired() ? database.expired : database.deleted;
-          subscriptions.deliver(channel, key.substring(database.prefix.size()), key);
-          break;
+  public void changed(List<Event> changes) {
+    EventFlags flags = setting.flags();
+    // While the setting does not ask for it, del still comes for each removal.
+    boolean asksForDel = flags.has('E') && flags.has(KeyEvent.DEL.flag());
+    for (Event change : changes) {
+      ByteString key = change.getKv().getKey();
+      int database = RedisKeys.databaseOf(key);
+      if (database < 0) {
+        continue;
+      }
+      for (KeyEvent event : eventsOf(change)) {
+        if (flags.has('K') && flags.has(event.flag())) {
+          ByteString channel = DATABASES.get(database).keyspace.concat(nameOf(database, key));
+          subscriptions.deliver(channel, NAMES.get(event.ordinal()), key);
         }
+        if (event == KeyEvent.EXPIRED || (flags.has('E') && flags.has(event.flag()))) {
+          sendKeyevent(database, event, key);
+        }
+      }
+      if (!asksForDel && change.getType() == Event.EventType.DELETE && !change.getExpired()) {
+        sendKeyevent(database, KeyEvent.DEL, key);
       }
     }
     subscriptions.flush();
   }
 
+  private static List<KeyEvent> eventsOf(Event change) {
+    if (change.hasNote()) {
+      return ChangeNote.decode(change.getNote()).events();
+    }
+    if (change.getNoted()) {
+      return List.of();
+    }
+    if (change.getType() == Event.EventType.PUT) {
+      // Beside the port, only an import writes collections.
+      return List.of(change.getValueType() == 0 ? KeyEvent.SET : KeyEvent.RESTORE);
+    }
+    if (change.getExpired()) {
+      return List.of(KeyEvent.EXPIRED);
+    }
+    return change.getEvicted() ? List.of(KeyEvent.EVICTED, KeyEvent.DEL) : List.of(KeyEvent.DEL);
+  }
+
+  private void sendKeyevent(int database, KeyEvent event, ByteString key) {
+    subscriptions.deliver(
+        DATABASES.get(database).keyevents.get(event.ordinal()), nameOf(database, key), key);
+  }
+
+  private static ByteString nameOf(int database, ByteString key) {
+    return key.substring(RedisKeys.prefix(database).size());
+  }
+
   @Override
   public void interrupted() {
-    for (Subscriber subscriber : subscriptions.all()) {
+    for (Subscriber subscriber : subscriptions.all(false)) {
       if (subscriber.topics().stream().anyMatch(KeyEvents::concerns)) {
         subscriber.disconnectForGap();
       }

@@ -13,39 +13,55 @@ import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.redis.waiting.StandingWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
-/** Delivers the published messages to this balancer's subscribers. */
+/** Delivers the messages of ordinary or of sharded channels to this balancer's subscribers. */
 final class MessageFeed implements StandingWatch.User {
-  private static final List<Command> READ_HEAD =
-      List.of(
-          Command.newBuilder()
-              .setRead(
-                  Read.newBuilder().setKey(MessageLog.HEAD).setAnyType(true).setOmitValue(true))
-              .build());
+  private record Caller(List<ByteString> heads, ChangeOutcome outcome) {
+    boolean isDone() {
+      return outcome.isDone();
+    }
+  }
 
   private final KvService router;
   private final TaskLoop loop;
   private final Subscriptions subscriptions;
+  private final boolean isSharded;
   private final StandingWatch watch;
 
   /** Callers of {@link #catchUp} that wait for the next read. */
-  private List<ChangeOutcome> queued = new ArrayList<>();
+  private List<Caller> queued = new ArrayList<>();
 
   /** Those that share the read in flight, or wait for the watch to reach its result. */
-  private List<ChangeOutcome> served = List.of();
+  private List<Caller> served = List.of();
 
   private boolean reading;
-  private long target;
 
-  /** The revision up to which messages have been delivered, or are of no interest. */
-  private long delivered;
+  /** The revisions of the heads that the last read has found, and the watch has not reached. */
+  private final Map<ByteString, Long> targets = new HashMap<>();
 
-  MessageFeed(KvService router, Watches watches, TaskLoop loop, Subscriptions subscriptions) {
+  /** By head: the revision up to which messages have been delivered, or are of no interest. */
+  private final Map<ByteString, Long> delivered = new HashMap<>();
+
+  MessageFeed(
+      KvService router,
+      Watches watches,
+      TaskLoop loop,
+      Subscriptions subscriptions,
+      boolean isSharded) {
+    this.isSharded = isSharded;
     this.router = router;
     this.loop = loop;
     this.subscriptions = subscriptions;
-    this.watch = new StandingWatch(watches, loop, MessageLog.KEYS, EventFilter.NONE, this);
+    this.watch =
+        new StandingWatch(
+            watches,
+            loop,
+            isSharded ? MessageLog.SHARDED_KEYS : MessageLog.KEYS,
+            EventFilter.NONE,
+            this);
   }
 
   /**
@@ -53,8 +69,8 @@ final class MessageFeed implements StandingWatch.User {
    * have been delivered and all later ones will be, and with false if the cluster does not answer.
    * The caller may complete it earlier.
    */
-  void catchUp(ChangeOutcome done) {
-    queued.add(done);
+  void catchUp(List<Topic> topics, ChangeOutcome done) {
+    queued.add(new Caller(topics.stream().map(Topic::head).distinct().toList(), done));
     watch.need();
     advance();
   }
@@ -63,26 +79,42 @@ final class MessageFeed implements StandingWatch.User {
     if (reading || !watch.isLive()) {
       return;
     }
-    if (delivered >= target) {
+    targets.entrySet().removeIf(target -> deliveredOf(target.getKey()) >= target.getValue());
+    if (targets.isEmpty()) {
       finish(true);
     }
-    if (!reading && !queued.isEmpty() && served.stream().allMatch(ChangeOutcome::isDone)) {
+    if (!reading && !queued.isEmpty() && served.stream().allMatch(Caller::isDone)) {
       served = queued;
       queued = new ArrayList<>();
       read();
     }
   }
 
+  private long deliveredOf(ByteString head) {
+    return delivered.getOrDefault(head, 0L);
+  }
+
+  private static Command readOf(ByteString head) {
+    Read.Builder read = Read.newBuilder().setKey(head).setAnyType(true).setOmitValue(true);
+    return Command.newBuilder().setRead(read).build();
+  }
+
   private void read() {
     reading = true;
+    targets.clear();
+    List<ByteString> heads =
+        served.stream().flatMap(caller -> caller.heads.stream()).distinct().toList();
+    List<Command> reads = heads.stream().map(MessageFeed::readOf).toList();
     loop.whenDone(
-        router.execute(KvRequest.Txn.looseRead(READ_HEAD, null), CallOptions.DEFAULT),
+        router.execute(KvRequest.Txn.looseRead(reads, null), CallOptions.DEFAULT),
         (answer, _) -> {
           reading = false;
           if (answer instanceof KvAnswer.Committed read) {
-            target = read.results().getFirst().getRevision();
-            // The watch may have begun after that message. Nobody is owed it.
-            delivered = subscriptions.isEmpty() ? Math.max(delivered, target) : delivered;
+            for (int i = 0; i < heads.size(); i++) {
+              // The watch may have begun after that message, if nobody is owed it.
+              (subscriptions.listensTo(heads.get(i)) ? targets : delivered)
+                  .merge(heads.get(i), read.results().get(i).getRevision(), Math::max);
+            }
           } else {
             finish(false);
           }
@@ -91,14 +123,14 @@ final class MessageFeed implements StandingWatch.User {
   }
 
   private void finish(boolean caughtUp) {
-    List<ChangeOutcome> finished = served;
+    List<Caller> finished = served;
     served = List.of();
-    finished.forEach(done -> done.complete(caughtUp));
+    finished.forEach(caller -> caller.outcome.complete(caughtUp));
   }
 
   @Override
   public boolean needsWatch() {
-    return !subscriptions.isEmpty() || !queued.isEmpty() || !served.isEmpty();
+    return !subscriptions.isEmpty(isSharded) || !queued.isEmpty() || !served.isEmpty();
   }
 
   @Override
@@ -109,11 +141,15 @@ final class MessageFeed implements StandingWatch.User {
   @Override
   public void changed(List<Event> events) {
     for (MessageLog.Entry entry : MessageLog.read(events)) {
-      if (entry.revision() > delivered) {
-        delivered = entry.revision();
+      if (entry.revision() > deliveredOf(entry.head())) {
+        delivered.put(entry.head(), entry.revision());
         List<ByteString> messages = entry.messages();
         for (int i = 0; i < messages.size(); i += 2) {
-          subscriptions.deliver(messages.get(i), messages.get(i + 1), null);
+          if (isSharded) {
+            subscriptions.deliverSharded(messages.get(i), messages.get(i + 1));
+          } else {
+            subscriptions.deliver(messages.get(i), messages.get(i + 1), null);
+          }
         }
       }
     }
@@ -123,7 +159,7 @@ final class MessageFeed implements StandingWatch.User {
 
   @Override
   public void interrupted() {
-    subscriptions.all().forEach(Subscriber::disconnectForGap);
+    subscriptions.all(isSharded).forEach(Subscriber::disconnectForGap);
     // What they have read may lie before the point at which the watch begins again.
     queued.addAll(served);
     served = List.of();
@@ -131,6 +167,6 @@ final class MessageFeed implements StandingWatch.User {
 
   @Override
   public void stillInterrupted() {
-    queued.removeIf(ChangeOutcome::isDone);
+    queued.removeIf(Caller::isDone);
   }
 }

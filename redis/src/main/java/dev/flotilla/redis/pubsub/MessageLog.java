@@ -6,8 +6,12 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.syntax.PackedStrings;
+import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -17,6 +21,9 @@ import java.util.concurrent.TimeUnit;
  * <p>With one key for all channels, messages keep their order across channels, and its revision
  * says how far a watch must have come. That key is the anchor of its transactions, so it is never
  * locked, and a message appears at the very commit. No right to a channel covers it.
+ *
+ * <p>Sharded channels have such a log for each slot, from {@code redis/shards/{SLOT}#0} on. So all
+ * groups carry them, and only the messages of one slot have an order.
  */
 public final class MessageLog {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("redis/{pubsub}#");
@@ -25,8 +32,17 @@ public final class MessageLog {
 
   static final KeyInterval KEYS = KeyInterval.ofPrefix(PREFIX);
 
-  /** Every batch with messages writes this key. */
-  public static final ByteString HEAD = key(0);
+  private static final ByteString SHARDED_PREFIX = ByteString.copyFromUtf8("redis/shards/");
+
+  static final KeyInterval SHARDED_KEYS = KeyInterval.ofPrefix(SHARDED_PREFIX);
+
+  private static final ByteString FIRST_PIECE = ByteString.copyFromUtf8("#0");
+
+  /** Every batch with messages to ordinary channels writes this key. */
+  public static final ByteString HEAD = PREFIX.concat(ByteString.copyFromUtf8("0"));
+
+  /** One that is to be published. */
+  public record Message(ByteString channel, ByteString text, boolean isSharded) {}
 
   private MessageLog() {}
 
@@ -35,18 +51,45 @@ public final class MessageLog {
     return RIGHTS_PREFIX.concat(channel);
   }
 
+  static ByteString shardedHead(ByteString channel) {
+    return SHARDED_PREFIX
+        .concat(ByteString.copyFromUtf8("{" + Slots.of(channel) + "}"))
+        .concat(FIRST_PIECE);
+  }
+
   /**
    * The operations that must come first in the transaction.
    *
+   * @param maxValueBytes larger values are cut into pieces
+   */
+  public static List<Command> writes(List<Message> messages, int maxValueBytes) {
+    Map<ByteString, List<ByteString>> byHead = new LinkedHashMap<>();
+    byHead.put(HEAD, new ArrayList<>()); // the anchor, if it is written
+    for (Message message : messages) {
+      ByteString head = message.isSharded ? shardedHead(message.channel) : HEAD;
+      Collections.addAll(
+          byHead.computeIfAbsent(head, _ -> new ArrayList<>()), message.channel, message.text);
+    }
+    List<Command> writes = new ArrayList<>(1);
+    byHead.forEach((head, ofHead) -> {
+      if (!ofHead.isEmpty()) {
+        writes.addAll(writes(head, ofHead, maxValueBytes));
+      }
+    });
+    return writes;
+  }
+
+  /**
    * @param messages a channel, its message, the next channel and so on; not empty
    */
-  public static List<Command> writes(List<ByteString> messages, int maxValueBytes) {
+  private static List<Command> writes(
+      ByteString head, List<ByteString> messages, int maxValueBytes) {
     ByteString packed = PackedStrings.pack(messages);
     List<Command> writes = new ArrayList<>(1);
     for (int from = 0; from < packed.size(); from += maxValueBytes) {
       Put.Builder put =
           Put.newBuilder()
-              .setKey(key(writes.size()))
+              .setKey(key(head, writes.size()))
               .setValue(packed.substring(from, Math.min(packed.size(), from + maxValueBytes)))
               .setTtlMillis(TTL_MILLIS);
       writes.add(Command.newBuilder().setPut(put).build());
@@ -57,10 +100,10 @@ public final class MessageLog {
   /**
    * The messages of one transaction.
    *
-   * @param revision of {@link #HEAD}
-   * @param messages as in {@link #writes}
+   * @param revision of the head
+   * @param messages a channel, its message, the next channel and so on
    */
-  record Entry(long revision, List<ByteString> messages) {}
+  record Entry(ByteString head, long revision, List<ByteString> messages) {}
 
   /**
    * @param events of whole log entries
@@ -68,20 +111,20 @@ public final class MessageLog {
   static List<Entry> read(List<Event> events) {
     List<Entry> entries = new ArrayList<>();
     for (int i = 0; i < events.size(); i++) {
-      if (isPiece(events.get(i), 0)) {
+      ByteString head = events.get(i).getKv().getKey();
+      if (head.endsWith(FIRST_PIECE) && isPut(events.get(i), head)) {
         ByteString packed = events.get(i).getKv().getValue();
-        for (int n = 1; i + n < events.size() && isPiece(events.get(i + n), n); n++) {
+        for (int n = 1; i + n < events.size() && isPut(events.get(i + n), key(head, n)); n++) {
           packed = packed.concat(events.get(i + n).getKv().getValue());
         }
-        entries.add(new Entry(events.get(i).getKv().getVersion(), unpack(packed)));
+        entries.add(new Entry(head, events.get(i).getKv().getVersion(), unpack(packed)));
       }
     }
     return entries;
   }
 
-  private static boolean isPiece(Event event, int number) {
-    return event.getType() == Event.EventType.PUT
-        && event.getKv().getKey().equals(number == 0 ? HEAD : key(number));
+  private static boolean isPut(Event event, ByteString key) {
+    return event.getType() == Event.EventType.PUT && event.getKv().getKey().equals(key);
   }
 
   /** Another protocol may have written anything to the key. That is no message. */
@@ -94,7 +137,10 @@ public final class MessageLog {
     }
   }
 
-  private static ByteString key(int number) {
-    return PREFIX.concat(ByteString.copyFromUtf8(Integer.toString(number)));
+  private static ByteString key(ByteString head, int number) {
+    return number == 0
+        ? head
+        : head.substring(0, head.size() - 1)
+            .concat(ByteString.copyFromUtf8(Integer.toString(number)));
   }
 }

@@ -11,10 +11,13 @@ import static dev.flotilla.redis.command.CommandFlag.STALE;
 import static dev.flotilla.redis.command.KeyPositions.NONE;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
@@ -22,12 +25,15 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The commands of messages. A connection's {@link Subscriber} runs those without a handler. */
 public final class PubSubCommands {
   public static final String NO_PERMISSION =
       "NOPERM this user has no permissions to access one of the channels used as arguments";
+
+  private static final CommandTrait SHARDED_LEVEL = new CommandTrait.Level(Levels.V0_5);
 
   private PubSubCommands() {}
 
@@ -39,7 +45,7 @@ public final class PubSubCommands {
             3,
             NONE,
             "Sends a message to a channel's subscribers at all balancers.",
-            PubSubCommands::publish,
+            (context, arguments) -> publish(context, arguments, false),
             PUBSUB,
             LOADING,
             STALE,
@@ -98,13 +104,72 @@ public final class PubSubCommands {
             BARRIER,
             RUNS_WHILE_SUBSCRIBED,
             SessionAction.UNSUBSCRIBE_FROM_PATTERNS)
+        .add(
+            "SPUBLISH shardchannel message",
+            3,
+            new KeyPositions.OfChannels(new KeyPositions.Range(1, 1, 1)),
+            "Sends a message to a sharded channel's subscribers at all balancers.",
+            (context, arguments) -> publish(context, arguments, true),
+            PUBSUB,
+            LOADING,
+            STALE,
+            FAST,
+            MAY_WRITE,
+            SHARDED_LEVEL,
+            SessionAction.PUBLISH)
+        .add(
+            "SSUBSCRIBE shardchannel [shardchannel ...]",
+            -2,
+            new KeyPositions.OfChannels(new KeyPositions.Range(1, -1, 1)),
+            "Receives the messages of sharded channels.",
+            null,
+            PUBSUB,
+            NOSCRIPT,
+            LOADING,
+            STALE,
+            BARRIER,
+            RUNS_WHILE_SUBSCRIBED,
+            SHARDED_LEVEL,
+            SessionAction.SUBSCRIBE_TO_SHARDED)
+        .add(
+            "SUNSUBSCRIBE [shardchannel [shardchannel ...]]",
+            -1,
+            new KeyPositions.OfChannels(new KeyPositions.Range(1, -1, 1)),
+            "Ends subscriptions to sharded channels.",
+            null,
+            PUBSUB,
+            NOSCRIPT,
+            LOADING,
+            STALE,
+            BARRIER,
+            RUNS_WHILE_SUBSCRIBED,
+            SessionAction.UNSUBSCRIBE_FROM_SHARDED)
         .container("PUBSUB", "Describes the subscriptions at this balancer.")
+        .add(
+            "PUBSUB|SHARDCHANNELS [pattern]",
+            -2,
+            NONE,
+            "Lists the sharded channels that have subscribers at this balancer.",
+            (context, arguments) -> channels(context, arguments, context.channels().shardedNames()),
+            PUBSUB,
+            LOADING,
+            STALE)
+        .add(
+            "PUBSUB|SHARDNUMSUB [shardchannel [shardchannel ...]]",
+            -2,
+            NONE,
+            "Counts the subscribers of sharded channels at this balancer.",
+            (context, arguments) ->
+                numsub(context, arguments, context.channels()::shardedSubscribers),
+            PUBSUB,
+            LOADING,
+            STALE)
         .add(
             "PUBSUB|CHANNELS [pattern]",
             -2,
             NONE,
             "Lists the channels that have subscribers at this balancer.",
-            PubSubCommands::channels,
+            (context, arguments) -> channels(context, arguments, context.channels().names()),
             PUBSUB,
             LOADING,
             STALE)
@@ -113,7 +178,7 @@ public final class PubSubCommands {
             -2,
             NONE,
             "Counts the subscribers of channels at this balancer.",
-            PubSubCommands::numsub,
+            (context, arguments) -> numsub(context, arguments, context.channels()::subscribers),
             PUBSUB,
             LOADING,
             STALE)
@@ -152,7 +217,8 @@ public final class PubSubCommands {
         arguments.size() == 2 ? Reply.bulk(arguments.get(1)) : Reply.EMPTY_BULK);
   }
 
-  private static Reply publish(CommandContext context, List<ByteString> arguments) {
+  private static Reply publish(
+      CommandContext context, List<ByteString> arguments, boolean isSharded) {
     if (arguments.get(1).size() > Topic.MAX_NAME_BYTES) {
       throw new LimitExceeded("ERR a channel exceeds the limit of 4 KiB");
     }
@@ -162,28 +228,26 @@ public final class PubSubCommands {
               + context.maxValueBytes()
               + " bytes (limits.value-bytes)");
     }
-    return Reply.integer(context.publish(arguments.get(1), arguments.get(2)));
+    return Reply.integer(context.publish(arguments.get(1), arguments.get(2), isSharded));
   }
 
-  private static Reply channels(CommandContext context, List<ByteString> arguments) {
+  private static Reply channels(
+      CommandContext context, List<ByteString> arguments, List<ByteString> names) {
     if (arguments.size() > 3) {
       throw Errors.subcommandSyntax(arguments);
     }
     Glob pattern = Glob.of(arguments.size() == 3 ? arguments.get(2) : ByteString.copyFromUtf8("*"));
     return Reply.bulks(
-        context.channels().names().stream()
-            .filter(pattern::matches)
-            .filter(context::maySubscribe)
-            .toList());
+        names.stream().filter(pattern::matches).filter(context::maySubscribe).toList());
   }
 
-  private static Reply numsub(CommandContext context, List<ByteString> arguments) {
+  private static Reply numsub(
+      CommandContext context, List<ByteString> arguments, ToLongFunction<ByteString> subscribers) {
     List<Reply> counts = new ArrayList<>();
     for (ByteString channel : arguments.subList(2, arguments.size())) {
       counts.add(Reply.bulk(channel));
       counts.add(
-          Reply.integer(
-              context.maySubscribe(channel) ? context.channels().subscribers(channel) : 0));
+          Reply.integer(context.maySubscribe(channel) ? subscribers.applyAsLong(channel) : 0));
     }
     return Reply.array(counts);
   }

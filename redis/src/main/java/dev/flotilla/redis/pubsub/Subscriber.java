@@ -65,6 +65,7 @@ public final class Subscriber {
   private final Set<Topic> topics = new LinkedHashSet<>();
   private long bytes;
   private int patterns;
+  private int sharded;
   private boolean closed;
   private boolean waiting;
 
@@ -82,7 +83,11 @@ public final class Subscriber {
   }
 
   public int channels() {
-    return topics.size() - patterns;
+    return topics.size() - patterns - sharded;
+  }
+
+  public int shardedChannels() {
+    return sharded;
   }
 
   public int patterns() {
@@ -94,8 +99,8 @@ public final class Subscriber {
   }
 
   /**
-   * Runs SUBSCRIBE, UNSUBSCRIBE or their forms for patterns. The connection's next command must
-   * wait for the answer.
+   * Runs SUBSCRIBE, UNSUBSCRIBE or their other forms. The connection's next command must wait for
+   * the answer.
    *
    * @param number of this command on its connection, from 1
    * @param behind how many more commands have arrived
@@ -107,19 +112,19 @@ public final class Subscriber {
     running = number;
     received = number + behind;
     SessionAction action = spec.action();
-    boolean ofPatterns =
-        action == SessionAction.SUBSCRIBE_TO_PATTERNS
-            || action == SessionAction.UNSUBSCRIBE_FROM_PATTERNS;
-    List<Topic> named =
-        command.stream().skip(1).map(argument -> new Topic(argument, ofPatterns)).toList();
+    Topic.Kind of = Topic.Kind.of(action);
+    List<Topic> named = command.stream().skip(1).map(argument -> new Topic(argument, of)).toList();
     Reply kind = Reply.bulk(spec.name());
     if (action.subscribes()) {
       subscribe(kind, named, broker.loop.nanoTime() + PATIENCE_NANOS, answer);
-    } else if (named.isEmpty()) {
-      unsubscribe(
-          kind, topics.stream().filter(topic -> topic.isPattern() == ofPatterns).toList(), answer);
+      return;
+    }
+    List<Topic> ended =
+        named.isEmpty() ? topics.stream().filter(topic -> topic.kind() == of).toList() : named;
+    if (ended.isEmpty()) {
+      answer.accept(confirmation(kind, null, of));
     } else {
-      unsubscribe(kind, named, answer);
+      unsubscribe(kind, ended, answer);
     }
   }
 
@@ -170,6 +175,10 @@ public final class Subscriber {
    * would miss a result if its SUBSCRIBE began only after a read for each of them.
    */
   private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> then) {
+    if (changing.getFirst().isSharded()) {
+      broker.catchUp(changing, false, then); // each slot has a log of its own
+      return;
+    }
     if (running <= caughtUpFor && !withKeyEvents) {
       then.accept(true);
       return;
@@ -213,7 +222,7 @@ public final class Subscriber {
   private void unsubscribe(Reply kind, List<Topic> named, Consumer<Reply> answer) {
     List<Topic> held = named.stream().filter(topics::contains).toList();
     if (held.isEmpty()) {
-      answer.accept(named.isEmpty() ? confirmation(kind, null) : confirm(kind, named, _ -> {}));
+      answer.accept(confirm(kind, named, _ -> {}));
     } else {
       catchUp(held, false, _ -> answer.accept(confirm(kind, named, this::remove)));
     }
@@ -224,7 +233,7 @@ public final class Subscriber {
     List<Reply> confirmations = new ArrayList<>(named.size());
     for (Topic topic : named) {
       change.accept(topic);
-      confirmations.add(confirmation(kind, topic.name()));
+      confirmations.add(confirmation(kind, topic.name(), topic.kind()));
     }
     Reply last = confirmations.removeLast();
     if (!closed) {
@@ -233,8 +242,9 @@ public final class Subscriber {
     return last;
   }
 
-  private Reply confirmation(Reply kind, @Nullable ByteString name) {
-    return new Reply.Push(List.of(kind, Reply.bulk(name), Reply.integer(topics.size())));
+  private Reply confirmation(Reply kind, @Nullable ByteString name, Topic.Kind of) {
+    int count = of == Topic.Kind.SHARDED_CHANNEL ? sharded : topics.size() - sharded;
+    return new Reply.Push(List.of(kind, Reply.bulk(name), Reply.integer(count)));
   }
 
   private void add(Topic topic) {
@@ -242,6 +252,7 @@ public final class Subscriber {
       broker.subscriptions.add(topic, this);
       bytes += topic.bytes();
       patterns += topic.isPattern() ? 1 : 0;
+      sharded += topic.isSharded() ? 1 : 0;
     }
   }
 
@@ -250,6 +261,7 @@ public final class Subscriber {
       broker.subscriptions.remove(topic, this);
       bytes -= topic.bytes();
       patterns -= topic.isPattern() ? 1 : 0;
+      sharded -= topic.isSharded() ? 1 : 0;
     }
   }
 

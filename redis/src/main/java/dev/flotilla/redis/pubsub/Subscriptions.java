@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.Channels;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,12 +21,20 @@ final class Subscriptions implements Channels {
   private static final Reply MESSAGE = Reply.bulk("message");
   private static final Reply PATTERN_MESSAGE = Reply.bulk("pmessage");
 
+  private static final Reply SHARDED_MESSAGE = Reply.bulk("smessage");
+
   private record Audience(Predicate<ByteString> matcher, Set<Subscriber> subscribers) {}
 
   private final Map<ByteString, Audience> channels = new LinkedHashMap<>();
   private final Map<ByteString, Audience> patterns = new LinkedHashMap<>();
+  private final Map<ByteString, Audience> sharded = new LinkedHashMap<>();
+
+  /** The number of subscriptions, by the head of the log that has their messages. */
+  private final Map<ByteString, Integer> byHead = new HashMap<>();
+
   private final Set<Subscriber> unflushed = new LinkedHashSet<>();
   private long bytes;
+  private int ofKeyEvents;
 
   synchronized void add(Topic topic, Subscriber subscriber) {
     mapOf(topic)
@@ -33,12 +42,16 @@ final class Subscriptions implements Channels {
         .subscribers
         .add(subscriber);
     bytes += topic.bytes();
+    ofKeyEvents += KeyEvents.concerns(topic) ? 1 : 0;
+    byHead.merge(topic.head(), 1, Integer::sum);
   }
 
   synchronized void remove(Topic topic, Subscriber subscriber) {
     Audience audience = mapOf(topic).get(topic.name());
     if (audience != null && audience.subscribers.remove(subscriber)) {
       bytes -= topic.bytes();
+      ofKeyEvents -= KeyEvents.concerns(topic) ? 1 : 0;
+      byHead.computeIfPresent(topic.head(), (_, count) -> count == 1 ? null : count - 1);
       if (audience.subscribers.isEmpty()) {
         mapOf(topic).remove(topic.name());
       }
@@ -46,21 +59,34 @@ final class Subscriptions implements Channels {
   }
 
   private Map<ByteString, Audience> mapOf(Topic topic) {
-    return topic.isPattern() ? patterns : channels;
+    return switch (topic.kind()) {
+      case CHANNEL -> channels;
+      case PATTERN -> patterns;
+      case SHARDED_CHANNEL -> sharded;
+    };
   }
 
   synchronized long bytes() {
     return bytes;
   }
 
-  boolean isEmpty() {
-    return channels.isEmpty() && patterns.isEmpty();
+  boolean isEmpty(boolean ofSharded) {
+    return ofSharded ? sharded.isEmpty() : channels.isEmpty() && patterns.isEmpty();
   }
 
-  List<Subscriber> all() {
+  boolean wantsKeyEvents() {
+    return ofKeyEvents > 0;
+  }
+
+  boolean listensTo(ByteString head) {
+    return byHead.containsKey(head);
+  }
+
+  /** Those with sharded channels, or else those with ordinary channels or patterns. */
+  List<Subscriber> all(boolean ofSharded) {
     Set<Subscriber> all = new LinkedHashSet<>();
-    channels.values().forEach(audience -> all.addAll(audience.subscribers));
-    patterns.values().forEach(audience -> all.addAll(audience.subscribers));
+    (ofSharded ? List.of(sharded) : List.of(channels, patterns))
+        .forEach(map -> map.values().forEach(audience -> all.addAll(audience.subscribers)));
     return List.copyOf(all);
   }
 
@@ -89,6 +115,17 @@ final class Subscriptions implements Channels {
               Reply.bulk(channel),
               Reply.bulk(message));
       send(match.getValue(), channel, about, items);
+    }
+  }
+
+  void deliverSharded(ByteString channel, ByteString message) {
+    Audience audience = sharded.get(channel);
+    if (audience != null) {
+      send(
+          audience,
+          channel,
+          null,
+          List.of(SHARDED_MESSAGE, Reply.bulk(channel), Reply.bulk(message)));
     }
   }
 
@@ -131,5 +168,16 @@ final class Subscriptions implements Channels {
   @Override
   public synchronized long patterns() {
     return patterns.size();
+  }
+
+  @Override
+  public synchronized long shardedSubscribers(ByteString channel) {
+    Audience audience = sharded.get(channel);
+    return audience == null ? 0 : audience.subscribers.size();
+  }
+
+  @Override
+  public synchronized List<ByteString> shardedNames() {
+    return List.copyOf(sharded.keySet());
   }
 }

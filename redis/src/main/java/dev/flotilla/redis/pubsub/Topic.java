@@ -1,18 +1,47 @@
 package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.syntax.Glob;
 import java.util.function.Predicate;
 
-/** What one subscription names: a channel, or a pattern of channels. */
-record Topic(ByteString name, boolean isPattern) {
+/** What one subscription names. */
+record Topic(ByteString name, Kind kind) {
+
+  enum Kind {
+    CHANNEL,
+    PATTERN,
+    SHARDED_CHANNEL;
+
+    static Kind of(SessionAction change) {
+      return switch (change) {
+        case SUBSCRIBE_TO_PATTERNS, UNSUBSCRIBE_FROM_PATTERNS -> PATTERN;
+        case SUBSCRIBE_TO_SHARDED, UNSUBSCRIBE_FROM_SHARDED -> SHARDED_CHANNEL;
+        default -> CHANNEL;
+      };
+    }
+  }
+
   static final int MAX_NAME_BYTES = 4096;
 
   /** About what a subscription takes beyond its name. */
   private static final int OVERHEAD_BYTES = 256;
 
+  boolean isPattern() {
+    return kind == Kind.PATTERN;
+  }
+
+  boolean isSharded() {
+    return kind == Kind.SHARDED_CHANNEL;
+  }
+
+  /** The first key of the log that carries its messages. */
+  ByteString head() {
+    return isSharded() ? MessageLog.shardedHead(name) : MessageLog.HEAD;
+  }
+
   Predicate<ByteString> matcher() {
-    return isPattern ? Glob.of(name)::matches : name::equals;
+    return isPattern() ? Glob.of(name)::matches : name::equals;
   }
 
   long bytes() {

@@ -19,6 +19,8 @@ final class UnconfirmedChanges {
   private final Map<ByteString, Pending> channels = new HashMap<>();
   private final Map<ByteString, Pending> patterns = new LinkedHashMap<>();
 
+  private final Map<ByteString, Pending> sharded = new HashMap<>();
+
   /** Returns what ends the change. */
   Runnable begin(List<Topic> topics) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -35,13 +37,21 @@ final class UnconfirmedChanges {
   }
 
   private Map<ByteString, Pending> mapOf(Topic topic) {
-    return topic.isPattern() ? patterns : channels;
+    return switch (topic.kind()) {
+      case CHANNEL -> channels;
+      case PATTERN -> patterns;
+      case SHARDED_CHANNEL -> sharded;
+    };
   }
 
   /** Completes with the changes that concern a channel now. Null if there is none. */
   @Nullable CompletableFuture<?> of(ByteString channel) {
     Pending direct = channels.get(channel);
     CompletableFuture<?> all = direct == null ? null : direct.done;
+    Pending ofSharded = sharded.get(channel);
+    if (ofSharded != null) {
+      all = all == null ? ofSharded.done : CompletableFuture.allOf(all, ofSharded.done);
+    }
     for (Pending pending : patterns.values()) {
       if (pending.matcher.test(channel)) {
         all = all == null ? pending.done : CompletableFuture.allOf(all, pending.done);

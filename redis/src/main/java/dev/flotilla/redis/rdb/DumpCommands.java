@@ -18,6 +18,7 @@ import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NotReadYet;
@@ -54,6 +55,7 @@ public final class DumpCommands {
             "Creates a key from what DUMP has returned, here or in Redis. IDLETIME and FREQ have no effect.",
             DumpCommands::restore,
             CommandFlag.WRITE,
+            CommandTrait.notifies(KeyEvent.RESTORE),
             CommandFlag.DENYOOM,
             // A payload may have consumer groups.
             new CommandTrait.Level(Levels.V0_5));

@@ -114,7 +114,12 @@ final class CommandStarter {
         }
         case FLUSH_DATABASE -> empty(Arguments.flushedDatabases(false, command, database));
         case FLUSH_ALL_DATABASES -> empty(Arguments.flushedDatabases(true, command, database));
-        case SUBSCRIBE, SUBSCRIBE_TO_PATTERNS, UNSUBSCRIBE, UNSUBSCRIBE_FROM_PATTERNS -> {
+        case SUBSCRIBE,
+            SUBSCRIBE_TO_PATTERNS,
+            SUBSCRIBE_TO_SHARDED,
+            UNSUBSCRIBE,
+            UNSUBSCRIBE_FROM_PATTERNS,
+            UNSUBSCRIBE_FROM_SHARDED -> {
           ReplyQueue.Slot slot = started.add(true);
           subscriptions.change(
               spec,
@@ -158,8 +163,9 @@ final class CommandStarter {
     }
     gathered = null;
     started.holdLater();
-    // After WATCH, an old value would pass the check of EXEC, and lose an update.
-    boolean mayBeStale = home.readsStale() && !multi.watchesKeys();
+    // After WATCH, an old value would pass the check of EXEC, and lose an update. A client
+    // that tracks keys would keep it, because its invalidation may have passed.
+    boolean mayBeStale = home.readsStale() && !multi.watchesKeys() && !caller.tracksKeys();
     home.reads()
         .start(
             reads.commands(),

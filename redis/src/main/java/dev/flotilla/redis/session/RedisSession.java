@@ -10,6 +10,8 @@ import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.session.SessionPeer.Fate;
+import dev.flotilla.redis.tracking.Tracker;
+import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -53,6 +55,7 @@ public final class RedisSession {
   private final Answers answers;
   private final CommandStarter starter;
   private State state = State.IDLE;
+  private @Nullable SessionTracking tracking;
 
   /** Whether the next command is beyond its rate, and will ask again. */
   private boolean paused;
@@ -158,11 +161,34 @@ public final class RedisSession {
     waiting.clear();
     caller.endInput();
     starter.close();
+    if (tracking != null) {
+      tracking.close();
+    }
   }
 
   /** Ends a MULTI, forgets the watched keys and the subscriptions, and selects database 0. */
   public void reset() {
     starter.reset();
+    if (tracking != null) {
+      tracking.turnOff();
+    }
+  }
+
+  /** Joins the engine for good. Call it in the connection's turn. */
+  public SessionTracking tracking() {
+    if (tracking == null) {
+      access.join();
+      tracking = new SessionTracking(context, peer, caller, subscriptions);
+      if (state == State.CLOSED) {
+        tracking.close();
+      }
+    }
+    return tracking;
+  }
+
+  /** Null while it tracks no keys. */
+  public @Nullable Tracker tracker() {
+    return tracking == null ? null : tracking.tracker();
   }
 
   /** Ends a blocked command as its timeout would, or with an error. False if none is blocked. */
@@ -173,6 +199,14 @@ public final class RedisSession {
   /** The number of channels that it has subscribed to by name. */
   public int channels() {
     return subscriptions.channels();
+  }
+
+  public int shardedChannels() {
+    return subscriptions.shardedChannels();
+  }
+
+  public boolean isSubscriber() {
+    return subscriptions.isSubscriber();
   }
 
   public int patterns() {
@@ -196,7 +230,11 @@ public final class RedisSession {
 
   /** Whether the engine has nothing of it, and will not call it. See {@link EngineAccess}. */
   public boolean isAlone() {
-    return state == State.IDLE && unanswered() == 0 && !paused && !subscriptions.isKnownToBroker();
+    return state == State.IDLE
+        && unanswered() == 0
+        && !paused
+        && !subscriptions.isKnownToBroker()
+        && tracking == null;
   }
 
   /** The number of submitted commands without a reply. */
@@ -221,6 +259,9 @@ public final class RedisSession {
             peer.ranInLane(answered.result);
           }
           peer.reply(answered.reply(), answered.fate());
+          if (tracking != null) {
+            tracking.replied(answered);
+          }
         } else if (!startNext() && !starter.sendGathered()) {
           break;
         }
@@ -296,7 +337,18 @@ public final class RedisSession {
     } else {
       starter.start(spec, command, submitted - waiting.size(), waiting.size());
     }
+    if (tracking != null) {
+      List<ByteString> named = cached && instead == null ? storedKeys(spec, command) : List.of();
+      tracking.started(started.last(), spec, named, local || multi.isOpen());
+    }
     return true;
+  }
+
+  private List<ByteString> storedKeys(CommandSpec spec, List<ByteString> command) {
+    return spec.keys(command).stream()
+        .map(key -> RedisKeys.of(database(), key))
+        .filter(peer.rights()::mayRead)
+        .toList();
   }
 
   /** Whether the next command is kept from this error, by a pause or by closing. */

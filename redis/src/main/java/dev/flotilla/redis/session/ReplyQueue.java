@@ -29,6 +29,9 @@ final class ReplyQueue {
     /** Null unless a lane has run it. */
     @Nullable JobResult result;
 
+    /** Null unless its connection tracks keys. */
+    SessionTracking.@Nullable Start start;
+
     private Slot(boolean isBarrier) {
       this.isBarrier = isBarrier;
     }
@@ -72,6 +75,10 @@ final class ReplyQueue {
     Slot slot = new Slot(isBarrier);
     slots.add(slot);
     return slot;
+  }
+
+  Slot last() {
+    return slots.getLast();
   }
 
   /** Later commands wait until all that have started are answered. */

@@ -5,6 +5,7 @@ import dev.flotilla.redis.lane.Lanes;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.waiting.Waiters;
 import java.util.random.RandomGenerator;
 
@@ -21,4 +22,5 @@ public record SessionContext(
     DatabaseListing listing,
     Waiters waiters,
     Broker broker,
+    TrackedKeys trackedKeys,
     RandomGenerator random) {}

@@ -34,13 +34,21 @@ final class SessionSubscriptions {
     return subscriber == null ? 0 : subscriber.channels();
   }
 
+  int shardedChannels() {
+    return subscriber == null ? 0 : subscriber.shardedChannels();
+  }
+
+  boolean isSubscriber() {
+    return subscriber != null && channels() + patterns() + shardedChannels() > 0;
+  }
+
   int patterns() {
     return subscriber == null ? 0 : subscriber.patterns();
   }
 
   /** What the command gets instead of running, because the connection is a subscriber; or null. */
   @Nullable Reply replacement(CommandSpec spec, List<ByteString> command) {
-    return channels() + patterns() > 0 && peer.version() == RespVersion.RESP2
+    return isSubscriber() && peer.version() == RespVersion.RESP2
         ? PubSubCommands.whileSubscribed(spec, command)
         : null;
   }

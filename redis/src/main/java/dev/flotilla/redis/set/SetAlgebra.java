@@ -3,6 +3,7 @@ package dev.flotilla.redis.set;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.ALL;
 
 import com.google.protobuf.ByteString;
@@ -17,6 +18,7 @@ import dev.flotilla.redis.tree.TreeMembers;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -68,6 +70,7 @@ final class SetAlgebra {
             "Stores the members of any of the sets.",
             storing(SetAlgebra::union),
             WRITE,
+            notifies(KeyEvent.SUNIONSTORE),
             DENYOOM)
         .add(
             "SINTERSTORE destination key [key ...]",
@@ -76,6 +79,7 @@ final class SetAlgebra {
             "Stores the members that all sets have.",
             storing(SetAlgebra::intersection),
             WRITE,
+            notifies(KeyEvent.SINTERSTORE),
             DENYOOM)
         .add(
             "SDIFFSTORE destination key [key ...]",
@@ -84,6 +88,7 @@ final class SetAlgebra {
             "Stores the members that only the first set has.",
             storing(SetAlgebra::difference),
             WRITE,
+            notifies(KeyEvent.SDIFFSTORE),
             DENYOOM)
         .add(
             "SINTERCARD numkeys key [key ...] [LIMIT limit]",

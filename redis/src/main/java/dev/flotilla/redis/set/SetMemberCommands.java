@@ -4,6 +4,7 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
 import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
@@ -18,6 +19,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.CollectionScan;
 import dev.flotilla.redis.tree.TreeMembers;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -36,6 +38,7 @@ public final class SetMemberCommands {
             "Adds members.",
             SetMemberCommands::sadd,
             WRITE,
+            notifies(KeyEvent.SADD),
             DENYOOM,
             FAST)
         .add(
@@ -45,6 +48,7 @@ public final class SetMemberCommands {
             "Removes members.",
             SetMemberCommands::srem,
             WRITE,
+            notifies(KeyEvent.SREM),
             FAST)
         .add(
             "SPOP key [count]",
@@ -53,6 +57,7 @@ public final class SetMemberCommands {
             "Removes and returns random members.",
             SetMemberCommands::spop,
             WRITE,
+            notifies(KeyEvent.SPOP),
             FAST)
         .add(
             "SMOVE source destination member",
@@ -152,7 +157,10 @@ public final class SetMemberCommands {
     if (!source.remove(member) && !source.incomplete()) {
       return Reply.ZERO;
     }
-    destination.add(member);
+    context.report(arguments.get(1), KeyEvent.SREM);
+    if (destination.add(member)) {
+      context.report(arguments.get(2), KeyEvent.SADD);
+    }
     source.save();
     destination.save();
     return Reply.ONE;

@@ -3,10 +3,12 @@ package dev.flotilla.redis.sort;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
 /** SORT and SORT_RO. */
@@ -26,6 +28,7 @@ public final class SortCommands {
             "Returns or stores the sorted elements of a list, a set or a sorted set.",
             (context, arguments) -> Sorting.run(context, arguments, true),
             WRITE,
+            notifies(KeyEvent.SORTSTORE),
             DENYOOM)
         .add(
             "SORT_RO" + SYNTAX,

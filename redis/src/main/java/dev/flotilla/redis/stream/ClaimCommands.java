@@ -121,7 +121,7 @@ final class ClaimCommands {
     if (lastId.compareTo(group.group().lastId()) > 0) {
       group.moveTo(lastId, group.group().entriesRead());
     }
-    Consumer consumer = group.consumer(arguments.get(3), claim.now);
+    Consumer consumer = group.consumer(context, arguments.get(1), arguments.get(3), claim.now);
     for (Id id : ids) {
       Pending pending = group.pending.get(id);
       TreeStream.Item entry = pending != null || force ? group.stream.get(id) : null;
@@ -150,7 +150,7 @@ final class ClaimCommands {
     }
     count = Math.min(count, StreamNews.MOST_DELIVERED);
     OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
-    Consumer consumer = group.consumer(arguments.get(3), claim.now);
+    Consumer consumer = group.consumer(context, arguments.get(1), arguments.get(3), claim.now);
     List<Reply> deleted = new ArrayList<>();
     long attempts = ATTEMPTS * count;
     Id next = Id.MIN;

@@ -2,6 +2,8 @@ package dev.flotilla.redis.stream;
 
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.stream.OpenGroup.LEVEL;
 import static dev.flotilla.redis.stream.StreamInfo.SECOND;
 
@@ -17,6 +19,7 @@ import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
 /** XGROUP. */
@@ -33,6 +36,7 @@ final class ConsumerGroupCommands {
             "Creates a consumer group, which gets the entries after an id.",
             ConsumerGroupCommands::create,
             WRITE,
+            notifies(KeyEvent.XGROUP_CREATE),
             DENYOOM,
             LEVEL)
         .add(
@@ -42,6 +46,7 @@ final class ConsumerGroupCommands {
             "Sets the id after which a group gets entries.",
             ConsumerGroupCommands::setId,
             WRITE,
+            alwaysNotifies(KeyEvent.XGROUP_SETID),
             LEVEL)
         .add(
             "XGROUP|DESTROY key group",
@@ -50,6 +55,7 @@ final class ConsumerGroupCommands {
             "Removes a group with its consumers and pending entries.",
             ConsumerGroupCommands::destroy,
             WRITE,
+            notifies(KeyEvent.XGROUP_DESTROY),
             LEVEL)
         .add(
             "XGROUP|CREATECONSUMER key group consumer",
@@ -58,6 +64,7 @@ final class ConsumerGroupCommands {
             "Adds a consumer to a group.",
             ConsumerGroupCommands::createConsumer,
             WRITE,
+            notifies(KeyEvent.XGROUP_CREATECONSUMER),
             DENYOOM,
             LEVEL)
         .add(
@@ -148,6 +155,9 @@ final class ConsumerGroupCommands {
   private static Reply deleteConsumer(CommandContext context, List<ByteString> arguments) {
     OpenGroup group = OpenGroup.ofSubcommand(existing(context, arguments), arguments);
     Consumer consumer = group.consumers.find(arguments.get(4));
+    if (consumer != null) {
+      context.report(arguments.get(2), KeyEvent.XGROUP_DELCONSUMER);
+    }
     long pending = consumer == null ? 0 : group.consumers.remove(consumer);
     group.stream.tidyAndSave();
     return Reply.integer(pending);

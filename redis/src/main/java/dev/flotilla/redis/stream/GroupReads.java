@@ -75,7 +75,7 @@ final class GroupReads {
     }
     Id after = parseAfter(id);
     long now = context.now();
-    Consumer consumer = group.consumer(member.consumer(), now);
+    Consumer consumer = group.consumer(context, key, member.consumer(), now);
     Gain gain =
         after.equals(Id.MAX)
             ? deliver(key, group, consumer, now)

@@ -13,6 +13,7 @@ import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -140,9 +141,13 @@ final class OpenGroup {
   }
 
   /** It is created if it is new. */
-  Consumer consumer(ByteString name, long nowMillis) {
+  Consumer consumer(CommandContext context, ByteString key, ByteString name, long nowMillis) {
     Consumer known = consumers.find(name);
-    return known == null ? consumers.create(name, nowMillis) : known;
+    if (known != null) {
+      return known;
+    }
+    context.report(key, KeyEvent.XGROUP_CREATECONSUMER);
+    return consumers.create(name, nowMillis);
   }
 
   /** What a consumer's attempt to read or claim has brought it. */

@@ -3,6 +3,8 @@ package dev.flotilla.redis.stream;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
@@ -17,6 +19,7 @@ import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +43,7 @@ public final class StreamCommands {
             "Appends an entry, and may remove the oldest ones.",
             StreamCommands::xadd,
             WRITE,
+            notifies(KeyEvent.XADD),
             DENYOOM,
             FAST)
         .add(
@@ -48,7 +52,8 @@ public final class StreamCommands {
             FIRST,
             "Removes the oldest entries.",
             StreamCommands::xtrim,
-            WRITE)
+            WRITE,
+            notifies(KeyEvent.XTRIM))
         .add(
             "XDEL key id [id ...]",
             -3,
@@ -56,6 +61,7 @@ public final class StreamCommands {
             "Removes entries.",
             StreamCommands::xdel,
             WRITE,
+            notifies(KeyEvent.XDEL),
             FAST)
         .add(
             "XSETID key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
@@ -64,6 +70,7 @@ public final class StreamCommands {
             "Sets the id above which new entries lie.",
             StreamCommands::xsetid,
             WRITE,
+            alwaysNotifies(KeyEvent.XSETID),
             DENYOOM,
             FAST);
     StreamReads.register(table);
@@ -139,7 +146,9 @@ public final class StreamCommands {
     long added = header.entriesAdded() + 1;
     stream.append(id, StoredCollection.requireStorable(context, PackedStrings.pack(fields)));
     stream.header(new StreamHeader(id, added, header.maxDeletedId()).encode());
-    trimming.apply(stream, added);
+    if (trimming.apply(stream, added) > 0) {
+      context.report(arguments.get(1), KeyEvent.XTRIM);
+    }
     stream.tidyAndSave();
     return StreamIds.reply(id);
   }

@@ -5,6 +5,7 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -17,6 +18,7 @@ import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -50,6 +52,7 @@ public final class BitCommands {
             "Sets or clears one bit, and returns the old one.",
             BitCommands::setbit,
             WRITE,
+            notifies(KeyEvent.SETBIT),
             DENYOOM,
             READS_STRINGS)
         .add(
@@ -75,6 +78,7 @@ public final class BitCommands {
             "Reads, writes and adds to integers of any width in a string.",
             (context, arguments) -> BitFields.run(context, arguments, false),
             WRITE,
+            notifies(KeyEvent.SETBIT),
             DENYOOM,
             READS_STRINGS)
         .add(

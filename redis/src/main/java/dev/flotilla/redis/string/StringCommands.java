@@ -7,6 +7,8 @@ import static dev.flotilla.redis.command.CommandFlag.PLAIN_GET;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -25,6 +27,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +61,7 @@ public final class StringCommands {
             "Stores a string in place of whatever the key holds.",
             StringCommands::set,
             WRITE,
+            notifies(KeyEvent.SET),
             DENYOOM,
             PlainSet.Form.WITH_OPTIONS)
         .add(
@@ -76,6 +80,7 @@ public final class StringCommands {
             "Stores a string for so many seconds.",
             (context, arguments) -> setFor(context, arguments, Expiry.EX, "setex"),
             WRITE,
+            notifies(KeyEvent.SET),
             DENYOOM,
             PlainSet.Form.SECONDS_FIRST)
         .add(
@@ -85,6 +90,7 @@ public final class StringCommands {
             "Stores a string for so many milliseconds.",
             (context, arguments) -> setFor(context, arguments, Expiry.PX, "psetex"),
             WRITE,
+            notifies(KeyEvent.SET),
             DENYOOM,
             PlainSet.Form.MILLISECONDS_FIRST)
         .add(
@@ -94,6 +100,7 @@ public final class StringCommands {
             "Stores a string and returns the old one.",
             StringCommands::getset,
             WRITE,
+            notifies(KeyEvent.SET),
             DENYOOM,
             FAST,
             READS_STRINGS)
@@ -113,6 +120,7 @@ public final class StringCommands {
             "Returns a string and changes its expiry.",
             StringCommands::getex,
             WRITE,
+            notifies(KeyEvent.EXPIRE),
             FAST,
             READS_STRINGS)
         .add(
@@ -148,6 +156,7 @@ public final class StringCommands {
             "Adds one to an integer.",
             (context, arguments) -> add(context, arguments.get(1), 1),
             WRITE,
+            notifies(KeyEvent.INCRBY),
             DENYOOM,
             FAST)
         .add(
@@ -157,6 +166,7 @@ public final class StringCommands {
             "Subtracts one from an integer.",
             (context, arguments) -> add(context, arguments.get(1), -1),
             WRITE,
+            notifies(KeyEvent.INCRBY),
             DENYOOM,
             FAST)
         .add(
@@ -166,6 +176,7 @@ public final class StringCommands {
             "Adds to an integer.",
             StringCommands::incrby,
             WRITE,
+            notifies(KeyEvent.INCRBY),
             DENYOOM,
             FAST)
         .add(
@@ -175,6 +186,7 @@ public final class StringCommands {
             "Subtracts from an integer.",
             StringCommands::decrby,
             WRITE,
+            notifies(KeyEvent.INCRBY),
             DENYOOM,
             FAST)
         .add(
@@ -184,6 +196,7 @@ public final class StringCommands {
             "Adds to a floating-point number.",
             StringCommands::incrbyfloat,
             WRITE,
+            notifies(KeyEvent.INCRBYFLOAT),
             DENYOOM,
             FAST)
         .add(
@@ -193,6 +206,7 @@ public final class StringCommands {
             "Appends to a string.",
             StringCommands::append,
             WRITE,
+            alwaysNotifies(KeyEvent.APPEND),
             DENYOOM,
             FAST,
             READS_STRINGS)
@@ -227,6 +241,7 @@ public final class StringCommands {
             "Overwrites a part of a string.",
             StringCommands::setrange,
             WRITE,
+            notifies(KeyEvent.SETRANGE),
             DENYOOM,
             READS_STRINGS);
   }
@@ -311,7 +326,9 @@ public final class StringCommands {
     }
     Options pairs = new Options(arguments, 1);
     while (pairs.hasNext()) {
-      context.put(pairs.next(), KeyType.STRING, pairs.next(), 0);
+      ByteString key = pairs.next();
+      context.put(key, KeyType.STRING, pairs.next(), 0);
+      context.report(key, KeyEvent.SET); // twice for a key that is named twice
     }
     return Reply.OK;
   }

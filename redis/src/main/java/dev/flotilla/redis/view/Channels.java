@@ -16,4 +16,9 @@ public interface Channels {
 
   /** The number of different patterns. */
   long patterns();
+
+  long shardedSubscribers(ByteString channel);
+
+  /** The sharded channels that have subscriptions. */
+  List<ByteString> shardedNames();
 }

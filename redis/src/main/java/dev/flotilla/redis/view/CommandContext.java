@@ -133,7 +133,10 @@ public interface CommandContext extends KeyView {
    *
    * @return the number of this balancer's subscribers that it will reach
    */
-  long publish(ByteString channel, ByteString message);
+  long publish(ByteString channel, ByteString message, boolean isSharded);
+
+  /** Adds a keyspace notification for a key that the command changes, after that of its row. */
+  void report(ByteString key, KeyEvent event);
 
   Channels channels();
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,16 +42,20 @@ public final class StandingWatch {
 
     /** Called each second while the watch is needed but has not begun. */
     default void stillInterrupted() {}
+
+    /** Called each second while the watch is needed and has begun. */
+    default void stillLive() {}
   }
 
   private final Watches watches;
   private final TaskLoop loop;
   private final KeyInterval range;
-  private final EventFilter filter;
+
   private final User user;
   private final PeriodicTask ticks;
 
   private @Nullable Reader reader;
+  private EventFilter filter;
   private boolean live;
   private boolean ticking;
   private int idleTicks;
@@ -74,12 +79,35 @@ public final class StandingWatch {
   public void need() {
     idleTicks = 0;
     if (reader == null) {
-      reader = new Reader();
-      reader.watch.start();
+      open(Optional.empty());
     }
     if (!ticking) {
       ticking = true;
       loop.after(TICK_NANOS, this::tick);
+    }
+  }
+
+  private void open(Optional<WatchPosition> from) {
+    reader = new Reader(from);
+    reader.watch.start();
+  }
+
+  /** An open watch goes on with the new filter from where it is. */
+  public void setFilter(EventFilter next) {
+    Reader old = next.equals(filter) ? null : reader;
+    filter = next;
+    if (old != null) {
+      old.watch.handOver(position -> old.onLoop(() -> open(live ? position : Optional.empty())));
+    }
+  }
+
+  /**
+   * See {@link KeyWatch#checkProgress}. The answer comes on the loop, unless the watch has ended.
+   */
+  public void checkProgress(long nanos, Consumer<Boolean> then) {
+    Reader asked = reader;
+    if (asked != null) {
+      asked.watch.checkProgress(nanos, passed -> asked.onLoop(() -> then.accept(passed)));
     }
   }
 
@@ -94,7 +122,9 @@ public final class StandingWatch {
   private void look() {
     if (user.needsWatch()) {
       need();
-      if (!live) {
+      if (live) {
+        user.stillLive();
+      } else {
         user.stillInterrupted();
       }
     } else if (++idleTicks >= IDLE_TICKS && reader != null) {
@@ -119,7 +149,11 @@ public final class StandingWatch {
   /** Carries one watch's calls over to the engine's loop, in their order. */
   private final class Reader implements KeyWatch.Listener {
     private final AtomicInteger queued = new AtomicInteger();
-    final KeyWatch watch = watches.watch(range, Optional.empty(), filter, this);
+    final KeyWatch watch;
+
+    Reader(Optional<WatchPosition> from) {
+      watch = watches.watch(range, from, filter, this);
+    }
 
     @Override
     public boolean isReady() {

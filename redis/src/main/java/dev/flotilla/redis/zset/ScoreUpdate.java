@@ -9,6 +9,7 @@ import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,9 @@ public final class ScoreUpdate {
       result = put(set, StoredCollection.requireStorable(context, pairs.get(2 * i + 1)), scores[i]);
     }
     set.save();
+    if (added + changed > 0) {
+      context.report(key, increments ? KeyEvent.ZINCR : KeyEvent.ZADD);
+    }
     return increments
         ? ScoreSyntax.reply(result)
         : Reply.integer(added + (countsChanges ? changed : 0));

@@ -3,6 +3,7 @@ package dev.flotilla.redis.zset;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.counted;
 import static dev.flotilla.redis.command.KeyPositions.firstAndCounted;
 
@@ -15,6 +16,7 @@ import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -72,6 +74,7 @@ final class ZSetAlgebra {
             "Stores the members that are in any of the sets.",
             handler(Operation.UNION, Output.STORE),
             WRITE,
+            notifies(KeyEvent.ZUNIONSTORE),
             DENYOOM)
         .add(
             "ZINTERSTORE destination" + WEIGHTS,
@@ -80,6 +83,7 @@ final class ZSetAlgebra {
             "Stores the members that are in all of the sets.",
             handler(Operation.INTER, Output.STORE),
             WRITE,
+            notifies(KeyEvent.ZINTERSTORE),
             DENYOOM)
         .add(
             "ZDIFFSTORE destination numkeys key [key ...]",
@@ -88,6 +92,7 @@ final class ZSetAlgebra {
             "Stores the members that are only in the first set.",
             handler(Operation.DIFF, Output.STORE),
             WRITE,
+            notifies(KeyEvent.ZDIFFSTORE),
             DENYOOM)
         .add(
             "ZINTERCARD numkeys key [key ...] [LIMIT limit]",

@@ -4,6 +4,7 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
@@ -18,6 +19,7 @@ import dev.flotilla.redis.tree.Picks;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -53,6 +55,7 @@ public final class ZSetCommands {
             "Removes members.",
             ZSetCommands::zrem,
             WRITE,
+            notifies(KeyEvent.ZREM),
             FAST)
         .add("ZCARD key", 2, FIRST, "Counts the members.", ZSetCommands::zcard, READONLY, FAST)
         .add(

@@ -3,6 +3,7 @@ package dev.flotilla.redis.zset;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.counted;
@@ -18,6 +19,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +38,7 @@ final class ZSetPops {
             "Removes and returns the members with the lowest scores.",
             (context, arguments) -> pop(context, arguments, false),
             WRITE,
+            notifies(KeyEvent.ZPOPMIN),
             FAST)
         .add(
             "ZPOPMAX key [count]",
@@ -44,6 +47,7 @@ final class ZSetPops {
             "Removes and returns the members with the highest scores.",
             (context, arguments) -> pop(context, arguments, true),
             WRITE,
+            notifies(KeyEvent.ZPOPMAX),
             FAST)
         .add(
             "BZPOPMIN key [key ...] timeout",
@@ -52,6 +56,7 @@ final class ZSetPops {
             "Waits for one of the sets, and takes its lowest member.",
             (context, arguments) -> blockingPop(context, arguments, false),
             WRITE,
+            notifies(KeyEvent.ZPOPMIN),
             NOSCRIPT,
             FAST,
             new CommandTrait.WaitsFor(KeyType.ZSET))
@@ -62,6 +67,7 @@ final class ZSetPops {
             "Waits for one of the sets, and takes its highest member.",
             (context, arguments) -> blockingPop(context, arguments, true),
             WRITE,
+            notifies(KeyEvent.ZPOPMAX),
             NOSCRIPT,
             FAST,
             new CommandTrait.WaitsFor(KeyType.ZSET))
@@ -129,6 +135,7 @@ final class ZSetPops {
       return null;
     }
     List<Scored> taken = take(context, key, pop.count(), pop.fromEnd());
+    context.report(key, pop.fromEnd() ? KeyEvent.ZPOPMAX : KeyEvent.ZPOPMIN);
     return Reply.array(Reply.bulk(key), Reply.array(taken.stream().map(ZSetPops::pair).toList()));
   }
 

@@ -4,6 +4,7 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
 
@@ -18,6 +19,7 @@ import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
+import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.zset.Bounds.By;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +44,7 @@ final class ZSetRanges {
             "Stores a range of members.",
             ZSetRanges::zrangestore,
             WRITE,
+            notifies(KeyEvent.ZRANGESTORE),
             DENYOOM)
         .add(
             "ZREVRANGE key start stop [WITHSCORES]",
@@ -100,21 +103,24 @@ final class ZSetRanges {
             FIRST,
             "Removes the members between two positions.",
             remove(By.RANK),
-            WRITE)
+            WRITE,
+            notifies(KeyEvent.ZREMRANGEBYRANK))
         .add(
             "ZREMRANGEBYSCORE key min max",
             4,
             FIRST,
             "Removes the members between two scores.",
             remove(By.SCORE),
-            WRITE)
+            WRITE,
+            notifies(KeyEvent.ZREMRANGEBYSCORE))
         .add(
             "ZREMRANGEBYLEX key min max",
             4,
             FIRST,
             "Removes the members between two names.",
             remove(By.LEX),
-            WRITE);
+            WRITE,
+            notifies(KeyEvent.ZREMRANGEBYLEX));
   }
 
   private static CommandHandler range(@Nullable By by, boolean reverse) {

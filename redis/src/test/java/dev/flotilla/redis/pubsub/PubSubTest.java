@@ -3,15 +3,14 @@ package dev.flotilla.redis.pubsub;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.engine.MemoryGroups;
+import dev.flotilla.redis.engine.PrefixRights;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.RedisFixture.Balancer;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
-import dev.flotilla.redis.view.KeyRights;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -36,33 +35,6 @@ class PubSubTest {
 
   private static List<String> run(Client client, String... lines) {
     return ReplyText.of(client.pipeline(lines));
-  }
-
-  private record Prefixes(List<KeyInterval> granted) implements KeyRights {
-    static Prefixes of(String... prefixes) {
-      return new Prefixes(
-          Stream.of(prefixes).map(ByteString::copyFromUtf8).map(KeyInterval::ofPrefix).toList());
-    }
-
-    @Override
-    public boolean mayRead(ByteString key) {
-      return mayRead(KeyInterval.ofKey(key));
-    }
-
-    @Override
-    public boolean mayRead(KeyInterval keys) {
-      return granted.stream().anyMatch(prefix -> prefix.covers(keys));
-    }
-
-    @Override
-    public boolean mayWrite(ByteString key) {
-      return mayRead(key);
-    }
-
-    @Override
-    public boolean mayWrite(KeyInterval keys) {
-      return mayRead(keys);
-    }
   }
 
   @Test
@@ -324,7 +296,7 @@ class PubSubTest {
     subscriber("SUBSCRIBE secret");
     Client client = other.connect();
     client.version = RespVersion.RESP3;
-    client.rights = Prefixes.of("redis/{pubsub}/news.");
+    client.rights = PrefixRights.of("redis/{pubsub}/news.");
 
     assertThat(
             run(
@@ -345,7 +317,7 @@ class PubSubTest {
         .contains(":1");
     received(client);
 
-    client.rights = Prefixes.of();
+    client.rights = PrefixRights.of();
     redis.run("PUBLISH news.a y");
     assertThat(received(client)).isEmpty();
     assertThat(client.disconnected).isEqualTo(Subscriber.Fault.RIGHT_LOST);
@@ -356,7 +328,7 @@ class PubSubTest {
     Client all =
         subscriber("SUBSCRIBE __keyevent@0__:del __keyevent@0__:expired __keyevent@11__:del");
     Client limited = other.connect();
-    limited.rights = Prefixes.of("redis/{pubsub}/", "redis/0/{t}b");
+    limited.rights = PrefixRights.of("redis/{pubsub}/", "redis/0/{t}b");
     limited.run("PSUBSCRIBE __keyevent@*");
 
     redis.pipeline("SET {t}a 1", "HSET {t}b f v", "PEXPIRE {t}b 1000");

@@ -37,7 +37,7 @@ class RedisComparisonTest {
           "info|config(\\|(get|resetstat))?|client\\|(list|info|kill|unblock)",
           "They describe or change this server and its clients.",
           "config\\|set",
-          "It changes nothing here.",
+          "It changes other settings here.",
           "(memory|latency|slowlog)(\\|(usage|latest|histogram|get|len|reset))?",
           "They give this server's own sizes and times.",
           "(script|function)\\|kill",
@@ -50,8 +50,8 @@ class RedisComparisonTest {
           "theTableSaysOfEachCommandWhatRedisSays compares it.",
           "function\\|restore|object\\|(idletime|freq)|role",
           "librariesGoBothWays and theAdditionsAnswerAsValkeyDoes compare them.",
-          "p?(un)?subscribe",
-          "subscribersHearTheSame compares them.");
+          "[ps]?(un)?subscribe|spublish|pubsub\\|shard.*|client\\|(tracking.*|caching|getredir)",
+          "subscribersHearTheSame and SignalsComparisonTest compare them.");
 
   @TempDir private static Path temp;
 

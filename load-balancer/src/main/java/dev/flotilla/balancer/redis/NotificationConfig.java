@@ -1,0 +1,56 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.pubsub.EventFlags;
+import dev.flotilla.redis.pubsub.NotificationSetting;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.CommandError;
+import java.util.concurrent.CompletableFuture;
+
+/** CONFIG SET of {@code notify-keyspace-events}, which changes it for the whole cluster. */
+final class NotificationConfig {
+
+  static final String NAME = "notify-keyspace-events";
+
+  private NotificationConfig() {}
+
+  /** Applications ask for their events when they start, and give up if that is refused. */
+  static CompletableFuture<Reply> set(
+      RedisHost host, NotificationSetting setting, RedisClient client, ByteString value) {
+    EventFlags wanted = EventFlags.parse(value.toStringUtf8());
+    if (wanted == null) {
+      throw failure("Invalid event class character. Use 'Ag$lshzxeKEtdn'.");
+    }
+    boolean hasLevel = host.hasLevel(Levels.V0_5);
+    boolean mayChange = client.identity().has(Level.OPERATE);
+    if (setting.is(wanted) || (!(hasLevel && mayChange) && setting.covers(wanted))) {
+      return CompletableFuture.completedFuture(Reply.OK);
+    }
+    if (!hasLevel) {
+      return CompletableFuture.completedFuture(host.levelError(Levels.V0_5));
+    }
+    Permit permit = client.identity().permit();
+    if (!mayChange) {
+      client.denied(NotificationSetting.KEY, true);
+      throw failure("it is '" + setting.text() + "', and a change needs the privilege operate");
+    }
+    if (permit.audit().refuses()) {
+      throw new CommandError("TRYAGAIN the audit log cannot be written");
+    }
+    permit.audit().admin(permit.caller(), "redis config set", NAME + " " + wanted.text());
+    return setting
+        .change(wanted)
+        .thenApply(answer ->
+            answer instanceof KvAnswer.Failed failed ? EngineErrors.of(failed) : Reply.OK);
+  }
+
+  private static CommandError failure(String reason) {
+    return new CommandError(
+        "ERR CONFIG SET failed (possibly related to argument '" + NAME + "') - " + reason);
+  }
+}

@@ -1,0 +1,281 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.session.SessionTracking;
+import dev.flotilla.redis.tracking.Tracker;
+import dev.flotilla.redis.tracking.TrackingMode;
+import dev.flotilla.redis.view.CommandError;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The subcommands of CLIENT with which a client keeps its own cache true. */
+final class TrackingCommands {
+
+  private static final int MAX_PREFIXES = 1_024;
+  private static final int MAX_PREFIX_BYTES = 64 << 10;
+  private static final CommandFlag[] PLAIN = {
+    CommandFlag.NOSCRIPT, CommandFlag.LOADING, CommandFlag.STALE
+  };
+
+  /** The options of CLIENT TRACKING. */
+  private static final class Request {
+    final List<ByteString> prefixes = new ArrayList<>();
+    final Set<TrackingMode.Choice> choices = EnumSet.noneOf(TrackingMode.Choice.class);
+    boolean noLoop;
+    @Nullable Long redirect;
+
+    Request(Options options) {
+      while (options.hasNext()) {
+        if (options.take("REDIRECT", 1)) {
+          if (redirect != null) {
+            throw new CommandError("ERR A client can only redirect to a single other client");
+          }
+          redirect = options.integer();
+        } else if (options.take("PREFIX", 1)) {
+          prefixes.add(ByteString.copyFrom(options.next().toByteArray()));
+        } else {
+          switch (options.keyword()) {
+            case "BCAST" -> choices.add(TrackingMode.Choice.BROADCAST);
+            case "OPTIN" -> choices.add(TrackingMode.Choice.OPT_IN);
+            case "OPTOUT" -> choices.add(TrackingMode.Choice.OPT_OUT);
+            case "NOLOOP" -> noLoop = true;
+            default -> throw Errors.syntax();
+          }
+        }
+      }
+    }
+
+    /**
+     * @param present null while tracking is off
+     */
+    TrackingMode mode(@Nullable TrackingMode present) {
+      boolean broadcast = choices.contains(TrackingMode.Choice.BROADCAST);
+      if (!broadcast && !prefixes.isEmpty()) {
+        throw new CommandError("ERR PREFIX option requires BCAST mode to be enabled");
+      }
+      if (present != null && broadcast != (present.choice() == TrackingMode.Choice.BROADCAST)) {
+        throw cannotSwitch("BCAST mode on/off");
+      }
+      if (choices.size() > 1) {
+        throw new CommandError(
+            broadcast
+                ? "ERR OPTIN and OPTOUT are not compatible with BCAST"
+                : "ERR You can't specify both OPTIN mode and OPTOUT mode");
+      }
+      TrackingMode.Choice choice = choices.stream().findAny().orElse(TrackingMode.Choice.ALL_READS);
+      if (present != null
+          && choice != present.choice()
+          && choice != TrackingMode.Choice.ALL_READS
+          && present.choice() != TrackingMode.Choice.ALL_READS) {
+        throw cannotSwitch("OPTIN/OPTOUT mode");
+      }
+      NavigableSet<ByteString> all = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+      if (present != null) {
+        all.addAll(present.prefixes());
+      }
+      if (broadcast) {
+        addPrefixes(all);
+      }
+      return new TrackingMode(choice, all, noLoop);
+    }
+
+    private void addPrefixes(NavigableSet<ByteString> all) {
+      if (all.size() + prefixes.size() > MAX_PREFIXES
+          || Stream.concat(all.stream(), prefixes.stream()).mapToLong(ByteString::size).sum()
+              > MAX_PREFIX_BYTES) {
+        throw new CommandError(
+            "ERR a connection may track " + MAX_PREFIXES + " prefixes with 64 KiB in all");
+      }
+      for (int i = 0; i < prefixes.size(); i++) {
+        refuseOverlap(prefixes.get(i), all, "an existing");
+        refuseOverlap(
+            prefixes.get(i), prefixes.subList(i + 1, prefixes.size()), "another provided");
+      }
+      if (prefixes.isEmpty()) {
+
+        all.add(ByteString.EMPTY);
+      }
+      all.addAll(prefixes);
+    }
+
+    private static void refuseOverlap(
+        ByteString prefix, Collection<ByteString> others, String which) {
+      for (ByteString other : others) {
+        if (other.startsWith(prefix) || prefix.startsWith(other)) {
+          throw new CommandError(
+              "ERR Prefix '%s' overlaps with %s prefix '%s'. Prefixes for a single client must not overlap."
+                  .formatted(prefix.toStringUtf8(), which, other.toStringUtf8()));
+        }
+      }
+    }
+
+    private static CommandError cannotSwitch(String what) {
+      return new CommandError(
+          "ERR You can't switch "
+              + what
+              + " before disabling tracking for this client, and then re-enabling it with a different mode.");
+    }
+  }
+
+  private final RedisClients clients;
+
+  TrackingCommands(RedisClients clients) {
+    this.clients = clients;
+  }
+
+  void register(LocalCommands local) {
+    local.table().group(CommandGroup.CONNECTION);
+    local.addWaiting(
+        "CLIENT|TRACKING (ON | OFF) [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
+        -3,
+        "Has the connection told when keys change that it has read, or that have a prefix.",
+        this::tracking,
+        PLAIN);
+    local.add(
+        "CLIENT|CACHING (YES | NO)",
+        3,
+        "Makes the next command an exception to OPTIN or OPTOUT.",
+        TrackingCommands::caching,
+        PLAIN);
+    local.add(
+        "CLIENT|GETREDIR",
+        2,
+        "Returns the id of the connection that gets this one's invalidations.",
+        (client, _) -> Reply.integer(redirectOf(client)),
+        PLAIN);
+    local.add(
+        "CLIENT|TRACKINGINFO",
+        2,
+        "Describes how the connection tracks keys.",
+        (client, _) -> describe(client),
+        PLAIN);
+  }
+
+  private CompletableFuture<Reply> tracking(RedisClient client, List<ByteString> words) {
+    Request request = new Request(new Options(words, 3));
+    if (Arguments.is(words.get(2), "OFF")) {
+      if (client.session().tracker() != null) {
+        client.session().tracking().turnOff();
+      }
+      return CompletableFuture.completedFuture(Reply.OK);
+    }
+    if (!Arguments.is(words.get(2), "ON")) {
+      throw Errors.syntax();
+    }
+    if (!clients.host().hasLevel(Levels.V0_5)) {
+      return CompletableFuture.completedFuture(clients.host().levelError(Levels.V0_5));
+    }
+    Tracker present = client.session().tracker();
+    TrackingMode mode = request.mode(present == null ? null : present.mode());
+    SessionTracking tracking = client.session().tracking();
+    Long id = request.redirect;
+    if (id == null) {
+      return tracking.turnOn(mode, null).thenApply(_ -> Reply.OK);
+    }
+    // Nobody may send another user's connection what that has not asked for.
+    String login = client.identity().login();
+    return clients
+        .<SessionTracking>ask(other ->
+            other.id == id && Objects.equals(other.identity().login(), login)
+                ? other.session().tracking()
+                : null)
+        .thenComposeAsync(
+            found -> {
+              if (found.isEmpty()) {
+                throw new CommandError("ERR The client ID you want redirect to does not exist");
+              }
+              return tracking.turnOn(mode, new Tracker.Redirect(id, found.getFirst()));
+            },
+            clients.engineLock())
+        .thenApply(_ -> Reply.OK);
+  }
+
+  private static Reply caching(RedisClient client, List<ByteString> words) {
+    Tracker tracker = client.session().tracker();
+    if (tracker == null) {
+      throw new CommandError(
+          "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled");
+    }
+    String answer = Arguments.keyword(words.get(2));
+    boolean yes = answer.equals("YES");
+    if (!yes && !answer.equals("NO")) {
+      throw Errors.syntax();
+    }
+    if (tracker.mode().choice()
+        != (yes ? TrackingMode.Choice.OPT_IN : TrackingMode.Choice.OPT_OUT)) {
+      throw new CommandError(
+          "ERR CLIENT CACHING %s is only valid when tracking is enabled in %s mode."
+              .formatted(answer, yes ? "OPTIN" : "OPTOUT"));
+    }
+    client.session().tracking().chooseNext();
+    return Reply.OK;
+  }
+
+  /** The id of the connection that gets its invalidations; 0 = itself, -1 = it tracks no keys. */
+  static long redirectOf(RedisClient client) {
+    Tracker tracker = client.session().tracker();
+    if (tracker == null) {
+      return -1;
+    }
+    Tracker.Redirect to = tracker.redirect();
+    return to == null ? 0 : to.id();
+  }
+
+  /** Its letters among the flags of CLIENT LIST. */
+  static String flagsOf(RedisClient client) {
+    Tracker tracker = client.session().tracker();
+    return tracker == null
+        ? ""
+        : "t"
+            + (isBroken(tracker) ? "R" : "")
+            + (tracker.mode().choice() == TrackingMode.Choice.BROADCAST ? "B" : "");
+  }
+
+  private static boolean isBroken(Tracker tracker) {
+    Tracker.Redirect to = tracker.redirect();
+    return to != null && to.inbox().isClosed();
+  }
+
+  private static Reply describe(RedisClient client) {
+    Tracker tracker = client.session().tracker();
+    List<String> flags = new ArrayList<>(List.of(tracker == null ? "off" : "on"));
+    if (tracker != null) {
+      boolean chosen = client.session().tracking().isNextChosen();
+      flags.addAll(
+          switch (tracker.mode().choice()) {
+            case ALL_READS -> List.of();
+            case BROADCAST -> List.of("bcast");
+            case OPT_IN -> chosen ? List.of("optin", "caching-yes") : List.of("optin");
+            case OPT_OUT -> chosen ? List.of("optout", "caching-no") : List.of("optout");
+          });
+      if (tracker.mode().noLoop()) {
+        flags.add("noloop");
+      }
+      if (isBroken(tracker)) {
+        flags.add("broken_redirect");
+      }
+    }
+    return Reply.map(
+        List.of(
+            Reply.bulk("flags"), Reply.set(flags.stream().map(Reply::bulk).toList()),
+            Reply.bulk("redirect"), Reply.integer(redirectOf(client)),
+            Reply.bulk("prefixes"),
+                Reply.bulks(tracker == null ? List.of() : List.copyOf(tracker.mode().prefixes()))));
+  }
+}

@@ -1,0 +1,222 @@
+package dev.flotilla.redis.tracking;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.EventFilter;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.redis.pubsub.ChangeNote;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.waiting.StandingWatch;
+import dev.flotilla.redis.waiting.Watches;
+import dev.flotilla.slot.KeyHash;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Which connections of one balancer track which keys. It is confined to the engine's loop. */
+public final class TrackedKeys implements StandingWatch.User {
+
+  /** Beyond this, the keys that were entered first are invalidated. */
+  static final long MAX_BYTES = 32 << 20;
+
+  /** About what one connection's entry for a key takes beyond the name. */
+  static final int ENTRY_BYTES = 256;
+
+  /** A change that takes longer to arrive counts as missed. */
+  private static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final int STAMPS = 1 << 16;
+
+  private final TaskLoop loop;
+  private final StandingWatch watch;
+  private final Set<Tracker> trackers = new LinkedHashSet<>();
+  private final Set<Tracker> ofPrefixes = new LinkedHashSet<>();
+  private final SequencedMap<ByteString, Set<Tracker>> readers = new LinkedHashMap<>();
+  private final SequencedSet<Tracker> unsent = new LinkedHashSet<>();
+  private List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
+  private long bytes;
+
+  /** Counts the changes that have arrived. */
+  private long clock;
+
+  /** By the hash of a key: when it has last changed. Empty until somebody tracks keys. */
+  private long[] stamps = new long[0];
+
+  /** Whether changes may be missing now, and when that was last so. */
+  private boolean inDoubt = true;
+
+  private long lastDoubt;
+
+  public TrackedKeys(Watches watches, TaskLoop loop) {
+    this.loop = loop;
+    this.watch = new StandingWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
+  }
+
+  /**
+   * @param origin a random number
+   */
+  public Tracker add(InvalidationInbox inbox, TrackingMode mode, long origin) {
+    stamps = stamps.length == 0 ? new long[STAMPS] : stamps;
+    Tracker tracker = new Tracker(this, inbox, origin | 1, mode);
+    trackers.add(tracker);
+    if (tracker.listensToPrefixes()) {
+      ofPrefixes.add(tracker);
+    }
+    watch.need();
+    return tracker;
+  }
+
+  /** Completes on the loop when the watch has begun, or should have. */
+  public CompletableFuture<Boolean> awaitWatch() {
+    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    if (watch.isLive()) {
+      begun.complete(true);
+    } else {
+      waiting.add(begun);
+      loop.after(MAX_DELAY_NANOS, () -> begun.complete(false));
+    }
+    return begun;
+  }
+
+  void remove(Tracker tracker) {
+    forgetKeysOf(tracker);
+    trackers.remove(tracker);
+    ofPrefixes.remove(tracker);
+    unsent.remove(tracker);
+  }
+
+  long now() {
+    return clock;
+  }
+
+  /** It errs on the safe side where keys share a hash. */
+  boolean mayHaveChanged(ByteString key, long since) {
+    return inDoubt || !watch.isLive() || lastDoubt > since || stamps[stampOf(key)] > since;
+  }
+
+  private static int stampOf(ByteString key) {
+    return (int) (KeyHash.of(key) & (STAMPS - 1));
+  }
+
+  void remember(ByteString key, Tracker tracker) {
+    // A copy, because the key may be a view of a whole command.
+    ByteString kept = tracker.keys.contains(key) ? null : ByteString.copyFrom(key.toByteArray());
+    if (kept != null) {
+      tracker.keys.add(kept);
+      readers.computeIfAbsent(kept, _ -> LinkedHashSet.newLinkedHashSet(1)).add(tracker);
+      bytes += ENTRY_BYTES + key.size();
+    }
+    while (bytes > MAX_BYTES) {
+      invalidate(readers.firstEntry().getKey(), 0);
+    }
+  }
+
+  /** False if it has not tracked the key. */
+  boolean forget(ByteString key, Tracker tracker) {
+    if (!tracker.keys.remove(key)) {
+      return false;
+    }
+    bytes -= ENTRY_BYTES + key.size();
+    readers.computeIfPresent(
+        key, (_, rest) -> rest.remove(tracker) && rest.isEmpty() ? null : rest);
+    return true;
+  }
+
+  void forgetKeysOf(Tracker tracker) {
+    List.copyOf(tracker.keys).forEach(key -> forget(key, tracker));
+  }
+
+  private void invalidate(ByteString key, long origin) {
+    for (Tracker tracker : List.copyOf(readers.getOrDefault(key, Set.of()))) {
+      if (origin == 0 || origin != tracker.mark()) {
+        forget(key, tracker);
+        tracker.invalidate(key);
+      }
+    }
+  }
+
+  void sendSoon(Tracker tracker) {
+    unsent.add(tracker);
+  }
+
+  void flush() {
+    while (!unsent.isEmpty()) {
+      unsent.removeFirst().send();
+    }
+  }
+
+  // ---- the watch ----
+
+  @Override
+  public boolean needsWatch() {
+    return !trackers.isEmpty();
+  }
+
+  @Override
+  public void begun() {
+    // Nobody has been told of what has happened since the doubt began.
+    if (inDoubt && lastDoubt > 0) {
+      tellAllToForget();
+    }
+    inDoubt = false;
+    lastDoubt = ++clock;
+    List<CompletableFuture<Boolean>> served = waiting;
+    waiting = new ArrayList<>();
+    served.forEach(begun -> begun.complete(true));
+  }
+
+  @Override
+  public void changed(List<Event> events) {
+    for (Event event : events) {
+      ByteString key = event.getKv().getKey();
+      if (event.getNoted() || RedisKeys.databaseOf(key) < 0) {
+        continue;
+      }
+      long origin = event.hasNote() ? ChangeNote.decode(event.getNote()).origin() : 0;
+      stamps[stampOf(key)] = ++clock;
+      invalidate(key, origin);
+      for (Tracker tracker : ofPrefixes) {
+        if (origin == 0 || origin != tracker.mark()) {
+          tracker.invalidate(key);
+        }
+      }
+    }
+    flush();
+  }
+
+  @Override
+  public void stillLive() {
+    watch.checkProgress(
+        MAX_DELAY_NANOS,
+        passed -> {
+          if (!passed) {
+            interrupted();
+          } else if (inDoubt && watch.isLive()) {
+            begun();
+          }
+        });
+  }
+
+  @Override
+  public void interrupted() {
+    if (!inDoubt) {
+      inDoubt = true;
+      tellAllToForget();
+    }
+  }
+
+  private void tellAllToForget() {
+    List.copyOf(trackers).forEach(Tracker::forgetAll);
+  }
+
+  @Override
+  public void stillInterrupted() {
+    waiting.removeIf(CompletableFuture::isDone);
+  }
+}

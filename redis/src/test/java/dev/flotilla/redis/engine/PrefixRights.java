@@ -1,0 +1,35 @@
+package dev.flotilla.redis.engine;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.view.KeyRights;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The rights to read and write the stored keys with some prefixes. */
+public record PrefixRights(List<KeyInterval> granted) implements KeyRights {
+  public static PrefixRights of(String... prefixes) {
+    return new PrefixRights(
+        Stream.of(prefixes).map(ByteString::copyFromUtf8).map(KeyInterval::ofPrefix).toList());
+  }
+
+  @Override
+  public boolean mayRead(ByteString key) {
+    return mayRead(KeyInterval.ofKey(key));
+  }
+
+  @Override
+  public boolean mayRead(KeyInterval keys) {
+    return granted.stream().anyMatch(prefix -> prefix.covers(keys));
+  }
+
+  @Override
+  public boolean mayWrite(ByteString key) {
+    return mayRead(key);
+  }
+
+  @Override
+  public boolean mayWrite(KeyInterval keys) {
+    return mayRead(keys);
+  }
+}

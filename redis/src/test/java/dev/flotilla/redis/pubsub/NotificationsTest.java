@@ -1,0 +1,176 @@
+package dev.flotilla.redis.pubsub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.redis.engine.MemoryGroups;
+import dev.flotilla.redis.engine.PrefixRights;
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.engine.ReplyText;
+import dev.flotilla.slot.Slots;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The subscribers are at one balancer, and the writers at another. */
+class NotificationsTest {
+
+  private final RedisFixture redis = new RedisFixture();
+  private final RedisFixture.Balancer other = redis.addBalancer();
+
+  private List<String> received(RedisFixture.Client client) {
+    redis.advance(Duration.ofMillis(100));
+    return ReplyText.of(client.take());
+  }
+
+  private static List<String> run(RedisFixture.Client client, String... lines) {
+    return ReplyText.of(client.pipeline(lines));
+  }
+
+  private void set(String flags) {
+    var done = redis.balancer().engine.notifications().change(EventFlags.parse(flags));
+    redis.loop.runUntil(done::isDone);
+    other.engine.notifications().refresh();
+    redis.advance(Duration.ofMillis(100));
+  }
+
+  private RedisFixture.Client subscriber(String pattern) {
+    RedisFixture.Client client = other.connect();
+    client.run("PSUBSCRIBE " + pattern);
+    return client;
+  }
+
+  /** Each as the end of its channel and its text. */
+  private List<String> events(RedisFixture.Client client) {
+    return received(client).stream()
+        .map(text -> text.replaceAll(".*__:(.*), (.*)]", "$1 $2"))
+        .toList();
+  }
+
+  @Test
+  void aBatchNamesEachEventOfAKey() {
+    set("KAn");
+    RedisFixture.Client client = subscriber("__keyspace@0__:*");
+    redis.pipeline(
+        "SET k 1 EX 100", "INCR k", "PERSIST k", "SETNX k 2", "DEL k", "RPUSH k a", "LPOP k");
+    assertThat(events(client))
+        .containsExactly(
+            "k new",
+            "k set",
+            "k expire",
+            "k incrby",
+            "k persist",
+            "k del",
+            "k new",
+            "k rpush",
+            "k lpop",
+            "k del");
+    for (String line : List.of("HSET h f v", "HSET h f v", "HSETNX h f w", "EXPIRE h 1")) {
+      redis.run(line);
+    }
+    redis.advance(Duration.ofSeconds(3));
+    assertThat(events(client))
+        .containsExactly("h new", "h hset", "h hset", "h expire", "h expired");
+  }
+
+  @Test
+  void theEventsOfLockedKeysComeOnceAndOnlyWithTheCommit() {
+    set("KA");
+    RedisFixture.Client client = subscriber("__keyspace@*");
+    String a = redis.groups.keyIn(1, "a");
+    String b = redis.groups.keyIn(2, "b");
+    String c = redis.groups.keyIn(3, "c");
+    redis.run("EVAL \"redis.call('SADD', 's', 1) while true do end\" 0");
+    redis.pipeline(
+        "MULTI",
+        "SADD " + a + " 1",
+        "RENAME " + a + " " + b,
+        "RPUSH " + c + " 1",
+        "RPOP " + c,
+        "EXEC");
+    assertThat(events(client))
+        .containsExactlyInAnyOrder(
+            a + " sadd",
+            a + " rename_from",
+            b + " rename_to",
+            c + " rpush",
+            c + " rpop",
+            c + " del");
+  }
+
+  @Test
+  void aConsumerIsAnnouncedWhenItIsCreated() {
+    set("Kt");
+    RedisFixture.Client client = subscriber("__keyspace@*");
+    String read = "XREADGROUP GROUP g c STREAMS s >";
+    redis.pipeline(
+        "XGROUP CREATE s g $ MKSTREAM",
+        read,
+        read,
+        "XGROUP DELCONSUMER s g c",
+        "XGROUP DELCONSUMER s g c");
+    assertThat(events(client))
+        .containsExactly("s xgroup-create", "s xgroup-createconsumer", "s xgroup-delconsumer");
+  }
+
+  @Test
+  void otherProtocolsSendSetAndDel() {
+    set("KA");
+    RedisFixture.Client client = subscriber("__keyspace@*");
+    String key = redis.groups.keyIn(1, "k");
+    redis.groups.put(1, key, "v");
+    redis.groups.delete("redis/0/" + key);
+    assertThat(events(client)).containsExactly(key + " set", key + " del");
+  }
+
+  @Test
+  void aSubscriberLivesThroughChangesOfTheSettingAndAlwaysHearsOfRemovals() {
+    RedisFixture.Client client = subscriber("__key*");
+    redis.run("SET k 1");
+    set("E$");
+    redis.run("SET k 2");
+    redis.run("DEL k");
+    assertThat(events(client)).containsExactly("set k", "del k");
+    set("");
+    redis.run("SET k 3");
+    redis.run("DEL k");
+    assertThat(events(client)).containsExactly("del k");
+    assertThat(client.disconnected).isNull();
+  }
+
+  @Test
+  void aKeyIsNamedOnlyToThoseWhoMayReadIt() {
+    set("K$");
+    RedisFixture.Client client = other.connect();
+    client.rights = PrefixRights.of("redis/{pubsub}/", "redis/0/open");
+    client.run("PSUBSCRIBE __keyspace@0__:*");
+    redis.run("MSET secret 1 open 2");
+    assertThat(events(client)).containsExactly("open set");
+  }
+
+  @Test
+  void commitsCarryNotesOnlyWhileTheyAreAskedFor() {
+    redis.groups.recording = true;
+    for (String flags : List.of("Ex", "A", "KA")) {
+      set(flags);
+      redis.groups.commands.clear();
+      redis.run("SET k 1");
+      redis.run("HSET h f " + flags);
+      assertThat(redis.groups.commands.toString().contains("note:"))
+          .as(flags)
+          .isEqualTo(flags.equals("KA"));
+    }
+  }
+
+  @Test
+  void aBalancerThatHasNotReadTheSettingYetNamesItsEvents() {
+    set("Kh");
+    RedisFixture.Client client = subscriber("__keyspace@*");
+    RedisFixture.Balancer fresh = redis.addBalancer();
+    int group = 1 + Slots.of(NotificationSetting.KEY) * MemoryGroups.COUNT / Slots.COUNT;
+    String key = redis.groups.keyIn(1 + group % MemoryGroups.COUNT, "h");
+    redis.groups.set(group, MemoryGroups.Trouble.DOWN);
+    fresh.engine.notifications().refresh();
+    fresh.connect().run("HSET " + key + " f v");
+    assertThat(events(client)).containsExactly(key + " hset");
+  }
+}

@@ -1,0 +1,209 @@
+package dev.flotilla.redis.tracking;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.engine.PrefixRights;
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.engine.ReplyText;
+import dev.flotilla.redis.resp.RespVersion;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The tracking connections are at one balancer, and the writers at another. */
+class TrackingTest {
+
+  private final RedisFixture redis = new RedisFixture();
+  private final RedisFixture.Balancer other = redis.addBalancer();
+
+  private List<String> received(RedisFixture.Client client) {
+    redis.advance(Duration.ofMillis(100));
+    return ReplyText.of(client.take());
+  }
+
+  private static List<String> run(RedisFixture.Client client, String... lines) {
+    return ReplyText.of(client.pipeline(lines));
+  }
+
+  private static final String FORGET_ALL = "[invalidate, nil]";
+
+  private RedisFixture.Client track(
+      RedisFixture.Client client, TrackingMode.Choice choice, boolean noLoop, String... prefixes) {
+    NavigableSet<ByteString> sorted = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+    Stream.of(prefixes).map(ByteString::copyFromUtf8).forEach(sorted::add);
+    client.version = RespVersion.RESP3;
+    var begun = client.session.tracking().turnOn(new TrackingMode(choice, sorted, noLoop), null);
+    redis.loop.runUntil(begun::isDone);
+    return client;
+  }
+
+  private RedisFixture.Client tracker() {
+    return track(other.connect(), TrackingMode.Choice.ALL_READS, false);
+  }
+
+  @Test
+  void eachKindOfChangeInvalidatesOnceWhatWasRead() {
+    RedisFixture.Client client = tracker();
+    for (String change :
+        List.of(
+            "SET k 1", "PEXPIRE k 100000", "DEL k", "HSET k f v", "MSET a 1 b 2 k 3", "FLUSHALL")) {
+      client.run("EXISTS k");
+      redis.run(change);
+      assertThat(received(client)).as(change).containsExactly("[invalidate, [k]]");
+    }
+    redis.run("SET k 1 PX 1000");
+    assertThat(received(client)).isEmpty();
+    client.run("GET k");
+    redis.advance(Duration.ofSeconds(5));
+    assertThat(received(client)).containsExactly("[invalidate, [k]]");
+  }
+
+  @Test
+  void theReadsOfAMultiAndOfAScriptCount() {
+    RedisFixture.Client client = tracker();
+    client.pipeline(
+        "MULTI", "GET a", "INCR n", "EXEC", "EVAL \"return redis.call('LLEN', 'b')\" 0");
+    redis.run("MSET a 1 b 1 n 1");
+    assertThat(received(client))
+        .containsExactlyInAnyOrder("[invalidate, [a]]", "[invalidate, [b]]");
+  }
+
+  @Test
+  void anOwnWriteIsToldWithItsReply() {
+    RedisFixture.Client client = tracker();
+    client.run("GET k");
+    redis.groups.holdEvents(true);
+    assertThat(run(client, "SET k 1")).containsExactly("+OK", "[invalidate, [k]]");
+  }
+
+  /** A client that follows the invalidations never keeps an old value, whatever overtakes what. */
+  @Test
+  void noCopyOutlivesItsValue() {
+    Random random = new Random(1);
+    for (TrackingMode.Choice choice :
+        List.of(TrackingMode.Choice.ALL_READS, TrackingMode.Choice.BROADCAST)) {
+      RedisFixture.Client client = track(other.connectForStaleReads(), choice, false, "");
+      RedisFixture.Client writer = redis.connect();
+      for (int i = 0; i < 150; i++) {
+        List<Runnable> steps =
+            new ArrayList<>(
+                List.of(
+                    () ->
+                        writer.send(
+                            random.nextBoolean()
+                                ? "INCR k"
+                                : "EVAL \"redis.call('INCR', 'j') redis.call('INCR', 'k')\" 0"),
+                    () ->
+                        client.send(
+                            random.nextBoolean()
+                                ? "GET k"
+                                : "EVAL_RO \"return redis.call('GET', 'k')\" 0")));
+        Collections.shuffle(steps, random);
+        for (Runnable step : steps) {
+          step.run();
+          redis.loop.runSome(random.nextInt(20));
+        }
+        writer.await();
+        List<String> heard = new ArrayList<>(ReplyText.of(client.await()));
+        heard.addAll(received(client));
+        heard.removeIf("[invalidate, [j]]"::equals);
+        assertThat(heard.getLast())
+            .isIn(
+                "[invalidate, [j, k]]",
+                "[invalidate, [k, j]]",
+                "[invalidate, [k]]",
+                ReplyText.of(redis.run("GET k")));
+      }
+    }
+  }
+
+  @Test
+  void aChoiceCoversTheNextCommandOrMulti() {
+    RedisFixture.Client in = track(other.connect(), TrackingMode.Choice.OPT_IN, false);
+    RedisFixture.Client out = track(other.connect(), TrackingMode.Choice.OPT_OUT, false);
+    for (RedisFixture.Client client : List.of(in, out)) {
+      client.session.tracking().chooseNext();
+      client.pipeline("MULTI", "GET chosen", "EXEC", "GET usual");
+    }
+    redis.run("MSET chosen 1 usual 1");
+    assertThat(received(in)).containsExactly("[invalidate, [chosen]]");
+    assertThat(received(out)).containsExactly("[invalidate, [usual]]");
+  }
+
+  @Test
+  void noLoopHidesOnlyChangesThatAreAllItsOwn() {
+    RedisFixture.Client client = track(other.connect(), TrackingMode.Choice.BROADCAST, true, "a:");
+    assertThat(run(client, "MSET a:1 1 a:2 2 b 3")).containsExactly("+OK");
+    assertThat(received(client)).isEmpty();
+    redis.run("MSET a:1 2 b 4");
+    assertThat(received(client)).containsExactly("[invalidate, [a:1]]");
+    client.send("INCR a:1", "INCR a:1");
+    other.connect().send("INCR a:1");
+    client.send("INCR a:1");
+    assertThat(received(client)).contains("[invalidate, [a:1]]");
+  }
+
+  @Test
+  void aNameIsToldOnlyToThoseWhoMayReadIt() {
+    RedisFixture.Client all = track(other.connect(), TrackingMode.Choice.BROADCAST, false, "");
+    RedisFixture.Client reader = tracker();
+    reader.run("GET secret");
+    all.rights = PrefixRights.of("redis/0/open");
+    reader.rights = all.rights;
+    redis.run("MSET secret 1 open 1");
+    assertThat(received(all)).containsExactly("[invalidate, [open]]");
+    assertThat(received(reader)).containsExactly(FORGET_ALL);
+  }
+
+  @Test
+  void allIsForgottenWhenChangesAreLost() {
+    RedisFixture.Client client = tracker();
+    client.run("GET {t}k");
+    redis.groups.holdEvents(true);
+    redis.run("SET {t}k 1");
+    redis.overflowHistory("{t}large");
+    redis.groups.holdEvents(false);
+    assertThat(received(client)).contains(FORGET_ALL);
+  }
+
+  @Test
+  void allIsForgottenWhileChangesDoNotArrive() {
+    RedisFixture.Client client = tracker();
+    client.run("GET k");
+    redis.advance(Duration.ofSeconds(10));
+    assertThat(received(client)).isEmpty();
+    redis.groups.holdEvents(true);
+    redis.run("SET k 1");
+    redis.advance(Duration.ofSeconds(4));
+    assertThat(received(client)).containsExactly(FORGET_ALL);
+    assertThat(run(client, "GET k")).containsExactly("1", "[invalidate, [k]]");
+    redis.groups.holdEvents(false);
+    redis.advance(Duration.ofSeconds(4));
+    received(client);
+    assertThat(run(client, "GET k")).containsExactly("1");
+  }
+
+  @Test
+  void aFullTableInvalidatesItsOldestKeys() {
+    RedisFixture.Client client = tracker();
+    client.run("GET oldest");
+    String name = "k".repeat(4_000);
+    for (int i = 0; i <= TrackedKeys.MAX_BYTES / (name.length() + TrackedKeys.ENTRY_BYTES); i++) {
+      client
+          .session
+          .tracker()
+          .replied(
+              client.session.tracker().now(),
+              List.of(ByteString.copyFromUtf8("redis/0/" + name + i)),
+              List.of());
+    }
+    assertThat(received(client)).startsWith("[invalidate, [oldest]]").hasSizeLessThan(100);
+  }
+}

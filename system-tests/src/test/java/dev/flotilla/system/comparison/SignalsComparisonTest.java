@@ -1,0 +1,141 @@
+package dev.flotilla.system.comparison;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Compares with Redis 7.0 what the port sends unasked: sharded messages and invalidations. */
+@Tag("slow")
+class SignalsComparisonTest {
+
+  private static final long SEED = Long.getLong("flotilla.comparison.seed", 1);
+  private static final int ROUNDS = Integer.getInteger("flotilla.comparison.rounds", 1);
+
+  @TempDir private static Path temp;
+  private static ReferenceRedis redis;
+  private static InJvmCluster cluster;
+  private static int port;
+
+  @BeforeAll
+  static void start() throws IOException, InterruptedException {
+    redis = new ReferenceRedis(temp);
+    port = FreePorts.base();
+    cluster =
+        ClusterBuilder.in(temp)
+            .nodes(1)
+            .group("g1", "n1")
+            .group("g2", "n1")
+            .balancer("redis: '127.0.0.1:" + port + "'")
+            .inThisJvm();
+    cluster.awaitReady();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (redis != null) {
+      redis.close();
+    }
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  private static ServerPair connect(int protocol) throws IOException {
+    return new ServerPair(redis.port(), port, protocol);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void shardedSubscribersHearTheSame(int protocol) throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED * 10 + protocol);
+    List<String> changes = List.of("SSUBSCRIBE", "SUNSUBSCRIBE", "SUBSCRIBE", "UNSUBSCRIBE");
+    try (ServerPair publishers = connect(protocol);
+        ServerPair subscribers = connect(protocol)) {
+      for (int i = 0; i < 100 * ROUNDS; i++) {
+        String channel = "c" + protocol + random.nextInt(3);
+        subscribers.run(changes.get(random.nextInt(4)), channel);
+        List<String> publish = List.of("SPUBLISH", channel, "message " + i);
+        Frame receivers = publishers.redis.call(publish);
+        assertThat(publishers.ours.call(publish)).isEqualTo(receivers);
+        if (receivers.text().equals("1")) {
+          assertThat(subscribers.ours.read()).isEqualTo(subscribers.redis.read());
+        }
+        publishers.run("PUBSUB", "SHARDNUMSUB", channel);
+        publishers.run("PUBSUB", "SHARDCHANNELS", channel);
+      }
+      subscribers.assertAgreed(SEED);
+      publishers.assertAgreed(SEED);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void trackingTakesTheOptionsThatRedisTakes(int protocol) throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED * 10 + protocol);
+    List<String> options =
+        List.of(
+            "BCAST",
+            "BCAST",
+            "OPTIN",
+            "OPTOUT",
+            "NOLOOP",
+            "PREFIX t:a",
+            "PREFIX t:ab",
+            "PREFIX t:b",
+            "OTHER");
+    try (ServerPair servers = connect(protocol)) {
+      servers.run("CLIENT", "TRACKING", "ON", "REDIRECT", "9999999999");
+      for (int i = 0; i < 300 * ROUNDS; i++) {
+        StringBuilder line =
+            new StringBuilder("CLIENT TRACKING " + (random.nextInt(4) == 0 ? "OFF" : "ON"));
+        random
+            .ints(random.nextInt(4), 0, options.size())
+            .forEach(n -> line.append(' ').append(options.get(n)));
+        servers.run(line.toString().split(" ", -1));
+        servers.run("CLIENT", "CACHING", random.nextBoolean() ? "YES" : "NO");
+        servers.run("CLIENT", "TRACKINGINFO");
+        servers.run("CLIENT", "GETREDIR");
+        servers.run("PING");
+      }
+      servers.assertAgreed(SEED);
+    }
+  }
+
+  @Test
+  void aRedirectedClientHearsTheSame() throws IOException {
+    List<List<Frame>> heard = new ArrayList<>();
+    for (int server : List.of(redis.port(), port)) {
+      try (FrameSocket reader = new FrameSocket(server);
+          FrameSocket listener = new FrameSocket(server);
+          FrameSocket writer = new FrameSocket(server)) {
+        String id = listener.call("CLIENT", "ID").text();
+        listener.call("SUBSCRIBE", "__redis__:invalidate");
+        reader.call("HELLO", "3");
+        reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", id);
+        assertThat(reader.call("CLIENT", "GETREDIR").text()).isEqualTo(id);
+        reader.call("MGET", "redirected", "later");
+        writer.call("SET", "redirected", "1");
+        Frame message = listener.read();
+        writer.call("CLIENT", "KILL", "ID", id);
+        writer.call("SET", "later", "1");
+        assertThat(reader.read().texts()).containsExactly("tracking-redir-broken", id);
+        heard.add(List.of(message, reader.call("CLIENT", "TRACKINGINFO").items().get(1)));
+      }
+    }
+    assertThat(heard.getLast()).isEqualTo(heard.getFirst());
+  }
+}
