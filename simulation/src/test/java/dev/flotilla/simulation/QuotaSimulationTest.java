@@ -44,6 +44,12 @@ class QuotaSimulationTest {
   }
 
   @Test
+  void aRestoredClusterHasItsQuotasAndCountsItsKeys() {
+    RunResult result = Simulation.run(ContendedRuns.cuts(1).with(Scenario.Service.QUOTAS));
+    assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.QUOTAS)).isTrue();
+  }
+
+  @Test
   void theSameSeedGivesTheSameRun() {
     Scenario scenario = ContendedRuns.moves(1).with(Scenario.Service.QUOTAS);
 
