@@ -21,6 +21,8 @@ final class Journal implements RecordStore.KeyChanges {
   private static final int FIRST_CHANGES = 256;
   private static final long[] NONE = {};
 
+  private final int maxChanges;
+
   // The applier's only.
   private long[] staged = NONE;
   private int stagedChanges;
@@ -38,12 +40,16 @@ final class Journal implements RecordStore.KeyChanges {
   /** Where the last reader has left off. Guarded by this. */
   private long readUntil;
 
+  Journal(int maxChanges) {
+    this.maxChanges = maxChanges;
+  }
+
   @Override
   public void changed(ByteString key, long changeRevision) {
     if (!running) {
       return;
     }
-    if (stagedChanges == MAX_CHANGES) {
+    if (stagedChanges == maxChanges) {
       stop();
       return;
     }
@@ -64,11 +70,11 @@ final class Journal implements RecordStore.KeyChanges {
 
   private synchronized void append(long index) {
     long after = end + stagedChanges;
-    if (after - readUntil > MAX_CHANGES) {
+    if (after - readUntil > maxChanges) {
       stop(); // no cursor could be continued
       return;
     }
-    while (ring.length < 2 * Math.min(after, MAX_CHANGES)) {
+    while (ring.length < 2 * Math.min(after, maxChanges)) {
       ring = Arrays.copyOf(ring, Math.max(2 * FIRST_CHANGES, 2 * ring.length));
     }
     for (int i = 0; i < stagedChanges; i++) {
@@ -80,8 +86,8 @@ final class Journal implements RecordStore.KeyChanges {
     appliedIndex = index;
   }
 
-  private static int placeOf(long position) {
-    return 2 * (int) (position % MAX_CHANGES);
+  private int placeOf(long position) {
+    return 2 * (int) (position % maxChanges);
   }
 
   /** Forgets all changes. The next reader begins a journal with a new number. */
@@ -112,7 +118,7 @@ final class Journal implements RecordStore.KeyChanges {
     readUntil = end;
     JournalPage.Builder page = JournalPage.newBuilder().setJournal(number).setPosition(end);
     long from = cursor.getPosition();
-    boolean isKept = from >= Math.max(0, end - MAX_CHANGES) && from <= end;
+    boolean isKept = from >= Math.max(0, end - maxChanges) && from <= end;
     if (cursor.getJournal() != number || !isKept) {
       return page;
     }

@@ -31,7 +31,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final LockTable locks = new LockTable();
   private final Summaries summaries = new Summaries(this);
   private final Claims claims = new Claims();
-  private final Journal journal = new Journal();
+  private final Journal journal;
   private final QuotaLedger quotas;
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
@@ -39,7 +39,12 @@ final class KvState extends MovableState implements QuotaGroup {
   private final SlotSampler sampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
+    this(engine, historyBytes, Journal.MAX_CHANGES);
+  }
+
+  KvState(KvEngine engine, int historyBytes, int journalChanges) {
     super(engine);
+    journal = new Journal(journalChanges);
     history = new ChangeHistory(historyBytes);
     quotas = new QuotaLedger(this, this, historyBytes);
     load();

@@ -62,7 +62,16 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
    * @param historyBytes memory for the change history, capped at 8 MiB
    */
   public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes) {
-    super(engine, opened -> new KvState(opened, Math.min(historyBytes, MAX_HISTORY_BYTES)));
+    this(engine, options, historyBytes, Journal.MAX_CHANGES);
+  }
+
+  /**
+   * @param journalChanges how far a balancer's cache may fall behind before it is emptied
+   */
+  public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes, int journalChanges) {
+    super(
+        engine,
+        opened -> new KvState(opened, Math.min(historyBytes, MAX_HISTORY_BYTES), journalChanges));
     this.options = options;
     sampler = state().sampler();
     records = state().openRecords(expiry());

@@ -126,7 +126,7 @@ public final class Presence {
     } else if (now.leadership == null) {
       refuse(call, ErrorCode.ERROR_CODE_NOT_LEADER, "not the leader");
     } else {
-      reply.setLeadership(now.leadership).setGroupMillis(clock.publishedMillis());
+      reply.setLeadership(now.leadership);
       answerAsLeader(call, reply, now.commitIndex);
     }
   }
@@ -135,6 +135,7 @@ public final class Presence {
   private void answerAsLeader(ClientCall call, Reply.Builder reply, long commitIndex) {
     Optional<byte[]> result =
         stateMachine.machine.tryRollCall(call.body().toByteArray(), commitIndex);
+    reply.setGroupMillis(clock.publishedMillis()); // no earlier than the state that it shows
     if (result.isPresent()) {
       stateMachine.metrics.reads.incrementAndGet();
       call.answer(reply.setResult(UnsafeByteOperations.unsafeWrap(result.get())));

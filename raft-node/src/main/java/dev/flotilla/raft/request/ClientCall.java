@@ -160,6 +160,10 @@ public final class ClientCall {
   public byte[] ask(StateMachine machine, long groupMillis) {
     byte[] query = takeBody().toByteArray();
     if (kind == Kind.ROLL_CALL) {
+      if (prepared != null && prepared.getGroupMillis() < machine.clockMillis()) {
+        // Later entries were applied while it waited.
+        prepared = prepared.toBuilder().setGroupMillis(machine.clockMillis()).build();
+      }
       return machine.rollCall(query);
     }
     return own ? machine.queryOwn(query, groupMillis) : machine.query(query, groupMillis);

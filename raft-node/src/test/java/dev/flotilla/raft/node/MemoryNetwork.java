@@ -3,6 +3,7 @@ package dev.flotilla.raft.node;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
+import dev.flotilla.proto.raft.v1.RaftMessage;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.Transport;
 import java.util.HashSet;
@@ -11,6 +12,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,9 @@ public final class MemoryNetwork {
   private double loss;
   private double repetition;
   private long sequence;
+
+  /** Runs inside the sender's pass, with its id. */
+  BiConsumer<Integer, RaftMessage> beforeSending = (_, _) -> {};
 
   public MemoryNetwork(Clock clock, RandomGenerator random) {
     this.clock = clock;
@@ -156,6 +161,7 @@ public final class MemoryNetwork {
 
     @Override
     public void send(int toNode, MessageBatch batch) {
+      batch.getMessagesList().forEach(message -> beforeSending.accept(node, message));
       MemoryNetwork.this.send(node, toNode, false, batch.toByteArray());
     }
 

@@ -155,6 +155,11 @@ public final class RegisterMachine implements StateMachine {
   }
 
   @Override
+  public byte[] rollCall(byte[] request) {
+    return bytes("" + applied.index());
+  }
+
+  @Override
   public AppliedPosition flush() {
     requireRoom();
     save(directory);

@@ -19,6 +19,9 @@ public interface CacheEvents {
   /** So many keys were answered without waiting for a roll call. */
   default void answeredStale(int keys) {}
 
+  /** A write runs on a record that only its commit will check. */
+  default void guessed() {}
+
   /** All records of a group were dropped, because its leader did not know the cursor. */
   default void emptied() {}
 

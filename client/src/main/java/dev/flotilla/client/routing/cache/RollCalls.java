@@ -297,7 +297,11 @@ public final class RollCalls {
     }
     keepWarm(group, GUESS_PAUSE_NANOS, now);
     boolean isCurrent = group.view.wasAskedAfter(now - WARM_NANOS);
-    return isCurrent && !record.isDue(group.view.latestMillis(now)) ? record : null;
+    if (!isCurrent || record.isDue(group.view.latestMillis(now))) {
+      return null;
+    }
+    events.guessed();
+    return record;
   }
 
   /** The time of the key's group, or a little more; 0 if no leader has told it. */
