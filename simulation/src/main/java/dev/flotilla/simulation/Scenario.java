@@ -48,7 +48,11 @@ public record Scenario(
     /** More clients send Redis commands. */
     REDIS,
     /** An operator sets quotas, and more clients fill them. */
-    QUOTAS
+    QUOTAS,
+    /** The balancers read through caches, and more clients check those. */
+    CACHES,
+    /** Redis's reads find no cache, which would leave few of them to the ordinary path. */
+    ORDINARY_READS
   }
 
   public Scenario {

@@ -59,6 +59,9 @@ public final class Scenarios {
       return draw(seed, Math.floorMod(seed, 3) == 0 ? Profile.TRANSACTIONS : Profile.REDIS)
           .with(Scenario.Service.QUOTAS);
     }
+    if (profile == Profile.CACHES) {
+      return CacheScenarios.draw(seed);
+    }
     if (profile == Profile.BATCHES) {
       return ElasticScenarios.draw(seed, profile).with(Scenario.Service.BATCHES);
     }
@@ -215,6 +218,8 @@ public final class Scenarios {
     REDIS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /** As {@link #REDIS} or {@link #TRANSACTIONS}, with quotas that count, refuse and evict. */
     QUOTAS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    /** As SWARM, ELASTIC, TRANSACTIONS or REDIS, with two balancers that read through caches. */
+    CACHES(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /**
      * As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has
      * many groups.

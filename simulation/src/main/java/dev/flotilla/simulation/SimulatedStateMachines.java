@@ -56,7 +56,18 @@ final class SimulatedStateMachines implements World.MachineFactory {
           group == Topology.META ? META_SETTINGS : mvccSettings(scenario.workload()));
     }
     return new KvStateMachine(
-        engine(host, directory, KvStateMachine.SCANNED_PREFIX), kvOptions(group));
+        engine(host, directory, KvStateMachine.SCANNED_PREFIX),
+        kvOptions(group),
+        Integer.MAX_VALUE,
+        journalChanges());
+  }
+
+  /** Few, so that a balancer that pauses may lose its cursor. */
+  private int journalChanges() {
+    if (!scenario.services().contains(Scenario.Service.CACHES)) {
+      return 1 << 16;
+    }
+    return 8 << (2 * DeterministicRandom.below(random.roll(81, 0), 3));
   }
 
   private KvEngine engine(Host host, String directory, int scannedPrefix) {

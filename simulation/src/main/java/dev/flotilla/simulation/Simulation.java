@@ -80,6 +80,10 @@ public final class Simulation {
           case MVCC -> new MvccWorkload(world, scenario.workload(), List.copyOf(world.groups()));
           case BOTH -> new ElasticWorkload(world, scenario.workload(), meta, !backedUp);
         };
+    if (scenario.services().contains(Scenario.Service.CACHES)) {
+      world.openCaches();
+      workload.addCacheReaders();
+    }
     ControlFaults controlFaults = null;
     if (workload instanceof ElasticWorkload elastic) {
       if (scenario.services().contains(Scenario.Service.BATCHES)) {
@@ -103,6 +107,9 @@ public final class Simulation {
           scenario.services().contains(Scenario.Service.REDIS)
               ? elastic.addRedis(scenario.workload())
               : null;
+      if (redis != null && scenario.services().contains(Scenario.Service.ORDINARY_READS)) {
+        redis.readOrdinarily();
+      }
       if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
         world.setFilter(txnFaults);

@@ -85,6 +85,7 @@ final class RestoreCheck {
   private final @Nullable RedisWorkload redis;
   private final SplittableRandom random;
   private final Map<Integer, ClusterState> founded = new TreeMap<>();
+  private final @Nullable SurvivingCache cache;
   private long nowMicros;
 
   RestoreCheck(
@@ -100,6 +101,7 @@ final class RestoreCheck {
     this.archive = archive;
     this.logs = logs;
     this.writes = writes;
+    this.cache = world.hasCaches() ? new SurvivingCache(world) : null;
     this.random = world.randomStream(22_003, 0);
     // The operator's clock is behind those that faults have set ahead.
     this.nowMicros = HostClock.wallMillisAt(world.timeline().nowNanos()) * 1_000;
@@ -211,6 +213,9 @@ final class RestoreCheck {
           ChainReader.has(owner.apply(write), write)
               .orElseThrow(
                   () -> new Violation("a restored cluster serves all slots", write.toString())));
+    }
+    if (cache != null) {
+      cache.check(state.slots(), machines, writes, found);
     }
     if (transactions != null && cut != null) {
       new RestoredTransactions(

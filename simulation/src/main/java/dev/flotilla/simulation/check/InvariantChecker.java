@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.check;
 
 import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.RaftMessage;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 
@@ -58,6 +60,7 @@ public final class InvariantChecker implements RunObserver {
   private final IntPredicate removed;
   private final Marks marks;
   private final Map<Integer, GroupLogs> logs = new TreeMap<>();
+  private final RollCallChecker rollCalls;
   private final ChainChecker chains = new ChainChecker();
   private final Map<Integer, ApplyChecker> applyCheckers = new TreeMap<>();
 
@@ -80,6 +83,7 @@ public final class InvariantChecker implements RunObserver {
     this.plan = world.plan();
     this.commands = commands;
     this.marks = world.marks();
+    this.rollCalls = new RollCallChecker(world);
   }
 
   private GroupLogs logs(int group) {
@@ -224,6 +228,10 @@ public final class InvariantChecker implements RunObserver {
     boolean isLeader = status.role() == Role.LEADER;
     logs(group).check(node, view, index -> replica.durability.truncatedAfter(index, view));
     chains.check(node, group, status);
+    StateMachine machine = isLeader && world.hasCaches() ? host.stateMachine(group) : null;
+    if (machine != null) {
+      rollCalls.committed(group, machine.applied().index(), status.term());
+    }
     if (isLeader && !wasLeader) {
       replica.candidacy.elected(node, status);
     }
@@ -282,6 +290,7 @@ public final class InvariantChecker implements RunObserver {
     world.trace().event(node, type, message.getTo(), message.getTerm(), group);
     ReplicaChecks replica = replica(node, group);
     replica.durability.checkSent(message, view);
+    rollCalls.sending(host, message);
     switch (message.getBodyCase()) {
       case APPEND_ENTRIES -> {
         logs(group).leads(node, message.getTerm());
@@ -411,6 +420,11 @@ public final class InvariantChecker implements RunObserver {
     if (view != null && !plan.raft().leaseReads()) {
       replica(host.id(), group).rounds.checkRead(arrival, host.id(), view.status());
     }
+  }
+
+  @Override
+  public Consumer<Reply> rollCallArrives(Host host, int group) {
+    return rollCalls.arrives(host, group);
   }
 
   private boolean isSampled(long purpose) {

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,6 +125,45 @@ public final class KeyHistory {
           "a read has all that was committed before it",
           key.toStringUtf8() + " is " + (value == null ? "absent" : value.toStringUtf8()));
     }
+  }
+
+  /**
+   * @param since the {@link #count} at the oldest instant that the read may show
+   */
+  public void checkStaleRead(ByteString key, @Nullable ByteString value, long since) {
+    if (!hasHad(key, value, since)) {
+      throw new Violation("no read is older than the bound", key.toStringUtf8() + " is " + value);
+    }
+  }
+
+  /** Checks that the keys have had their values together, at some moment since the read began. */
+  public void checkSnapshot(List<ByteString> keys, List<@Nullable ByteString> values, long since) {
+    for (int i = 0; i < keys.size(); i++) {
+      checkRead(keys.get(i), values.get(i), since);
+    }
+    for (long number = since; number <= count; number++) {
+      long then = number;
+      if (IntStream.range(0, keys.size())
+          .allMatch(i -> Objects.equals(valueAt(keys.get(i), then), values.get(i)))) {
+        return;
+      }
+    }
+    throw new Violation(
+        "a read of several keys shows one instant",
+        keys.stream().map(ByteString::toStringUtf8).toList() + " since change " + since);
+  }
+
+  private @Nullable ByteString valueAt(ByteString key, long number) {
+    Change decided = unresolved.get(key);
+    if (decided != null && decided.number() <= number) {
+      return decided.value();
+    }
+    for (Change change : byKey.getOrDefault(key, List.of()).reversed()) {
+      if (change.number() <= number) {
+        return change.value();
+      }
+    }
+    return null;
   }
 
   private boolean hasHad(ByteString key, @Nullable ByteString value, long since) {

@@ -234,6 +234,11 @@ public final class KvCommandChecker implements CommandChecker {
         .toList();
   }
 
+  /** The time of the newest entry. */
+  public long clockMillis() {
+    return clockMillis;
+  }
+
   /** The log index of the newest change; 0 = none. */
   public long lastChange() {
     return changes.isEmpty() ? 0 : changes.getLast().getKv().getModRevision();

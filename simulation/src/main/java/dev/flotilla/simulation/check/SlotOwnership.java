@@ -67,6 +67,21 @@ public final class SlotOwnership {
     return activations;
   }
 
+  /** How often any group's served slots have changed. */
+  public int changes() {
+    return groups.values().stream().mapToInt(group -> group.byIndex.size()).sum();
+  }
+
+  /**
+   * @param since the {@link #changes} when the read began
+   */
+  public void readFromCache(int group, int slot, int since) {
+    if (changes() == since && !at(group, Long.MAX_VALUE).slots().get(slot)) {
+      throw new Violation(
+          "a cache has only keys that their group serves", "g%d, slot %d".formatted(group, slot));
+    }
+  }
+
   Served at(int group, long index) {
     return group(group).at(index);
   }

@@ -168,14 +168,23 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** From just before the next move freezes its slots, every Resolve is held back. */
     RESOLVES_HELD_IN_MOVE,
     /** All disks have less room than their reserve. */
-    DISKS_IN_RESERVE;
+    DISKS_IN_RESERVE,
+
+    // The kinds below are only for runs with caches.
+
+    /** The process of balancer number {@code amount} is suspended. */
+    BALANCER_PAUSE;
+
+    public boolean needsCaches() {
+      return compareTo(BALANCER_PAUSE) >= 0;
+    }
 
     public boolean needsTransactions() {
-      return compareTo(COORDINATOR_DIES) >= 0;
+      return compareTo(COORDINATOR_DIES) >= 0 && !needsCaches();
     }
 
     public boolean needsBackups() {
-      return compareTo(CLOCKS_AHEAD) >= 0 && !needsTransactions();
+      return compareTo(CLOCKS_AHEAD) >= 0 && compareTo(COORDINATOR_DIES) < 0;
     }
 
     public boolean needsPlanner() {
@@ -183,7 +192,7 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     }
 
     public boolean needsControlPlane() {
-      return compareTo(ADD_GROUP) >= 0;
+      return compareTo(ADD_GROUP) >= 0 && !needsCaches();
     }
   }
 }

@@ -28,7 +28,10 @@ public record FaultPlanner(
   public List<Fault> draw(Set<Kind> allowed) {
     EnumSet<Kind> enabled = EnumSet.noneOf(Kind.class);
     for (Kind kind : Kind.values()) {
-      if (!kind.needsControlPlane() && random.nextBoolean() && allowed.contains(kind)) {
+      if (!kind.needsControlPlane()
+          && !kind.needsCaches()
+          && random.nextBoolean()
+          && allowed.contains(kind)) {
         enabled.add(kind);
       }
     }
@@ -173,6 +176,7 @@ public record FaultPlanner(
               random.nextInt(Integer.MAX_VALUE);
           case KILL, POWER_LOSS_OF_ALL, PAUSE, ISOLATE, CONNECTION_BREAK, BALANCER_RESTART, WIPE ->
               0;
+          case BALANCER_PAUSE -> random.nextInt(topology.balancers());
         };
     if (kind == Kind.TRANSFER || kind == Kind.STRAND || kind == Kind.LEADER_DESERTED) {
       node = 0;

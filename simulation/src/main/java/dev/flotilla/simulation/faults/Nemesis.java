@@ -93,6 +93,12 @@ public final class Nemesis {
           balancer.restart();
         }
       }
+      case BALANCER_PAUSE ->
+          world
+              .balancers()
+              .get(fault.amount() % world.balancers().size())
+              .process()
+              .suspend(fault.forMillis() * NANOS_PER_MILLI);
       case KILL -> {
         host.kill();
         later(fault, host::start);

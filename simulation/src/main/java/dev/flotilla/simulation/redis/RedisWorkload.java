@@ -34,12 +34,30 @@ public final class RedisWorkload {
   private final RedisSteps steps;
   private final List<SimulatedPort> ports = new ArrayList<>();
   private final List<Shelf> shelves = new ArrayList<>();
+  private final CounterSessions counters;
   private int connections;
+  private boolean readsOrdinarily;
 
   public RedisWorkload(World world, SplittableRandom random) {
     this.world = world;
     this.random = random;
     this.steps = new RedisSteps(random.split());
+    this.counters =
+        new CounterSessions(
+            world,
+            world.randomStream(26_101, 0),
+            stale -> ports.get(random.nextInt(ports.size())).connectForLong(stale));
+  }
+
+  /** Has all reads go to the leaders. Call it before the first. */
+  public void readOrdinarily() {
+    readsOrdinarily = true;
+  }
+
+  /** Has one of the {@link CounterSessions} read or raise a counter. */
+  public void count() {
+    followRestarts();
+    counters.begin();
   }
 
   /** Opens a connection, and sends it a pipeline or a WATCH with its MULTI. */
@@ -74,7 +92,8 @@ public final class RedisWorkload {
       } else if (i < ports.size()) {
         continue;
       }
-      ports.add(i, new SimulatedPort(world, process, MAX_VALUE_BYTES, random.split()));
+      ports.add(
+          i, new SimulatedPort(world, process, MAX_VALUE_BYTES, readsOrdinarily, random.split()));
     }
   }
 
@@ -173,7 +192,7 @@ public final class RedisWorkload {
   /** Whether every command has its reply or has lost its connection, and has left its lane. */
   public boolean isIdle() {
     followRestarts();
-    return connections == 0 && ports.stream().allMatch(SimulatedPort::isIdle);
+    return connections == 0 && counters.isIdle() && ports.stream().allMatch(SimulatedPort::isIdle);
   }
 
   /** Call it when all groups have leaders and no locks. */

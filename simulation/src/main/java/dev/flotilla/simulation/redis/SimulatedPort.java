@@ -5,7 +5,6 @@ import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.cache.CacheEvents;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.range.KeyInterval;
@@ -13,6 +12,7 @@ import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.read.SingleLoop;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
@@ -48,11 +48,17 @@ final class SimulatedPort {
   final RouterProcess process;
   private final World world;
   private final RedisEngine engine;
-  private final SessionHome home;
+  private final ReadPath reads;
+
   private final SplittableRandom clients;
   private final List<Link> waiting = new ArrayList<>();
 
-  SimulatedPort(World world, RouterProcess process, int maxValueBytes, SplittableRandom random) {
+  SimulatedPort(
+      World world,
+      RouterProcess process,
+      int maxValueBytes,
+      boolean readsOrdinarily,
+      SplittableRandom random) {
     this.world = world;
     this.process = process;
     long skewMillis = random.nextInt(-20, 20);
@@ -72,7 +78,7 @@ final class SimulatedPort {
             process,
             new OneThread(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch);
-    RollCalls cache = process.openCache(1 << 20, CacheEvents.NONE);
+    RollCalls cache = process.openCache();
     this.engine =
         new RedisEngine(
             new ImpatientRouter(router, random.split(), 5 * random.nextInt(3)),
@@ -81,14 +87,18 @@ final class SimulatedPort {
             environment,
             maxValueBytes,
             new Hits());
-    this.home =
-        new SessionHome(
-            engine.readPath(new SingleLoop(cache, process)), EngineAccess.SAME_LOOP, false);
+    this.reads =
+        engine.readPath(new SingleLoop(readsOrdinarily ? process.uselessCache() : cache, process));
     this.clients = random.split();
   }
 
   Link connect() {
-    return new Link();
+    return new Link(false, false);
+  }
+
+  /** Its client never ends its input. */
+  Link connectForLong(boolean readsStale) {
+    return new Link(readsStale, true);
   }
 
   /** Tells the clients of a process that has ended that their connections are broken. */
@@ -105,11 +115,17 @@ final class SimulatedPort {
    * and be followed by the end of the client's input.
    */
   final class Link implements SessionPeer {
-    private final RedisSession session = engine.open(home, this);
+    private final RedisSession session;
+    private final boolean lasts;
     private List<Reply> replies = new ArrayList<>();
     private Consumer<List<Reply>> done = _ -> {};
     private int expected;
     private boolean inPipeline;
+
+    private Link(boolean readsStale, boolean lasts) {
+      this.session = engine.open(new SessionHome(reads, EngineAccess.SAME_LOOP, readsStale), this);
+      this.lasts = lasts;
+    }
 
     /**
      * @param onReplies gets fewer replies than there are lines if the connection breaks
@@ -130,7 +146,7 @@ final class SimulatedPort {
         if (cut < lines.size()) {
           process.after(
               clients.nextInt(MAX_GAP_NANOS), () -> submit(lines.subList(cut, lines.size())));
-        } else if (clients.nextInt(10) == 0) {
+        } else if (!lasts && clients.nextInt(10) == 0) {
           process.after(clients.nextInt(MAX_PATIENCE_NANOS), session::endInput);
         }
       });

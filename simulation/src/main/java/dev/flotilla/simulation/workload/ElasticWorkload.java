@@ -72,7 +72,12 @@ public final class ElasticWorkload extends Workload {
   /** Has the clients of the sharded store send each request in a batch. */
   public void sendBatches() {
     Batches batches = new Batches(world, kv.keys);
-    kv.clients().forEach(client -> client.sendWith(batches::send));
+    kv.sendWith(batches::send);
+  }
+
+  @Override
+  public void addCacheReaders() {
+    clients.addAll(kv.newCacheReaders());
   }
 
   public TxnWorkload addTransactions(WorkloadPlan plan) {
@@ -93,17 +98,24 @@ public final class ElasticWorkload extends Workload {
     SplittableRandom random = world.randomStream(25_001, 0);
     RedisWorkload added = new RedisWorkload(world, random.split());
     for (int i = 0; i < plan.clients() + MORE_REDIS_CLIENTS; i++) {
-      clients.add(
-          new SequentialClient(world, plan, random.split()) {
-            @Override
-            void begin() {
-              added.begin();
-              think();
-            }
-          });
+      repeat(added::begin, plan, random.split());
+    }
+    for (int i = 0; i < MORE_REDIS_CLIENTS && world.hasCaches(); i++) {
+      repeat(added::count, KvWorkload.EAGER, random.split());
     }
     redis = added;
     return added;
+  }
+
+  private void repeat(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
+    clients.add(
+        new SequentialClient(world, plan, random) {
+          @Override
+          void begin() {
+            operation.run();
+            think();
+          }
+        });
   }
 
   @Override

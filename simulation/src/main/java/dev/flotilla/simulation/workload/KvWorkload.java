@@ -25,10 +25,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Clients of the sharded store, and the history that they record. */
 public final class KvWorkload extends Workload {
   private static final int FINAL_READERS = 1;
+
+  private static final int CACHE_READERS = 2;
+
+  /** They hardly pause, so that they meet the short moments in which a cache can be wrong. */
+  static final WorkloadPlan EAGER = new WorkloadPlan(1, 2_000, 1, 10, 100, 0, 0, 0, 0, 1);
 
   private static final ByteString WATCHED = KeyHistory.CHECKED;
 
@@ -38,6 +44,7 @@ public final class KvWorkload extends Workload {
   private final WorkloadPlan plan;
   private final Recorder recorder;
   private final List<SimulatedClient> clients = new ArrayList<>();
+  private final List<SequentialClient> cacheReaders = new ArrayList<>();
   private final Map<Integer, KvCommandChecker> checkers = new TreeMap<>();
   private final Recorder.Worker finalReader;
   private int finalReadsLeft;
@@ -96,8 +103,31 @@ public final class KvWorkload extends Workload {
   }
 
   @Override
-  List<SimulatedClient> clients() {
-    return clients;
+  List<SequentialClient> clients() {
+    return Stream.concat(clients.stream(), cacheReaders.stream()).toList();
+  }
+
+  void sendWith(SimulatedClient.Sender sender) {
+    clients.forEach(client -> client.sendWith(sender));
+  }
+
+  @Override
+  public void addCacheReaders() {
+    cacheReaders.addAll(newCacheReaders());
+  }
+
+  List<SequentialClient> newCacheReaders() {
+    SplittableRandom random = world.randomStream(26_100, 0);
+    List<SequentialClient> readers = new ArrayList<>();
+    for (int i = 0; i < CACHE_READERS; i++) {
+      readers.add(new CacheReader(world, EAGER, this, random.split()));
+    }
+    readers.add(new ExpiryReader(world, EAGER, this::loggedMillis, random.split()));
+    return readers;
+  }
+
+  private long loggedMillis() {
+    return checkers.values().stream().mapToLong(KvCommandChecker::clockMillis).max().orElse(0);
   }
 
   @Override

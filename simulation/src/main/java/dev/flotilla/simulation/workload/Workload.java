@@ -24,6 +24,11 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
   /** Checks the results of a group's state machines. */
   public abstract CommandChecker checker(int group);
 
+  /** Adds clients that check the balancers' caches. */
+  public void addCacheReaders() {
+    throw new IllegalStateException("only sharded keys are cached");
+  }
+
   public void start() {
     clients().forEach(SequentialClient::think);
     watchers.forEach(GroupWatcher::read);

@@ -38,9 +38,9 @@ public final class Balancer {
     return process;
   }
 
-  /** Sets what runs in this process and in each later one, besides the router. */
+  /** Adds to what runs in this process and in each later one, besides the router. */
   public void onStart(Consumer<RouterProcess> listener) {
-    onStart = listener;
+    onStart = onStart.andThen(listener);
     listener.accept(process);
   }
 

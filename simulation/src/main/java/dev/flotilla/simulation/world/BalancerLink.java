@@ -9,6 +9,7 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.client.v1.RequestOrBuilder;
 import dev.flotilla.raft.ClientChannel;
 import java.util.List;
 import java.util.TreeMap;
@@ -59,6 +60,8 @@ final class BalancerLink implements NodeChannel {
       long minIndex,
       int timeoutMillis,
       Consumer<Reply> onReply) {
+    boolean isLogged =
+        consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL && world.hasCaches();
     filter(
         Request.newBuilder()
             .setGroup(group)
@@ -66,11 +69,12 @@ final class BalancerLink implements NodeChannel {
             .setConsistency(consistency)
             .setMinIndex(minIndex)
             .setTimeoutMillis(timeoutMillis),
-        onReply);
+        isLogged ? process.rollCalls().sending(node, group, query).andThen(onReply) : onReply);
   }
 
   private void filter(Request.Builder request, Consumer<Reply> onReply) {
-    world.filter().pass(process, node, request, onReply, filtered -> send(request, filtered));
+    Consumer<Reply> taker = isRollCall(request) ? onReply : process.atTimesLate(onReply);
+    world.filter().pass(process, node, request, taker, filtered -> send(request, filtered));
   }
 
   /** Whether the balancer uses the node. Requests to an unused node fail immediately. */
@@ -96,9 +100,14 @@ final class BalancerLink implements NodeChannel {
     world.afterMillis(
         request.getTimeoutMillis(),
         () -> answer(id, unanswered(ErrorCode.ERROR_CODE_TIMEOUT, command)));
-    world
-        .network()
-        .sendConnected(balancer, node, () -> arrive(bytes, id, sentOn), () -> reset(sentOn));
+    Runnable arrival = () -> arrive(bytes, id, sentOn);
+    Runnable delivery =
+        isRollCall(request) ? () -> world.host(node).rollCalls.deliver(arrival) : arrival;
+    world.network().sendConnected(balancer, node, delivery, () -> reset(sentOn));
+  }
+
+  private static boolean isRollCall(RequestOrBuilder request) {
+    return request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL;
   }
 
   private void arrive(ByteString bytes, long id, int sentOn) {
@@ -180,6 +189,8 @@ final class BalancerLink implements NodeChannel {
     /** The state when a lease or linearizable read arrived; null for other requests. */
     private final RunObserver.@Nullable ReadArrival arrival;
 
+    private final Consumer<Reply> checkRollCall;
+
     private ReplyBatch.Builder gathered = ReplyBatch.newBuilder();
 
     ReplyChannel(Host host, int sentOn, Request request) {
@@ -190,8 +201,10 @@ final class BalancerLink implements NodeChannel {
       boolean fresh =
           request.hasQuery()
               && request.getConsistency() != ReadConsistency.READ_CONSISTENCY_STALE
-              && request.getConsistency() != ReadConsistency.READ_CONSISTENCY_ROLL_CALL;
+              && !isRollCall(request);
       this.arrival = fresh ? world.observer().readArrives(host, group) : null;
+      this.checkRollCall =
+          isRollCall(request) ? world.observer().rollCallArrives(host, group) : _ -> {};
     }
 
     @Override
@@ -200,6 +213,7 @@ final class BalancerLink implements NodeChannel {
       if (reply.getOutcome() == Outcome.OUTCOME_APPLIED && read != null) {
         world.check(() -> world.observer().answersRead(host, group, read));
       }
+      world.check(() -> checkRollCall.accept(reply));
       gathered.addReplies(reply);
     }
 

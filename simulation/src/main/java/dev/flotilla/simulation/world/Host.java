@@ -54,6 +54,7 @@ public final class Host {
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDisk diskFaults = new HostDisk(this);
   private final HostTroubles troubles = new HostTroubles();
+  final HeldRollCalls rollCalls;
   private final HostClock clock;
   private final HostReplicas replicas;
   private @Nullable RouterProcess router;
@@ -73,6 +74,7 @@ public final class Host {
     this.world = world;
     this.id = id;
     this.clock = clock;
+    this.rollCalls = new HeldRollCalls(world, id);
     this.replicas = new HostReplicas(world, this, machines);
     this.off = id > world.topology().firstNodes();
     disk.setFaults(diskFaults);

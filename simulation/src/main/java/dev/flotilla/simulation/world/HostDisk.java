@@ -77,6 +77,7 @@ public final class HostDisk implements SimulatedDisk.Faults {
       case WRITE, TRUNCATE, RENAME, DELETE, SYNC_DIRECTORY, CREATE -> maybeCutPower();
       case SYNC -> {
         maybeCutPower();
+        host.rollCalls.release();
         if (syncNanos > 0 && host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
           host.clock().waitInside(syncNanos);
         }

@@ -239,7 +239,27 @@ public enum Mark {
   VICTIM_SPARED,
   WRITE_BEYOND_QUOTA,
   QUOTA_IN_SNAPSHOT,
-  QUOTA_RESTORED;
+  QUOTA_RESTORED,
+
+  // Roll calls and caches
+  CACHE_HIT,
+  CACHE_EMPTIED,
+  CACHE_PASSED_READ_ON,
+  CACHED_READ_OF_SEVERAL_GROUPS,
+  ROLL_CALL_INSIDE_A_PASS,
+  ROLL_CALL_AT_DEPOSED_LEADER,
+  ROLL_CALL_OF_JOINT_VOTERS,
+  ROLL_CALL_MET_ANOTHER_REPLICA,
+  CURSOR_OVERRUN,
+  JOURNAL_BEGUN_ANEW,
+  KEY_LEFT_OUT_OF_ROLL_CALL,
+  EXPIRED_KEY_CACHED_AS_ABSENT,
+  MOVED_KEY_CACHED,
+  CACHE_EMPTIED_BY_RESTORE,
+  GUESS_TAKEN,
+  STALE_READ_ANSWERED,
+  STALE_SESSION_READ_OLD_VALUE,
+  STALE_SESSION_RAISED_BY_WATCH;
 
   /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {
@@ -274,6 +294,10 @@ public enum Mark {
 
   public boolean isOfQuotas() {
     return isBetween(KEY_EVICTED, QUOTA_RESTORED);
+  }
+
+  public boolean isOfCaches() {
+    return isBetween(CACHE_HIT, STALE_SESSION_RAISED_BY_WATCH);
   }
 
   private boolean isBetween(Mark first, Mark last) {

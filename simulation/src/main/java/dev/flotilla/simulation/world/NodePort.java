@@ -46,6 +46,7 @@ final class NodePort implements Transport {
           world.observer().arriving(world.host(toNode), arrived);
           target.onMessages(host.id(), arrived);
         });
+    host.rollCalls.release();
   }
 
   private void send(int toNode, StreamKind kind, Consumer<Receiver> onArrival) {

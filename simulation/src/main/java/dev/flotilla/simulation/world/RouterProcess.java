@@ -2,6 +2,7 @@ package dev.flotilla.simulation.world;
 
 import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -18,6 +19,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,36 @@ import org.jspecify.annotations.Nullable;
 public final class RouterProcess implements Executor {
   /** A suspension may be cut short, so a waiting task looks again after this time. */
   private static final long SUSPENDED_POLL_NANOS = 20_000_000L;
+
+  private static final long CACHE_BYTES = 1 << 20;
+  private static final long MAX_LATE_NANOS = 50_000_000;
+
+  private final class CacheMarks implements CacheEvents {
+    @Override
+    public void hit(int keys) {
+      world.marks().hitIf(keys > 0, Mark.CACHE_HIT);
+    }
+
+    @Override
+    public void passedOn(int keys) {
+      world.marks().hit(Mark.CACHE_PASSED_READ_ON);
+    }
+
+    @Override
+    public void answeredStale(int keys) {
+      world.marks().hit(Mark.STALE_READ_ANSWERED);
+    }
+
+    @Override
+    public void guessed() {
+      world.marks().hit(Mark.GUESS_TAKEN);
+    }
+
+    @Override
+    public void emptied() {
+      world.marks().hit(Mark.CACHE_EMPTIED);
+    }
+  }
 
   private final class Links implements NodeConnections {
     private final Map<Integer, BalancerLink> byNode = new TreeMap<>();
@@ -60,6 +92,8 @@ public final class RouterProcess implements Executor {
   private final Links links = new Links();
   private final RouterEnvironment environment;
   private final Router router;
+  private final SplittableRandom random;
+  private final RollCallLog rollCalls;
   private @Nullable RollCalls cache;
   private boolean ended;
   private long suspendedUntilNanos;
@@ -72,6 +106,8 @@ public final class RouterProcess implements Executor {
       SplittableRandom random) {
     this.world = world;
     this.endpoint = endpoint;
+    this.random = random;
+    this.rollCalls = new RollCallLog(world.marks());
     this.environment = new RouterEnvironment(ticker, this::after, random);
     this.router =
         new Router(
@@ -100,17 +136,36 @@ public final class RouterProcess implements Executor {
     return environment;
   }
 
-  /** Gives the process a cache, which the router's reads then use too. */
-  public RollCalls openCache(long maxBytes, CacheEvents events) {
-    RollCalls opened = cache;
-    if (opened == null) {
-      RollCalls created =
-          new RollCalls(router, router::leaderOf, links, environment, maxBytes, events);
-      router.readThrough(task -> execute(() -> task.accept(created)));
-      cache = created;
-      return created;
+  /** Gives the process a cache, unless it has one. The router's reads then use it too. */
+  public RollCalls openCache() {
+    if (cache == null) {
+      IntFunction<GroupView.@Nullable Leader> leaders =
+          world.hasCaches() ? new LeaderGuesses(world, router, random.split()) : router::leaderOf;
+      RollCalls opened =
+          new RollCalls(router, leaders, links, environment, CACHE_BYTES, new CacheMarks());
+      router.readThrough(task -> execute(() -> task.accept(opened)));
+      cache = opened;
     }
-    return opened;
+    return cache;
+  }
+
+  /** One that knows no leader, and so leaves every read to the ordinary path. */
+  public RollCalls uselessCache() {
+    return new RollCalls(router, _ -> null, links, environment, 0, CacheEvents.NONE);
+  }
+
+  /** Answers to other requests take another thread than those to roll calls, and may come later. */
+  Consumer<Reply> atTimesLate(Consumer<Reply> onReply) {
+    if (!world.hasCaches() || cache == null || random.nextInt(5) > 0) {
+      return onReply;
+    }
+    long delayNanos = random.nextLong(MAX_LATE_NANOS);
+    return reply -> after(delayNanos, () -> onReply.accept(reply));
+  }
+
+  /** It is kept only in a world that {@linkplain World#hasCaches has caches}. */
+  public RollCallLog rollCalls() {
+    return rollCalls;
   }
 
   /** The group {@code meta}, which the cluster must have. */

@@ -1,9 +1,11 @@
 package dev.flotilla.simulation.world;
 
 import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.fsm.StateMachine;
+import java.util.function.Consumer;
 
 /** Observes the events of a run, to check invariants. */
 public interface RunObserver {
@@ -40,6 +42,9 @@ public interface RunObserver {
 
   /** A node answers a lease or linearizable read. */
   void answersRead(Host host, int group, ReadArrival arrival);
+
+  /** A roll call arrives at a node. Returns the check of its answer. */
+  Consumer<Reply> rollCallArrives(Host host, int group);
 
   /**
    * A balancer receives the acknowledgement of a command, applied with the entry at {@code index}.

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.world;
 
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Role;
 import dev.flotilla.raft.env.Transport;
@@ -51,6 +52,7 @@ public final class World {
   private RequestFilter filter = RequestFilter.NONE;
   private final RunObserver observer;
   private final Marks marks = new Marks();
+  private boolean hasCaches;
   private @Nullable Violation violation;
 
   public World(
@@ -186,6 +188,23 @@ public final class World {
   /** Adds to what runs in each node process besides its replicas. */
   public void onStart(Consumer<Host> listener) {
     onStart = onStart.andThen(listener);
+  }
+
+  /** Gives each process of a balancer a cache, and makes its roll calls hard to get right. */
+  public void openCaches() {
+    hasCaches = true;
+    for (Balancer balancer : balancers) {
+      balancer.onStart(process -> {
+        if (!topology().hasMeta()) {
+          process.router().learnLevel(Levels.NEWEST);
+        }
+        process.openCache();
+      });
+    }
+  }
+
+  public boolean hasCaches() {
+    return hasCaches;
   }
 
   public void setFilter(RequestFilter other) {

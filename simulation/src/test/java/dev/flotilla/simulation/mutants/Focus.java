@@ -3,6 +3,7 @@ package dev.flotilla.simulation.mutants;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
+import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.ContendedRuns;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
@@ -287,7 +288,39 @@ enum Focus {
   QUOTAS(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.QUOTAS))),
 
   /** Backups of a cluster with quotas are restored. */
-  CUT_QUOTAS(new Script(seed -> ContendedRuns.cuts(seed).with(Scenario.Service.QUOTAS)));
+  CUT_QUOTAS(new Script(seed -> ContendedRuns.cuts(seed).with(Scenario.Service.QUOTAS))),
+
+  /** As BUSY_REDIS, but all reads go to the leaders. */
+  UNCACHED_REDIS(
+      new Script(seed ->
+          ContendedRuns.ofRedis(ContendedRuns.busy(seed)).with(Scenario.Service.ORDINARY_READS))),
+
+  /** Caches follow keys that keep changing. */
+  BUSY_CACHES(new Script(CachedRuns::busy)),
+
+  /** A balancer falls behind the journal. */
+  LAGGING_CACHES(new Script(CachedRuns::lagging)),
+
+  /** Cached keys expire in a quiet group. */
+  QUIET_CACHES(new Script(CachedRuns::quiet)),
+
+  /** Roll calls reach leaders that were deposed. */
+  DEPOSED_CACHES(new Script(CachedRuns::deposed)),
+
+  /** Roll calls meet lost disks and new voters. */
+  CACHED_MEMBERS(new Script(CachedRuns::members)),
+
+  /** Transactions lock cached keys. */
+  CACHED_LOCKS(new Script(CachedRuns::locks)),
+
+  /** Cached keys move. */
+  CACHED_MOVES(new Script(CachedRuns::moves)),
+
+  /** A cache lives through restores. */
+  CACHED_RESTORES(new Script(CachedRuns::restores)),
+
+  /** Counters are read and raised at both of Redis's ports. */
+  CACHED_REDIS(new Script(CachedRuns::redis));
 
   /** Gives the scenario of each seed. */
   private record Script(LongFunction<Scenario> scenarios) {}

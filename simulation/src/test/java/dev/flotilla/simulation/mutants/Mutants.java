@@ -24,7 +24,8 @@ final class Mutants {
             BackupMutants.all(),
             TxnMutants.all(),
             RedisMutants.all(),
-            QuotaMutants.all())
+            QuotaMutants.all(),
+            CacheMutants.all())
         .flatMap(List::stream)
         .toList();
   }

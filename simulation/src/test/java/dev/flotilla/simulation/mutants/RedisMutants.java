@@ -13,7 +13,10 @@ final class RedisMutants {
                 "CommitPlan",
                 "return condition == null ? null",
                 "return condition == null || version == null ? null"),
-        of("redis-loose-snapshot", Focus.BUSY_REDIS, "MGET reads its groups at different instants")
+        of(
+                "redis-loose-snapshot",
+                Focus.UNCACHED_REDIS,
+                "MGET reads its groups at different instants")
             .within(30)
             .edit(
                 "BatchReader",

@@ -2,10 +2,10 @@ package dev.flotilla.client.routing.cache;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.client.routing.GroupKind;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.LiveLayout;

@@ -1,0 +1,37 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.faults.Fault;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Adds two balancers with caches to the scenarios of other profiles. */
+final class CacheScenarios {
+  private static final List<Profile> BASES =
+      List.of(Profile.SWARM, Profile.SWARM, Profile.ELASTIC, Profile.TRANSACTIONS, Profile.REDIS);
+
+  private static final int MAX_PAUSE_MILLIS = 400;
+  private static final int MAX_GAP_MILLIS = 3_000;
+
+  private CacheScenarios() {}
+
+  static Scenario draw(long seed) {
+    return cached(Scenarios.draw(seed, BASES.get(Math.floorMod(seed, BASES.size()))));
+  }
+
+  /** The same run with caches, whose balancers are suspended now and then. */
+  static Scenario cached(Scenario base) {
+    SplittableRandom random = new SplittableRandom(base.seed() * 37 + 11);
+    List<Fault> faults = new ArrayList<>(base.faults());
+    for (int at = Scenarios.FIRST_FAULT_MILLIS + random.nextInt(MAX_PAUSE_MILLIS);
+        at < base.chaosMillis();
+        at += MAX_PAUSE_MILLIS + random.nextInt(MAX_GAP_MILLIS)) {
+      int millis = 20 + random.nextInt(MAX_PAUSE_MILLIS);
+      faults.add(new Fault(Fault.Kind.BALANCER_PAUSE, at, millis, 0, 1, random.nextInt(2)));
+    }
+    faults.sort(Comparator.comparingInt(Fault::atMillis));
+    return TxnScenarios.with(Scenario.Service.CACHES, base.withFaults(faults), false);
+  }
+}

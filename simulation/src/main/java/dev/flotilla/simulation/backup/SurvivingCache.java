@@ -1,0 +1,146 @@
+package dev.flotilla.simulation.backup;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.LiveLayout;
+import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.cache.CacheEvents;
+import dev.flotilla.client.routing.cache.Lookup;
+import dev.flotilla.client.routing.cache.RollCalls;
+import dev.flotilla.proto.client.v1.Leadership;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Voter;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.workload.WriteChain.Write;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cache of a balancer that lives through one restore after another. Each new cluster has the
+ * same node, term and cursors as the one before, so only its leaderships' numbers differ.
+ */
+final class SurvivingCache implements LiveLayout, NodeConnections, NodeConnections.NodeChannel {
+  private static final GroupView.Leader LEADER = new GroupView.Leader(1, 1);
+
+  private final Deque<Runnable> tasks = new ArrayDeque<>();
+  private final RollCalls cache;
+  private @Nullable Layout layout;
+  private Map<Integer, StateMachine> groups = Map.of();
+  private long restores;
+
+  SurvivingCache(World world) {
+    // No time passes, because every answer comes at once.
+    RouterEnvironment.Timer timer =
+        (delayNanos, task) -> {
+          if (delayNanos == 0) {
+            tasks.add(task);
+          }
+          return () -> {};
+        };
+    CacheEvents events =
+        new CacheEvents() {
+          @Override
+          public void emptied() {
+            world.marks().hit(Mark.CACHE_EMPTIED_BY_RESTORE);
+          }
+        };
+    RouterEnvironment loop = new RouterEnvironment(() -> 0, timer, world.randomStream(26_200, 0));
+    cache = new RollCalls(this, _ -> LEADER, this, loop, 1 << 20, events);
+  }
+
+  /**
+   * @param restored the numbers of the writes that the new cluster has
+   */
+  void check(
+      SlotTable slots, Map<Integer, StateMachine> machines, List<Write> writes, BitSet restored) {
+    List<GroupView> views =
+        slots.groups().stream()
+            .map(id -> new GroupView(id, "g" + id, GroupKind.KV, List.of()))
+            .toList();
+    layout = new Layout(World.CLUSTER, slots, views, Levels.NEWEST, true);
+    groups = machines;
+    restores++;
+    BitSet wrong = new BitSet();
+    for (Write write : writes) {
+      wrong.set(write.number(), !write.isInKeyspace());
+      var _ =
+          write.isInKeyspace()
+              || cache.read(
+                  new Lookup(List.of(write.key()), true) {
+                    @Override
+                    protected void found() {
+                      boolean has = record(0).value().equals(write.value());
+                      wrong.set(write.number(), has != restored.get(write.number()));
+                    }
+
+                    @Override
+                    protected void missed() {}
+                  });
+    }
+    while (!tasks.isEmpty()) {
+      tasks.remove().run();
+    }
+    if (!wrong.isEmpty()) {
+      throw new Violation("a cache follows a restore", "it is wrong about the writes " + wrong);
+    }
+  }
+
+  @Override
+  public void query(
+      int group,
+      ByteString query,
+      ReadConsistency consistency,
+      long minIndex,
+      int timeoutMillis,
+      Consumer<Reply> onReply) {
+    StateMachine machine = Objects.requireNonNull(groups.get(group));
+    Voter.Builder voter = Voter.newBuilder().setNode(LEADER.node()).setIncarnation(1);
+    onReply.accept(
+        Reply.newBuilder()
+            .setOutcome(Outcome.OUTCOME_APPLIED)
+            .setTerm(LEADER.term())
+            .setLeadership(Leadership.newBuilder().setNumber(restores).addVoters(voter))
+            .setGroupMillis(machine.clockMillis())
+            .setResult(ByteString.copyFrom(machine.rollCall(query.toByteArray())))
+            .build());
+  }
+
+  @Override
+  public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+    throw new UnsupportedOperationException("a cache writes nothing");
+  }
+
+  @Override
+  public Layout layout() {
+    return Objects.requireNonNull(layout);
+  }
+
+  @Override
+  public RouterEnvironment.Cancellable onChange(Consumer<Layout> listener) {
+    throw new UnsupportedOperationException("a cache looks for itself");
+  }
+
+  @Override
+  public NodeChannel to(int node) {
+    return this;
+  }
+
+  @Override
+  public void close() {}
+}

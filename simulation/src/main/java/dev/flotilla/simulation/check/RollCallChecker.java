@@ -1,0 +1,96 @@
+package dev.flotilla.simulation.check;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.ReadConsistency;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.raft.v1.RaftMessage;
+import dev.flotilla.raft.ClientChannel;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Checks that a node tells a roll call all that it has told anybody else. */
+final class RollCallChecker {
+  /** The highest index that has left a leader, in a message or by being applied, and its term. */
+  private record Told(long index, long term) {}
+
+  private static final Told NOTHING = new Told(0, 0);
+
+  private final World world;
+  private final Map<Integer, Told> told = new TreeMap<>();
+
+  RollCallChecker(World world) {
+    this.world = world;
+  }
+
+  /** It is called inside the loop's pass. */
+  void sending(Host host, RaftMessage message) {
+    committed(message.getGroup(), message.getAppendEntries().getCommitIndex(), message.getTerm());
+    committed(message.getGroup(), message.getHeartbeat().getCommitIndex(), message.getTerm());
+    if (world.hasCaches() && (message.hasVoteRequest() || message.getVoteReply().getGranted())) {
+      requireTerm(host, message.getGroup(), message.getTerm());
+    }
+  }
+
+  void committed(int group, long index, long term) {
+    if (index > told.getOrDefault(group, NOTHING).index) {
+      told.put(group, new Told(index, term));
+    }
+  }
+
+  private static void requireTerm(Host host, int group, long term) {
+    Request.Builder call =
+        Request.newBuilder()
+            .setGroup(group)
+            .setQuery(ByteString.EMPTY)
+            .setConsistency(ReadConsistency.READ_CONSISTENCY_ROLL_CALL);
+    List<Reply> replies = new ArrayList<>();
+    ClientChannel channel =
+        new ClientChannel() {
+          @Override
+          public void reply(Reply reply) {
+            replies.add(reply);
+          }
+
+          @Override
+          public void flush() {}
+        };
+    host.runtime().submit(channel, RequestBatch.newBuilder().addRequests(call).build());
+    Reply reply = replies.getFirst();
+    if (reply.getOutcome() == Outcome.OUTCOME_APPLIED && reply.getTerm() < term) {
+      throw new Violation(
+          "a replica shows a term before it votes in it",
+          "n%d of g%d votes in %d, and shows %d"
+              .formatted(host.id(), group, term, reply.getTerm()));
+    }
+  }
+
+  /** Returns the check of its answer. */
+  Consumer<Reply> arrives(Host host, int group) {
+    Told before = told.getOrDefault(group, NOTHING);
+    return reply -> {
+      StateMachine machine = host.stateMachine(group);
+      if (!reply.hasLeadership() || machine == null) {
+        return;
+      }
+      if (reply.getTerm() < before.term) {
+        world.marks().hit(Mark.ROLL_CALL_AT_DEPOSED_LEADER);
+      } else if (machine.applied().index() < before.index) {
+        throw new Violation(
+            "a roll call sees what was committed before",
+            "n%d of g%d answers from %s after %s"
+                .formatted(host.id(), group, machine.applied(), before));
+      }
+    };
+  }
+}

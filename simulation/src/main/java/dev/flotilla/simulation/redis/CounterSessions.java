@@ -1,0 +1,254 @@
+package dev.flotilla.simulation.redis;
+
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Connections that last, most of them at the port whose reads may be a moment old. Their keys only
+ * count upwards, so each reply shows how old it is.
+ */
+final class CounterSessions {
+  private static final long BOUND_NANOS = 100_000_000;
+  private static final int SESSIONS = 6;
+  private static final int COUNTERS = 4;
+  private static final int MAX_PAUSE_MILLIS = 60;
+
+  /** It may write, and so runs on a guess, but writes nothing. */
+  private static final String PEEK = "EVAL return^redis.call('GET',KEYS[1]) 1 ";
+
+  /** No cache takes its key, so the reads of its pipeline go to the leaders. */
+  private static final String TOO_LONG = "GET " + "x".repeat(5_000);
+
+  private enum Promise {
+    STALE,
+    FRESH,
+    /** It is fresh, and no other reply has the same value. */
+    INCREMENT
+  }
+
+  private static final class Counter {
+    final String key;
+
+    /** The highest value that any client had been told, from each time on. */
+    final NavigableMap<Long, Long> told = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
+
+    final Set<Long> increments = new TreeSet<>();
+
+    Counter(String key) {
+      this.key = key;
+    }
+
+    long toldBefore(long nanos) {
+      return Objects.requireNonNull(told.lowerEntry(nanos)).getValue();
+    }
+  }
+
+  private final World world;
+  private final SplittableRandom random;
+  private final Function<Boolean, SimulatedPort.Link> connect;
+  private final List<Counter> shared = new ArrayList<>();
+  private final List<Session> sessions = new ArrayList<>();
+  private int keys;
+
+  /**
+   * @param connect takes whether reads may be stale
+   */
+  CounterSessions(
+      World world, SplittableRandom random, Function<Boolean, SimulatedPort.Link> connect) {
+    this.world = world;
+    this.random = random;
+    this.connect = connect;
+    Stream.generate(this::newCounter).limit(COUNTERS).forEach(shared::add);
+  }
+
+  private Counter newCounter() {
+    return new Counter("count:" + ++keys);
+  }
+
+  boolean isIdle() {
+    return sessions.stream().allMatch(session -> session.open == 0);
+  }
+
+  /** Gives one connection something to do, unless it is busy. */
+  void begin() {
+    sessions.removeIf(session -> session.hasFailed && session.open == 0);
+    if (sessions.size() < SESSIONS) {
+      sessions.add(new Session(random.nextInt(4) > 0));
+    }
+    Session session = pick(sessions);
+    if (session.open == 0) {
+      session.begin();
+    }
+  }
+
+  private <T> T pick(List<T> all) {
+    return all.get(random.nextInt(all.size()));
+  }
+
+  private final class Session {
+    private final SimulatedPort.Link link;
+    private final Promise reads;
+    private final Map<String, Long> seen = new TreeMap<>();
+
+    /** Only this connection writes it, so it needs no read to count. */
+    private final Counter own = newCounter();
+
+    private int open;
+
+    /** It then ends, because a write in doubt may come later. */
+    private boolean hasFailed;
+
+    Session(boolean readsStale) {
+      link = connect.apply(readsStale);
+      reads = readsStale ? Promise.STALE : Promise.FRESH;
+    }
+
+    void begin() {
+      int first = random.nextInt(COUNTERS);
+      Counter one = shared.get(first);
+      Counter other = shared.get((first + 1 + random.nextInt(COUNTERS - 1)) % COUNTERS);
+      List<Counter> both = List.of(one, other);
+      switch (random.nextInt(20)) {
+        case 0, 16 ->
+            ask(List.of("INCR " + one.key), List.of(one), Promise.INCREMENT, () -> get(one));
+        case 1 ->
+            ask(
+                List.of("MULTI", "INCR " + one.key, "INCR " + other.key, "EXEC"),
+                both,
+                Promise.INCREMENT,
+                () -> get(other));
+        case 2 -> ask(List.of(PEEK + one.key), List.of(one), Promise.FRESH, () -> get(one));
+        case 3 -> send(List.of("WATCH " + one.key), _ -> later(() -> raiseWatched(one)));
+        case 4, 5 -> setOwn();
+        case 6, 7, 8 ->
+            ask(List.of("MGET " + one.key + " " + other.key), both, reads, () -> get(one));
+        case 9, 10, 11, 12 -> get(pick(sessions).own);
+        case 17, 18, 19 ->
+            ask(List.of(TOO_LONG, "GET " + one.key), List.of(one), reads, () -> get(one));
+        default -> get(one);
+      }
+    }
+
+    private void get(Counter counter) {
+      ask(List.of("GET " + counter.key), List.of(counter), reads, () -> {});
+    }
+
+    private void setOwn() {
+      long value = seen.getOrDefault(own.key, 0L) + 1;
+      send(
+          List.of("SET " + own.key + " " + value),
+          _ -> {
+            learn(own, value);
+            get(own);
+          });
+    }
+
+    private void raiseWatched(Counter counter) {
+      Runnable raise =
+          () -> {
+            long value = seen.getOrDefault(counter.key, 0L) + 1;
+            send(
+                List.of("MULTI", "SET " + counter.key + " " + value, "EXEC"),
+                reply -> {
+                  if (!reply.equals("null")) {
+                    world.marks().hitIf(reads == Promise.STALE, Mark.STALE_SESSION_RAISED_BY_WATCH);
+                    requireNew(counter, value);
+                    learn(counter, value);
+                  }
+                });
+          };
+      ask(List.of("GET " + counter.key), List.of(counter), Promise.FRESH, raise);
+    }
+
+    private void later(Runnable step) {
+      open++;
+      world.afterMillis(
+          random.nextInt(MAX_PAUSE_MILLIS),
+          () -> {
+            open--;
+            step.run();
+          });
+    }
+
+    /** The last reply has the values of the counters. */
+    private void ask(List<String> lines, List<Counter> counters, Promise promise, Runnable next) {
+      long began = world.timeline().nowNanos();
+      send(
+          lines,
+          reply -> {
+            String[] values = reply.replaceAll("[\\[\\]]", "").split(", ", -1);
+            for (int i = 0; i < counters.size(); i++) {
+              long value = values[i].equals("null") ? 0 : Long.parseLong(values[i]);
+              check(lines, counters.get(i), value, promise, began);
+              learn(counters.get(i), value);
+            }
+            next.run();
+          });
+    }
+
+    private void check(
+        List<String> lines, Counter counter, long value, Promise promise, long began) {
+      String what =
+          "%s at %d ns gave %d for %s".formatted(lines.getLast(), began, value, counter.key);
+      if (value < seen.getOrDefault(counter.key, 0L)) {
+        throw new Violation("a connection reads its own writes, and never goes back", what);
+      }
+      if (value < counter.toldBefore(began - BOUND_NANOS)) {
+        throw new Violation("no read is older than the bound", what);
+      }
+      if (value < counter.toldBefore(began)) {
+        if (promise != Promise.STALE) {
+          throw new Violation("only plain reads at the second port may be stale", what);
+        }
+        world.marks().hit(Mark.STALE_SESSION_READ_OLD_VALUE);
+      }
+      if (promise == Promise.INCREMENT) {
+        requireNew(counter, value);
+      }
+    }
+
+    private void requireNew(Counter counter, long value) {
+      if (!counter.increments.add(value)) {
+        throw new Violation("no update is lost", counter.key + " was twice raised to " + value);
+      }
+    }
+
+    private void learn(Counter counter, long value) {
+      seen.put(counter.key, value);
+      if (value > counter.toldBefore(Long.MAX_VALUE)) {
+        counter.told.put(world.timeline().nowNanos(), value);
+      }
+    }
+
+    private void send(List<String> lines, Consumer<String> onLastReply) {
+      open++;
+      link.send(
+          lines,
+          replies -> {
+            open--;
+            List<String> texts = replies.stream().map(RedisText::of).toList();
+            world.trace().event(0, "counter", lines.size(), replies.size(), texts.hashCode());
+            hasFailed =
+                texts.size() < lines.size()
+                    || texts.stream()
+                        .anyMatch(it -> it.startsWith("-") && !it.startsWith("-ERR a key"));
+            if (!hasFailed) {
+              onLastReply.accept(texts.getLast());
+            }
+          });
+    }
+  }
+}

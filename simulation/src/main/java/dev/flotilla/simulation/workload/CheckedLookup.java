@@ -1,0 +1,57 @@
+package dev.flotilla.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.Lookup;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A linearizable read that only a cache may answer, and only after roll calls that allow it. */
+final class CheckedLookup extends Lookup {
+  private final World world;
+  private final RouterProcess process;
+  private final int size;
+  private final long since;
+  private final Consumer<CheckedLookup> check;
+
+  /** It must be made on the process's loop. */
+  CheckedLookup(
+      World world, RouterProcess process, List<ByteString> keys, Consumer<CheckedLookup> check) {
+    super(keys, true);
+    this.world = world;
+    this.process = process;
+    this.size = keys.size();
+    this.since = process.rollCalls().sent();
+    this.check = check;
+  }
+
+  void start() {
+    var _ = process.openCache().read(this);
+  }
+
+  /** Null for an absent key. */
+  List<@Nullable ByteString> values() {
+    List<@Nullable ByteString> values = new ArrayList<>();
+    for (int i = 0; i < size; i++) {
+      values.add(record(i).isPresent() ? record(i).value() : null);
+    }
+    return values;
+  }
+
+  @Override
+  protected void found() {
+    world.trace().event(process.endpoint(), "cached read", size, record(0).changeRevision(), since);
+    world.check(() -> {
+      check.accept(this);
+      for (int i = 0; i < size; i++) {
+        process.rollCalls().requireConfirmed(group(i), since);
+      }
+    });
+  }
+
+  @Override
+  protected void missed() {}
+}

@@ -1,0 +1,47 @@
+package dev.flotilla.simulation.world;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.SplittableRandom;
+
+/**
+ * Delivers some roll calls in the middle of a pass, when it sends or syncs. A node answers them on
+ * the network's threads, which do not wait for a pass to end.
+ */
+final class HeldRollCalls {
+  private static final long MAX_HOLD_NANOS = 3_000_000;
+
+  private final World world;
+  private final SplittableRandom random;
+  private final Deque<Runnable> held = new ArrayDeque<>();
+
+  HeldRollCalls(World world, int node) {
+    this.world = world;
+    this.random = world.randomStream(26_000 + node, 0);
+  }
+
+  void deliver(Runnable arrival) {
+    if (!world.hasCaches() || random.nextInt(3) > 0) {
+      arrival.run();
+      return;
+    }
+    held.add(arrival);
+    world
+        .timeline()
+        .after(
+            MAX_HOLD_NANOS,
+            () -> {
+              if (held.remove(arrival)) {
+                arrival.run();
+              }
+            });
+  }
+
+  /** A thread of the node is about to wait for the disk, or has just told a peer something. */
+  void release() {
+    while (!held.isEmpty()) {
+      world.marks().hitOnce(Mark.ROLL_CALL_INSIDE_A_PASS);
+      held.remove().run();
+    }
+  }
+}

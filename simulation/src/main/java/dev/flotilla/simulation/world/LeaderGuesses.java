@@ -1,0 +1,72 @@
+package dev.flotilla.simulation.world;
+
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.raft.core.CoreStatus;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells a cache whom to ask as a group's leader. Its reads must be right whatever it hears, so this
+ * is at times ahead of the router, and at times behind.
+ */
+final class LeaderGuesses implements IntFunction<GroupView.@Nullable Leader> {
+  private static final long CHOICE_NANOS = 40_000_000;
+
+  /** For so long after an election, the old leader may still be named. */
+  private static final long MEMORY_NANOS = 2_000_000_000;
+
+  private static final class Group {
+    GroupView.@Nullable Leader newest;
+    GroupView.@Nullable Leader former;
+    long electedNanos;
+
+    /** Null = the router's. */
+    GroupView.@Nullable Leader chosen;
+
+    long chosenUntilNanos;
+  }
+
+  private final World world;
+  private final Router router;
+  private final SplittableRandom random;
+  private final Map<Integer, Group> groups = new TreeMap<>();
+
+  LeaderGuesses(World world, Router router, SplittableRandom random) {
+    this.world = world;
+    this.router = router;
+    this.random = random;
+  }
+
+  @Override
+  public GroupView.@Nullable Leader apply(int id) {
+    Group group = groups.computeIfAbsent(id, _ -> new Group());
+    long now = world.timeline().nowNanos();
+    if (now >= group.chosenUntilNanos) {
+      group.chosenUntilNanos = now + CHOICE_NANOS;
+      look(id, group, now);
+      group.chosen =
+          switch (random.nextInt(4)) {
+            case 0 -> group.newest;
+            case 1 -> now - group.electedNanos < MEMORY_NANOS ? group.former : null;
+            default -> null;
+          };
+    }
+    return group.chosen != null ? group.chosen : router.leaderOf(id);
+  }
+
+  private void look(int id, Group group, long now) {
+    Host host = world.leader(id);
+    CoreStatus status = host == null ? null : host.status(id);
+    if (host != null
+        && status != null
+        && (group.newest == null || status.term() > group.newest.term())) {
+      group.former = group.newest;
+      group.newest = new GroupView.Leader(host.id(), status.term());
+      group.electedNanos = now;
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package dev.flotilla.simulation;
+
+import static dev.flotilla.simulation.ScriptedRuns.cluster;
+import static dev.flotilla.simulation.ScriptedRuns.fault;
+
+import dev.flotilla.raft.core.RaftOptions;
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.ClusterPlan;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.Topology;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Short runs in which two balancers read few keys through their caches, under chosen faults. */
+public final class CachedRuns {
+  private static final long MILLIS = 1_000_000L;
+  private static final int START = 1_000;
+  private static final int CHAOS_MILLIS = 5_000;
+
+  /** Slow enough for a write to pass while a roll call is on its way. */
+  private static final LinkConditions LINKS =
+      new LinkConditions(100_000, 4 * MILLIS, 0, 0, 0, 0, 0, true);
+
+  private CachedRuns() {}
+
+  /** Clients hardly pause, and two groups answer at different instants. */
+  public static Scenario busy(long seed) {
+    return withoutMeta(seed, 3, 2, LINKS, workload(6, 4, 10), List.of());
+  }
+
+  /** Many keys change while a balancer is suspended. */
+  public static Scenario lagging(long seed) {
+    List<Fault> faults = new ArrayList<>();
+    for (int at = START; at < CHAOS_MILLIS; at += 400) {
+      faults.add(fault(Kind.BALANCER_PAUSE, at, 300, 0, 0));
+    }
+    return withoutMeta(seed, 3, 1, LINKS, workload(8, 24, 30), faults);
+  }
+
+  /** Few entries follow each other, so that an expired key stays stored for a while. */
+  public static Scenario quiet(long seed) {
+    return withoutMeta(seed, 3, 1, LINKS, workload(1, 2, 300), List.of());
+  }
+
+  /** Leaders go on answering after they were deposed, or answer late. */
+  public static Scenario deposed(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<Fault> faults = new ArrayList<>();
+    for (int at = START; at < CHAOS_MILLIS; at += 500 + random.nextInt(400)) {
+      faults.add(
+          switch (random.nextInt(4)) {
+            case 0 -> fault(Kind.SLOW_DISK, at, 100, 0, 900);
+            case 1 -> fault(Kind.PAUSE, at, 400 + random.nextInt(400), 0, 0);
+            case 2 -> fault(Kind.KILL, at, 100, 0, 0);
+            default -> fault(Kind.TRANSFER, at, 400, 0, 0);
+          });
+    }
+    LinkConditions links =
+        new LinkConditions(100_000, 2 * MILLIS, 0, 0, 0, 2_000, 400 * MILLIS, true);
+    return withoutMeta(seed, 3, 1, links, workload(6, 6, 15), faults);
+  }
+
+  /** Voters lose their disks, and are replaced by other nodes. */
+  public static Scenario members(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<Fault> faults = new ArrayList<>();
+    for (int at = START; at < CHAOS_MILLIS; at += 400) {
+      faults.add(
+          at < 2_500
+              ? fault(Kind.WIPE, at, 1, 1 + random.nextInt(3), 0)
+              : fault(Kind.MEMBERS, at, 0, 0, 1 + 3 * random.nextInt(100)));
+    }
+    return withoutMeta(seed, 5, 1, LINKS, workload(3, 3, 30), faults);
+  }
+
+  /** The steps of transactions come late, so that their keys stay locked. */
+  public static Scenario locks(long seed) {
+    return withMeta(
+        seed,
+        workload(3, 4, 15),
+        List.of(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 15)),
+        2_500,
+        Scenario.Service.TRANSACTIONS);
+  }
+
+  /** Half of the slots move there and back, and for a while one balancer does not learn of it. */
+  public static Scenario moves(long seed) {
+    List<Fault> faults =
+        List.of(
+            fault(Kind.BALANCER_RESTART, START, 1_200, 1, 1),
+            fault(Kind.WEIGH_GROUP, START + 200, 0, 0, 2),
+            fault(Kind.WEIGH_GROUP, 2_400, 0, 0, 5));
+    return withMeta(seed, workload(4, 12, 10), faults, 3_200, Scenario.Service.CACHES);
+  }
+
+  public static Scenario restores(long seed) {
+    return CacheScenarios.cached(ContendedRuns.cuts(seed));
+  }
+
+  /** Connections at both of Redis's ports, whose second balancer is cut off for a moment. */
+  public static Scenario redis(long seed) {
+    List<Fault> faults =
+        List.of(
+            fault(Kind.TXN_TROUBLE, START, 9_000, 0, 5), fault(Kind.PARTITION, 3_000, 250, 0, 8));
+    return withMeta(seed, workload(1, 4, 400), faults, 4_000, Scenario.Service.REDIS);
+  }
+
+  private static WorkloadPlan workload(int clients, int keys, int thinkMillis) {
+    return new WorkloadPlan(clients, 400, keys, thinkMillis, 35, 10, 30, 0, 0, 8);
+  }
+
+  private static Scenario withMeta(
+      long seed, WorkloadPlan workload, List<Fault> faults, int millis, Scenario.Service clients) {
+    ClusterPlan plan =
+        ElasticScenarios.cluster(cluster(2, 2, 0, "1", "1", "2"), new SplittableRandom(~seed));
+    return CacheScenarios.cached(
+        new Scenario(seed, Scenario.Store.BOTH, plan, LINKS, workload, faults, millis)
+            .with(clients));
+  }
+
+  private static Scenario withoutMeta(
+      long seed,
+      int nodes,
+      int groupCount,
+      LinkConditions links,
+      WorkloadPlan workload,
+      List<Fault> faults) {
+    SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
+    for (int group = 1; group <= groupCount; group++) {
+      groups.put(group, new TreeSet<>(List.of(1, 2, 3)));
+    }
+    ClusterPlan drawn = Scenarios.draw(seed, Scenarios.Profile.SWARM).cluster();
+    ClusterPlan plan =
+        new ClusterPlan(
+            new Topology(nodes, groups, 2),
+            hasty(drawn.raft()),
+            drawn.wal(),
+            drawn.limits(),
+            drawn.snapshots(),
+            drawn.driftPerMillion(),
+            2 * MILLIS,
+            drawn.restartMillis());
+    return CacheScenarios.cached(
+        new Scenario(seed, Scenario.Store.KV, plan, links, workload, faults, CHAOS_MILLIS));
+  }
+
+  /** An election takes less time than a roll call may wait. */
+  private static RaftOptions hasty(RaftOptions drawn) {
+    return new RaftOptions(
+        40 * MILLIS,
+        200 * MILLIS,
+        400 * MILLIS,
+        60 * MILLIS,
+        drawn.maxAppendBytes(),
+        drawn.maxInflightBytes(),
+        drawn.maxInflightAppends(),
+        drawn.maxUncommittedBytes(),
+        drawn.maxCachedBytes(),
+        400 * MILLIS,
+        false,
+        40 * MILLIS,
+        drawn.quiesce());
+  }
+}

@@ -1,0 +1,247 @@
+package dev.flotilla.simulation.mutants;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Roll calls, the journal, caches, guesses, and reads that may be a moment old. */
+final class CacheMutants {
+  private static final String PUBLISH = "presence.publish();";
+  private static final String END_OF_PASS = "applyQueue.submitReads(term);";
+  private static final String IS_DUE = "record.isDue(view.groupMillis()) ||";
+  private static final String REMEMBER = "stamp, RecordCache.Standing.GUESS, record);";
+  private static final String REMEMBER_AS_FILLED = "stamp, RecordCache.Standing.FILLED, record);";
+
+  private CacheMutants() {}
+
+  static List<Mutant> all() {
+    return Stream.of(confirmation(), journal(), records(), guesses(), staleReads())
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static List<Mutant> confirmation() {
+    return List.of(
+        of("read-joins-a-roll-call", Focus.BUSY_CACHES, "a read joins the round that is under way")
+            .edit(
+                "GroupRoll",
+                "boolean add(Lookup lookup) {",
+                """
+                boolean add(Lookup lookup) {
+                  if (round != null && !round.silent && lookup.rounds == 0) {
+                    return !round.lookups.contains(lookup) && round.lookups.add(lookup);
+                  }
+                """),
+        of("voters-asked-earlier", Focus.BUSY_CACHES, "a voter's answer counts for the next round")
+            .edit("GroupRoll", "round = begun;", "round = begun; begun.asked.addAll(earlier);")
+            .edit(
+                "GroupRoll",
+                "private void confirm(Round confirmed) {",
+                """
+                private List<Round.Asked> earlier = List.of();
+                private void confirm(Round confirmed) {
+                  earlier = earlier.isEmpty() ? confirmed.asked : List.of();
+                """),
+        of("roll-call-without-a-majority", Focus.DEPOSED_CACHES, "half of the voters are enough")
+            .edit("Round", "voters.size() / 2 + 1;", "voters.size() / 2;"),
+        of("later-term-confirms", Focus.DEPOSED_CACHES, "a voter of a later term counts")
+            .edit("Round", "&& term <= leaderTerm", ""),
+        of("term-shown-after-the-vote", Focus.DEPOSED_CACHES, "a term is published after the pass")
+            .edit("Replica", PUBLISH, "")
+            .edit("Replica", END_OF_PASS, END_OF_PASS + PUBLISH),
+        of("commit-shown-after-the-pass", Focus.BUSY_CACHES, "peers learn of a commit first")
+            .edit(
+                "Replica",
+                PUBLISH,
+                "if (effect instanceof Effect.PersistHardState) { " + PUBLISH + " }")
+            .edit("Replica", END_OF_PASS, END_OF_PASS + PUBLISH),
+        of("any-replica-confirms", Focus.CACHED_MEMBERS, "a voter that has lost its disk counts")
+            .edit("Round", "&& incarnation == voter.getIncarnation()", ""),
+        of("first-voters-confirm", Focus.CACHED_MEMBERS, "a cache ignores a change of members")
+            .edit(
+                "GroupCache",
+                "leadership = reply.getLeadership();",
+                "leadership = continues ? leadership : reply.getLeadership();"),
+        of("joint-roll-call-of-new-voters", Focus.CACHED_MEMBERS, "outgoing voters do not count")
+            .edit("Round", "&& lacking(leadership.getOutgoingVotersList(), term, false) <= 0", ""),
+        of("roll-call-before-commit-of-term", Focus.DEPOSED_CACHES, "a new leader answers at once")
+            .edit("CoreView", "&& replica.committedInTerm()", ""),
+        of("roll-call-before-apply", Focus.BUSY_CACHES, "a leader does not wait for its applier")
+            .edit(
+                "Presence",
+                "answerAsLeader(call, reply, now.commitIndex);",
+                "answerAsLeader(call, reply, 0);"));
+  }
+
+  private static List<Mutant> journal() {
+    return List.of(
+        of("change-drops-nothing", Focus.BUSY_CACHES, "a changed record stays cached")
+            .edit(
+                "GroupCache",
+                "RecordCache.Standing.GUESS || !isKnown",
+                "RecordCache.Standing.FILLED"),
+        of("touch-is-no-change", Focus.QUIET_CACHES, "the journal lacks a new deadline")
+            .edit(
+                "RecordStore",
+                "kind.report(key, after, changes);",
+                """
+                if (!(before instanceof DataRecord was && after instanceof DataRecord is
+                    && was.revision() == is.revision())) {
+                  kind.report(key, after, changes);
+                }
+                """),
+        of("lock-is-no-change", Focus.CACHED_LOCKS, "the journal lacks locks")
+            .edit("RecordKind", "changes.changed(entry.key(), locks.number());", ""),
+        of("unknown-cursor-keeps-records", Focus.DEPOSED_CACHES, "a cache is never emptied")
+            .edit("GroupCache", "minStamp = stamp;", ""),
+        of(
+                "overrun-not-reported",
+                Focus.LAGGING_CACHES,
+                "a cursor skips changes that are forgotten")
+            .edit(
+                "Journal",
+                "long from = cursor.getPosition();",
+                "long from = Math.max(cursor.getPosition(), end - maxChanges);"),
+        of("cursor-outlives-a-restore", Focus.CACHED_RESTORES, "a cursor fits any leadership")
+            .edit(
+                "GroupCache", "&& leadership.getNumber() == reply.getLeadership().getNumber()", ""),
+        of("journal-number-repeats", Focus.CACHED_MOVES, "a new journal has the old one's number")
+            .edit("Journal", "number++; end = 0;", "number = 1; ring = new long[2 * maxChanges];"),
+        of("journal-outlives-a-move", Focus.CACHED_MOVES, "a move begins no new journal")
+            .edit(
+                "KvState",
+                "protected void servedSlotsChanged() { journal.stop(); }",
+                "protected void servedSlotsChanged() {}"));
+  }
+
+  private static List<Mutant> records() {
+    return List.of(
+        of("unserved-key-filled", Focus.CACHED_MOVES, "a roll call reads any slot")
+            .edit("JournalQueries", "|| !state.serves(slot)", ""),
+        of("locked-key-filled", Focus.CACHED_LOCKS, "a roll call reads past a lock")
+            .edit("JournalQueries", "if (lock != null &&", "if (false &&"),
+        of("records-older-than-changes", Focus.BUSY_CACHES, "records are read when a call arrives")
+            .edit(
+                "JournalQueries",
+                "Optional<byte[]> tryAnswer(byte[] bytes, long minIndex) {",
+                """
+                private final java.util.Map<ByteString, JournalRecord> early =
+                    new java.util.HashMap<>();
+                Optional<byte[]> tryAnswer(byte[] bytes, long minIndex) {
+                  Messages.parse(ReadJournal.parser(), bytes)
+                      .getKeysList()
+                      .forEach(key -> early.put(key, read(key)));
+                """)
+            .edit(
+                "JournalQueries",
+                "JournalRecord record = read(key);",
+                "var record = early.get(key);"),
+        of("late-answer-fills", Focus.DEPOSED_CACHES, "an abandoned round's records are kept")
+            .edit(
+                "GroupRoll",
+                "if (answered != round) {",
+                """
+                if (answered != round) {
+                  JournalPage late = pageOf(reply);
+                  for (int i = 0; late != null && i < late.getRecordsCount(); i++) {
+                    view.fill(answered.wanted.get(i), late.getRecords(i), calls.nextStamp());
+                  }
+                """),
+        of("ordinary-read-fills", Focus.DEPOSED_CACHES, "the result of an ordinary read is cached")
+            .edit("RollCalls", REMEMBER, REMEMBER_AS_FILLED)
+            .edit(
+                "CachedCall",
+                "CompletableFuture<KvAnswer> start(ReadCaches caches) {",
+                """
+                private ReadCaches filled;
+                private void fill(KvAnswer result) {
+                  if (result instanceof KvAnswer.Found it) {
+                    var record = new CachedRecord(ValueType.VALUE_TYPE_STRING, it.value(),
+                        it.revision(), it.changeRevision(), it.expiresAtMillis(), false);
+                    filled.onLoop(cache -> cache.remember(read.key(), record));
+                  }
+                  answer.complete(result);
+                }
+                CompletableFuture<KvAnswer> start(ReadCaches caches) {
+                  filled = caches;
+                """)
+            .edit("CachedCall", "answer::complete", "this::fill"),
+        of(
+                "roll-call-with-the-logs-time",
+                Focus.QUIET_CACHES,
+                "a leader tells its last entry's time")
+            .edit("Presence", "clock.publishedMillis()", "stateMachine.machine.clockMillis()"),
+        of("due-record-used", Focus.QUIET_CACHES, "a cached key outlives its deadline")
+            .edit("GroupRoll", IS_DUE, ""),
+        of("roll-call-expires-a-key", Focus.QUIET_CACHES, "a record that is due counts as absent")
+            .edit("GroupRoll", IS_DUE, "")
+            .edit(
+                "GroupRoll",
+                "lookup.records[i] = record;",
+                "lookup.records[i] = record.isDue(view.groupMillis()) ? CachedRecord.ABSENT : record;"),
+        of(
+                "cached-groups-at-two-instants",
+                Focus.BUSY_CACHES,
+                "a read of two groups takes new records")
+            .edit("RollCalls", "lookup.atOneInstant && lookup.awaitedGroups > 1", "false"));
+  }
+
+  private static List<Mutant> guesses() {
+    return List.of(
+        of("guess-answers-a-read", Focus.CACHED_REDIS, "the result of an own commit is cached")
+            .edit("RollCalls", REMEMBER, REMEMBER_AS_FILLED),
+        of("guess-unchecked", Focus.CACHED_REDIS, "a commit does not check a guess")
+            .edit(
+                "CommitPlan",
+                "Condition condition = key.checked",
+                "Condition condition = key.checked && !key.guessed"),
+        of(
+                "guess-without-a-commit",
+                Focus.CACHED_REDIS,
+                "a run on guesses that writes nothing counts")
+            .edit("LaneBatch", "run.reads.isGuessed() && !plan.writes()", "false"));
+  }
+
+  private static List<Mutant> staleReads() {
+    return List.of(
+        of("stale-without-a-bound", Focus.CACHED_REDIS, "a stale read takes any old confirmation")
+            .edit(
+                "RollCalls",
+                "notBeforeNanos - oldest > 0 ? notBeforeNanos : oldest",
+                "notBeforeNanos"),
+        of("stale-bound-from-the-answer", Focus.BUSY_CACHES, "the bound counts from a round's end")
+            .edit(
+                "GroupRoll",
+                "confirmedNanos = confirmed.sentNanos;",
+                "confirmedNanos = calls.now();"),
+        of("stale-by-the-leader-alone", Focus.DEPOSED_CACHES, "a leader renews the bound by itself")
+            .edit(
+                "GroupRoll",
+                "answered.leaderHasAnswered = true;",
+                """
+                answered.leaderHasAnswered = true;
+                isConfirmed = true;
+                confirmedNanos = answered.sentNanos;
+                """),
+        of("stale-from-another-leader", Focus.DEPOSED_CACHES, "a confirmation outlives its journal")
+            .edit("GroupRoll", "isConfirmed &= view.advance(", "view.advance("),
+        of(
+                "stale-misses-own-write",
+                Focus.CACHED_REDIS,
+                "a connection's SET does not hold its reads")
+            .edit(
+                "CommandStarter",
+                "home.readsStale() && !slot.isFromCache()",
+                "home.readsStale() && !slot.isFromCache() && !slot.reply().equals(Reply.OK)"),
+        of("stale-goes-back", Focus.CACHED_REDIS, "an ordinary read does not hold later ones")
+            .edit(
+                "CommandStarter",
+                "Consumer<JobResult> conclude =",
+                "started.fillFromCache(slot, null); Consumer<JobResult> conclude ="),
+        of("stale-after-watch", Focus.CACHED_REDIS, "a connection that watches reads stale records")
+            .edit("CommandStarter", "&& !multi.watchesKeys()", ""));
+  }
+
+  private static Mutant of(String name, Focus focus, String what) {
+    return Mutant.of(name, "roll calls", what).in(focus).within(150);
+  }
+}
