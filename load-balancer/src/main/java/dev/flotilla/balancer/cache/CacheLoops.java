@@ -62,7 +62,8 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
 
   private NodeConnections connect(Router router, Network network) {
     GrpcConnections own =
-        new GrpcConnections(Map.of(), NodeClient.Options.of(router.layout().clusterId()), network);
+        new GrpcConnections(
+            Map.of(), NodeClient.Options.of(router.layout().clusterId()).forInternal(), network);
     closers.add(router.onChange(layout -> own.setAddresses(addressesOf(layout)))::cancel);
     closers.add(own::close);
     return own;

@@ -179,6 +179,21 @@ final class CachedKeysTest {
   }
 
   @Test
+  void theNodesDoNotTakeTheCachesForClients() throws Exception {
+    try (RespSocket exact = connect(port(), root)) {
+      assertThat(exact.call("SET counted 7")).isEqualTo("+OK");
+      awaitCached("hit", () -> exact.call("GET counted"), "$1 7");
+    }
+
+    URI node = URI.create("http://" + cluster.config().nodes().getFirst().http().advertise());
+    HttpRequest metrics = HttpRequest.newBuilder(node.resolve("/metrics")).build();
+    assertThat(HTTP.send(metrics, HttpResponse.BodyHandlers.ofString()).body().lines())
+        .filteredOn(line -> line.startsWith("flotilla_node_direct_requests_total"))
+        .singleElement()
+        .satisfies(line -> assertThat(line).matches(".* 0(\\.0)?"));
+  }
+
+  @Test
   void theStatusAndInfoShowTheBound() throws Exception {
     try (RespSocket exact = connect(port(), root);
         RespSocket stale = connect(STALE_PORT, root)) {
