@@ -9,7 +9,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -18,12 +25,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares with Redis 7.0 what the port sends unasked: sharded messages and invalidations. */
+/** Compares with Redis 7.0 what the port sends unasked: notifications, messages, invalidations. */
 @Tag("slow")
 class SignalsComparisonTest {
 
   private static final long SEED = Long.getLong("flotilla.comparison.seed", 1);
   private static final int ROUNDS = Integer.getInteger("flotilla.comparison.rounds", 1);
+
+  /** So many that each group has one. A group's events come in their order. */
+  private static final List<String> MARKS =
+      IntStream.range(0, 12).mapToObj(i -> "mark:" + i).toList();
 
   @TempDir private static Path temp;
   private static ReferenceRedis redis;
@@ -56,6 +67,83 @@ class SignalsComparisonTest {
 
   private static ServerPair connect(int protocol) throws IOException {
     return new ServerPair(redis.port(), port, protocol);
+  }
+
+  @Test
+  void everyCommandSendsTheEventsThatRedisSends() throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED);
+    Map<String, String> differences = new TreeMap<>();
+    Set<String> seen = new TreeSet<>();
+    try (ServerPair writers = connect(2);
+        ServerPair subscribers = connect(2)) {
+      writers.flushAll();
+      writers.run("CONFIG", "SET", "notify-keyspace-events", "AKEn");
+      writers.run("CONFIG", "GET", "notify-keyspace-events");
+      subscribers.redis.call("PSUBSCRIBE", "__key*");
+      subscribers.ours.call("PSUBSCRIBE", "__key*");
+      for (String section : RandomCommands.sections()) {
+        if (section.matches("server|function")) {
+          continue;
+        }
+        RandomCommands commands = new RandomCommands(random.nextLong(), false, List.of(section));
+        for (int i = 0; i < 25 * ROUNDS; i++) {
+          List<List<String>> pipeline = commands.pipeline();
+          boolean agreed = writers.run(pipeline);
+          Map<String, List<String>> expected = events(writers.redis, subscribers.redis, Set.of());
+          Map<String, List<String>> actual =
+              events(writers.ours, subscribers.ours, expected.keySet());
+          expected.values().forEach(seen::addAll);
+          for (String key :
+              Stream.concat(expected.keySet().stream(), actual.keySet().stream()).toList()) {
+            if (agreed && !Objects.equals(expected.get(key), actual.get(key))) {
+              String name = key.substring(key.indexOf(':') + 1);
+              differences.putIfAbsent(
+                  section + i,
+                  "%s: Redis sends %s and the port %s after %s"
+                      .formatted(
+                          key,
+                          expected.get(key),
+                          actual.get(key),
+                          pipeline.stream()
+                              .filter(command -> command.contains(name))
+                              .map(ReplyRules::printable)
+                              .toList()));
+            }
+          }
+        }
+      }
+      writers.run("CONFIG", "SET", "notify-keyspace-events", "");
+
+      assertThat(differences.values()).as("with the seed %d", SEED).isEmpty();
+      writers.assertAgreed(SEED);
+      assertThat(seen).hasSizeGreaterThan(45);
+    }
+  }
+
+  /** The events so far, by the kind of channel, the database and the key. */
+  private static Map<String, List<String>> events(
+      FrameSocket writer, FrameSocket subscriber, Set<String> awaited) throws IOException {
+    // A read waits until the locks of the last commit have ended, and so have sent their events.
+    List<String> read = new ArrayList<>(List.of("EXISTS", "none"));
+    awaited.forEach(key -> read.add(key.substring(key.indexOf(':') + 1)));
+    writer.call(read);
+    writer.call(
+        Stream.concat(Stream.of("MSET"), MARKS.stream().flatMap(key -> Stream.of(key, "")))
+            .toList());
+    Map<String, List<String>> events = new TreeMap<>();
+    for (int marks = 0; marks < 2 * MARKS.size(); ) {
+      List<String> message = subscriber.read().texts();
+      String[] channel = message.get(2).split(":", 2);
+      boolean ofKey = channel[0].startsWith("__keyspace");
+      String key = ofKey ? channel[1] : message.get(3);
+      String event = ofKey ? message.get(3) : channel[1];
+      if (MARKS.contains(key)) {
+        marks += event.equals("set") ? 1 : 0;
+      } else if (!event.endsWith("consumer")) { // Redis 7.2 creates them at other moments
+        events.computeIfAbsent(channel[0] + ":" + key, _ -> new ArrayList<>()).add(event);
+      }
+    }
+    return events;
   }
 
   @ParameterizedTest
