@@ -2,6 +2,7 @@ package dev.flotilla.client.routing.call;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -27,6 +28,9 @@ final class CachedCall extends Lookup {
   private final long startNanos;
   private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
 
+  /** Over a slow link, its rounds could outlast the timeout. */
+  private final RouterEnvironment.Cancellable deadline;
+
   /**
    * @param options with their timeout
    */
@@ -36,6 +40,16 @@ final class CachedCall extends Lookup {
     this.read = read;
     this.options = options;
     this.startNanos = router.now();
+    this.deadline = router.timer.after(options.timeoutNanos(), this::expire);
+  }
+
+  private void expire() {
+    KvAnswer failure =
+        KvAnswer.Failed.notApplied(
+            0, 0, KvAnswer.FailureCode.TIMEOUT, "the group gave no answer in time");
+    if (answer.complete(failure)) {
+      router.events.finished(read.op(), failure, router.now() - startNanos);
+    }
   }
 
   /** Whoever asks for a lease wants to wait only for the leader, and not for a majority. */
@@ -57,6 +71,10 @@ final class CachedCall extends Lookup {
 
   @Override
   protected void found() {
+    deadline.cancel();
+    if (answer.isDone()) {
+      return;
+    }
     KvAnswer result = answerOf(record(0), group(0), term(0));
     try {
       router.events.leaderCacheHit(group(0));
@@ -87,6 +105,10 @@ final class CachedCall extends Lookup {
 
   @Override
   protected void missed() {
+    deadline.cancel();
+    if (answer.isDone()) {
+      return;
+    }
     var unused =
         router
             .executeAtLeader(read, options.after(router.now() - startNanos))
