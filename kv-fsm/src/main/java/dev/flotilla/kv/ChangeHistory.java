@@ -105,7 +105,7 @@ final class ChangeHistory {
   }
 
   /** Only the key's expiry has changed. */
-  void touch(byte[] recordKey) {
+  void changeExpiry(byte[] recordKey) {
     if (cause != NOTED) {
       add(KeyCodec.userKey(recordKey), 0, ByteString.EMPTY, NOTE);
     }

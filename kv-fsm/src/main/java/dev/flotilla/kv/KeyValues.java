@@ -84,7 +84,7 @@ final class KeyValues implements TxnGroup {
     records.replaceKey(key, stored, record);
     if (!write.isEvent()) {
       if (record != null) {
-        state.history().touch(key);
+        state.history().changeExpiry(key);
       }
       return;
     }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.Channels;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,7 +29,7 @@ final class Subscriptions implements Channels {
   private final Map<ByteString, Audience> sharded = new LinkedHashMap<>();
 
   /** The number of subscriptions, by the head of the log that has their messages. */
-  private final Map<ByteString, Integer> byHead = new HashMap<>();
+  private final Map<ByteString, Integer> byHead = new LinkedHashMap<>();
 
   private final Set<Subscriber> unflushed = new LinkedHashSet<>();
   private long bytes;

@@ -43,6 +43,7 @@ class KeyTypeTest {
         .filteredOn(file -> !file.matches("(hash|list|set|zset|stream|sort)/.*"))
         .containsExactlyInAnyOrder(
             "view/KeyType.java",
+            "rdb/RdbValueReader.java", // it translates the numbers of Redis's format
             "tree/TreeHash.java",
             "tree/TreeList.java",
             "tree/TreeMembers.java",
