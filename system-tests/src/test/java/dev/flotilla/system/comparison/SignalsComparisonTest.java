@@ -77,8 +77,10 @@ class SignalsComparisonTest {
     try (ServerPair writers = connect(2);
         ServerPair subscribers = connect(2)) {
       writers.flushAll();
-      writers.run("CONFIG", "SET", "notify-keyspace-events", "AKEn");
+      // Beside an A, Redis leaves the n out of what CONFIG GET gives, although it holds.
+      writers.run("CONFIG", "SET", "notify-keyspace-events", "AKE");
       writers.run("CONFIG", "GET", "notify-keyspace-events");
+      writers.run("CONFIG", "SET", "notify-keyspace-events", "AKEn");
       subscribers.redis.call("PSUBSCRIBE", "__key*");
       subscribers.ours.call("PSUBSCRIBE", "__key*");
       for (String section : RandomCommands.sections()) {
