@@ -22,10 +22,27 @@ final class ReplyRules {
         return null;
       }
     }
+    if (name.matches("B?Z(?!UNION|INTER|DIFF).*") && hasLostSigns(expected, actual)) {
+      return null;
+    }
     if (name.equals("DUMP")) {
       return difference(withoutFooter(expected), withoutFooter(actual));
     }
     return difference(comparable(name, command, expected), comparable(name, command, actual));
+  }
+
+  /** A large sorted set of Redis keeps a score of -0, which the manual says is stored as 0. */
+  private static boolean hasLostSigns(Frame expected, Frame actual) {
+    if (expected.type() != actual.type() || expected.items().size() != actual.items().size()) {
+      return false;
+    }
+    for (int i = 0; i < expected.items().size(); i++) {
+      if (!hasLostSigns(expected.items().get(i), actual.items().get(i))) {
+        return false;
+      }
+    }
+    return expected.text().equals(actual.text())
+        || (expected.text().equals("-0") && actual.text().equals("0"));
   }
 
   /** The last ten bytes of a payload follow from the server's version. */
