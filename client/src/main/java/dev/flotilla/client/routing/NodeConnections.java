@@ -49,5 +49,13 @@ public interface NodeConnections extends AutoCloseable {
         long minIndex,
         int timeoutMillis,
         Consumer<Reply> onReply);
+
+    /**
+     * The shortest recent round trip to the node, without any work there; 0 = unknown. Asking may
+     * make the channel measure it, so ask only for work that is at hand.
+     */
+    default long roundTripNanos() {
+      return 0;
+    }
   }
 }
