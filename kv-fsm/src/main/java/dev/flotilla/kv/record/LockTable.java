@@ -1,5 +1,8 @@
 package dev.flotilla.kv.record;
 
+import java.util.stream.Stream;
+import java.util.HashMap;
+import java.util.Map;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.ReplicatedState;
@@ -25,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  * function of the stored records, so it also has those of slots that are moving in or out.
  */
 public final class LockTable {
-  /** The pages of a move may bring a key's new lock before they delete its old one. */
   private static final Comparator<KeyLock> BY_KEY =
       Comparator.comparing(KeyLock::key, RangeOrder.BYTES)
           .thenComparingLong(lock -> lock.lock().getNumber());
@@ -38,7 +40,17 @@ public final class LockTable {
   public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {}
 
   private final BitSet lockedSlots = new BitSet();
-  private final NavigableSet<KeyLock> keys = new TreeSet<>(BY_KEY);
+  
+  /**
+   * The locks on each key, the oldest first. The pages of a move may bring a key's new lock before
+   * they delete its old one.
+   */
+  private final Map<ByteString, List<KeyLock>> keys = new HashMap<>();
+
+  /** Only listings need an order, and keeping it up costs a twelfth of a transaction. */
+  private @Nullable NavigableSet<KeyLock> ordered;
+
+  private int lockedKeys;
   private final NavigableSet<Locks> byAge = new TreeSet<>(BY_AGE);
   private final NavigableMap<byte[], Locks> locks = new TreeMap<>(Arrays::compareUnsigned);
   private final NavigableMap<byte[], DecisionRecord> decisions =
@@ -49,6 +61,8 @@ public final class LockTable {
   public void load(ReplicatedState state) {
     lockedSlots.clear();
     keys.clear();
+ ordered = null;
+ lockedKeys = 0;
     byAge.clear();
     locks.clear();
     decisions.clear();
@@ -74,7 +88,7 @@ public final class LockTable {
       Locks old = Objects.requireNonNull(locks.remove(recordKey));
       byAge.remove(old);
       for (LockRecord.Entry entry : before.entries()) {
-        keys.remove(keyLock(entry, attempt, old.lock));
+        remove(entry.key(), old.lock);
         keyBytes -= entry.key().size();
       }
     }
@@ -84,16 +98,31 @@ public final class LockTable {
       locks.put(recordKey, added);
       byAge.add(added);
       for (LockRecord.Entry entry : after.entries()) {
-        keys.add(keyLock(entry, attempt, lock));
+        add(new KeyLock(entry.key(), attempt, lock, entry.writes(), entry.expiresAtMillis()));
         keyBytes += entry.key().size();
       }
     }
-    byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
+    ordered = null;
+ byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
     lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
   }
 
-  private static KeyLock keyLock(LockRecord.Entry entry, Attempt attempt, SlotLock lock) {
-    return new KeyLock(entry.key(), attempt, lock, entry.writes(), entry.expiresAtMillis());
+  private void add(KeyLock lock) {
+    lockedKeys++;
+    keys.merge(
+        lock.key(),
+        List.of(lock),
+        (held, added) -> Stream.concat(held.stream(), added.stream()).sorted(BY_KEY).toList());
+  }
+
+  private void remove(ByteString key, SlotLock lock) {
+    lockedKeys--;
+    List<KeyLock> held = Objects.requireNonNull(keys.remove(key));
+    if (held.size() > 1) {
+      List<KeyLock> others = new ArrayList<>(held);
+      others.remove(held.stream().map(KeyLock::lock).toList().indexOf(lock));
+      keys.put(key, others);
+    }
   }
 
   void replaceDecision(byte[] recordKey, @Nullable DecisionRecord after) {
@@ -109,8 +138,8 @@ public final class LockTable {
     if (!lockedSlots.get(slot)) {
       return null;
     }
-    KeyLock next = keys.ceiling(before(key));
-    return next != null && next.key().equals(key) ? next : null;
+    List<KeyLock> held = keys.get(key);
+ return held == null ? null : held.getFirst();
   }
 
   boolean isLocked(byte[] dataKey) {
@@ -120,7 +149,11 @@ public final class LockTable {
 
   /** The locks on this key and all later ones, in the order of their keys. */
   public Collection<KeyLock> from(ByteString key) {
-    return keys.isEmpty() ? List.of() : keys.tailSet(before(key), true);
+    if (ordered == null) {
+      ordered = new TreeSet<>(BY_KEY);
+      keys.values().forEach(ordered::addAll);
+    }
+    return ordered.tailSet(before(key), true);
   }
 
   private static KeyLock before(ByteString key) {
@@ -138,7 +171,7 @@ public final class LockTable {
   }
 
   public int lockedKeys() {
-    return keys.size();
+    return lockedKeys;
   }
 
   public long lockedKeyBytes() {
