@@ -112,6 +112,43 @@ final class ClaimsTest {
   }
 
   @Test
+  void aReadThatAwaitsItsTurnFollowsTheOlderBatch() {
+    assertThat(hasTurn(OLD, "k")).isTrue();
+    assertThat(hasTurn(OLD, "k")).isTrue();
+    assertThat(hasTurn(YOUNG, "k")).isFalse();
+    assertThat(hasTurn(MIDDLE, "other")).isTrue();
+
+    replica.apply(of(OLD, put("k", "v")));
+
+    assertThat(hasTurn(YOUNG, "k")).isTrue();
+  }
+
+  @Test
+  void anOlderBatchWaitsForACommitThatIsAlreadyInTheLogAndIsNext() {
+    claim(MIDDLE, "k");
+    Command commit = of(MIDDLE, put("k", "v"));
+    assertThat(isRefused(commit)).isFalse();
+    assertThat(hasTurn(OLD, "k")).isFalse();
+    assertThat(hasTurn(OLD, "k")).isFalse();
+
+    replica.apply(commit);
+
+    assertThat(hasTurn(YOUNG, "k")).isFalse();
+    assertThat(hasTurn(OLD, "k")).isTrue();
+  }
+
+  @Test
+  void nobodyAwaitsABatchThatHasVanished() {
+    claim(MIDDLE, "k");
+    assertThat(isRefused(of(MIDDLE, put("k", "v")))).isFalse();
+    assertThat(hasTurn(OLD, "k")).isFalse();
+
+    replica.waitMillis(100);
+
+    assertThat(hasTurn(OLD, "k")).isTrue();
+  }
+
+  @Test
   void noEntryDependsOnAClaim() {
     KvReplica follower = KvReplica.owningAll();
     claim(OLD, "k");
@@ -137,6 +174,13 @@ final class ClaimsTest {
     query.getSnapshotBuilder().setClaim(claim);
     replica.groupMillis = replica.nowMillis;
     assertThat(replica.query(query.build()).getStatus()).isEqualTo(STATUS_OK);
+  }
+
+  private boolean hasTurn(Claim claim, String key) {
+    Query.Builder query = loose(readParts(key)).toBuilder();
+    query.getSnapshotBuilder().setClaim(claim).setAwaitsTurn(true);
+    replica.groupMillis = replica.nowMillis;
+    return replica.query(query.build()).getStatus() == STATUS_OK;
   }
 
   private static Command of(Claim claim, Command... ops) {

@@ -66,7 +66,8 @@ final class LooseRead {
     Snapshot.Builder read =
         Snapshot.newBuilder()
             .setPart(part.message().setMaxValueBytes(unread.valueBytes))
-            .setLoose(true);
+            .setLoose(true)
+            .setAwaitsTurn(plan.awaitsTurn());
     boolean large =
         unread.valueBytes > KvRequest.INLINE_BYTES
             || part.ops().size() > TxnLimits.MAX_KEPT_RESULTS;
@@ -91,6 +92,8 @@ final class LooseRead {
         }
         blocked = plan.blocked(answer, obstacle);
         again.add(unread);
+      } else if (answer.isClaimed()) {
+        return end(new KvAnswer.Claimed(answer.group(), answer.term()));
       } else if (!answer.isOk()) {
         return end(results.ofFailure(answer));
       } else {

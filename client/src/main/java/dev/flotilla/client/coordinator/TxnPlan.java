@@ -87,7 +87,11 @@ final class TxnPlan {
   }
 
   boolean isLoose() {
-    return mode == Mode.LOOSE;
+    return mode == Mode.LOOSE || awaitsTurn();
+  }
+
+  boolean awaitsTurn() {
+    return mode == Mode.LOOSE_IN_TURN;
   }
 
   /** For the steps of a transaction that writes; null = they give way to no claim. */

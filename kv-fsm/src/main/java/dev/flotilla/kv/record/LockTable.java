@@ -1,8 +1,5 @@
 package dev.flotilla.kv.record;
 
-import java.util.stream.Stream;
-import java.util.HashMap;
-import java.util.Map;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.ReplicatedState;
@@ -14,13 +11,16 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +40,7 @@ public final class LockTable {
   public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {}
 
   private final BitSet lockedSlots = new BitSet();
-  
+
   /**
    * The locks on each key, the oldest first. The pages of a move may bring a key's new lock before
    * they delete its old one.
@@ -61,8 +61,8 @@ public final class LockTable {
   public void load(ReplicatedState state) {
     lockedSlots.clear();
     keys.clear();
- ordered = null;
- lockedKeys = 0;
+    ordered = null;
+    lockedKeys = 0;
     byAge.clear();
     locks.clear();
     decisions.clear();
@@ -103,7 +103,7 @@ public final class LockTable {
       }
     }
     ordered = null;
- byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
+    byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
     lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
   }
 
@@ -139,7 +139,7 @@ public final class LockTable {
       return null;
     }
     List<KeyLock> held = keys.get(key);
- return held == null ? null : held.getFirst();
+    return held == null ? null : held.getFirst();
   }
 
   boolean isLocked(byte[] dataKey) {

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that batches have read in order to write them. The leader keeps the writes of younger
@@ -42,6 +43,12 @@ public final class Claims {
 
     long untilMillis;
 
+    /** Whether its writes were let into the log after its last read. */
+    boolean isCommitting;
+
+    /** The batch that was committing when this one took a key from it. */
+    @Nullable Claim follows;
+
     Holder(Claim claim) {
       this.claim = claim;
     }
@@ -64,16 +71,26 @@ public final class Claims {
     return isEmpty;
   }
 
-  /** Claims the keys of a part, and renews the batch's other claims. */
-  synchronized void add(Claim claim, Part part, long nowMillis) {
+  /**
+   * Claims the keys of a part, and renews the batch's other claims.
+   *
+   * @return whether it is the batch's turn. If not, another will probably change what it reads
+   */
+  synchronized boolean add(Claim claim, Part part, long nowMillis) {
     expire(nowMillis);
     Holder holder = Objects.requireNonNullElseGet(holders.remove(claim), () -> new Holder(claim));
     holder.untilMillis = nowMillis + lifeMillis(claim, nowMillis);
+    holder.isCommitting = false;
+    boolean isOldest = true;
     for (Command op : part.getOpsList()) {
       ByteString key = CommandOperation.of(op).key(op);
-      Holder other = byKey.get(key);
-      boolean mayTake =
-          other == null || other.untilMillis <= nowMillis || isOlder(claim, other.claim);
+      Holder last = byKey.get(key);
+      Holder other = last == null || last.untilMillis <= nowMillis ? null : last;
+      boolean mayTake = other == null || isOlder(claim, other.claim);
+      isOldest &= mayTake || other == holder;
+      if (other != null && mayTake && other.isCommitting) {
+        holder.follows = other.claim;
+      }
       if (mayTake && bytes + sizeOf(key) <= MAX_BYTES) {
         byKey.put(key, holder);
         holder.keys.add(key);
@@ -84,6 +101,8 @@ public final class Claims {
       holders.put(claim, holder);
       isEmpty = false;
     }
+    Holder followed = holder.follows == null ? null : holders.get(holder.follows);
+    return isOldest && (followed == null || !followed.isCommitting);
   }
 
   private long lifeMillis(Claim claim, long nowMillis) {
@@ -114,6 +133,10 @@ public final class Claims {
       if (holder != null && holder.untilMillis > nowMillis && isOlder(holder.claim, own)) {
         return true;
       }
+    }
+    Holder committer = holders.get(own);
+    if (committer != null) {
+      committer.isCommitting = true;
     }
     return false;
   }

@@ -54,7 +54,10 @@ public final class TxnQueries {
     }
     // Also if the read must wait, because it would otherwise meet one younger lock after another.
     if (snapshot.hasClaim() && !snapshot.getEndsClaims()) {
-      group.claims().add(snapshot.getClaim(), snapshot.getPart(), nowMillis);
+      boolean hasTurn = group.claims().add(snapshot.getClaim(), snapshot.getPart(), nowMillis);
+      if (!hasTurn && snapshot.getAwaitsTurn()) {
+        return result.setStatus(Status.STATUS_CLAIMED).build();
+      }
     }
     CommandResult blocked =
         draft.blocked(lock -> lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis));

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Reads from the groups what one attempt of a batch wants, round after round. */
 final class BatchReader {
@@ -50,6 +51,8 @@ final class BatchReader {
     COMPLETE,
     /** A key that the commit would check has already changed. */
     KEY_CHANGED,
+    /** Another balancer's batch is about to write the keys. */
+    NOT_ITS_TURN,
     NO_MEMORY
   }
 
@@ -69,6 +72,7 @@ final class BatchReader {
   private boolean wantsSnapshot;
   private boolean mayGuess;
   private boolean usesCache;
+  private boolean hasAskedLeaders;
 
   BatchReader(LaneContext context, LaneBatch batch) {
     this.context = context;
@@ -230,8 +234,7 @@ final class BatchReader {
     Claim claim = batch.claim(ops);
     boolean snapshot = wantsSnapshot;
     wantsSnapshot = false;
-    KvRequest.Txn request =
-        snapshot ? KvRequest.Txn.ordered(ops, claim) : KvRequest.Txn.looseRead(ops, claim);
+    KvRequest.Txn request = snapshot ? KvRequest.Txn.ordered(ops, claim) : looseRead(ops, claim);
     batch.await(
         context.router.execute(request, batch.readOptions()),
         answer -> {
@@ -241,12 +244,23 @@ final class BatchReader {
             } else {
               next.accept(Progress.KEY_CHANGED);
             }
+          } else if (answer instanceof KvAnswer.Claimed) {
+            next.accept(Progress.NOT_ITS_TURN);
           } else if (snapshot && failureOf(answer).code() == FailureCode.TOO_LARGE) {
             read(next); // in pieces, which the commit then checks
           } else {
             next.accept(new RequestFailed(failureOf(answer)));
           }
         });
+  }
+
+  /** A run on keys that are about to change would only cost a commit that fails. */
+  private KvRequest.Txn looseRead(List<Command> ops, @Nullable Claim claim) {
+    boolean isFirst = !hasAskedLeaders;
+    hasAskedLeaders = true;
+    return claim != null && isFirst && batch.awaitsTurn()
+        ? KvRequest.Txn.looseReadInTurn(ops, claim)
+        : KvRequest.Txn.looseRead(ops, claim);
   }
 
   static Failed failureOf(KvAnswer answer) {

@@ -32,12 +32,21 @@ final class Guesses {
    * commit.
    */
   @Nullable CachedRecord of(ByteString key, long nowNanos) {
+    boolean isDistrusted = distrustedSince(key, nowNanos) != null;
+    return isDistrusted || !RedisKeys.ALL_DATABASES.contains(key) ? null : cache.guess(key);
+  }
+
+  /** When somebody else last got in the way of a write to the key, if that was a moment ago. */
+  @Nullable Long distrustedSince(ByteString key, long nowNanos) {
     while (!distrusted.isEmpty()
         && nowNanos - distrusted.firstEntry().getValue() >= DISTRUST_NANOS) {
       distrusted.pollFirstEntry();
     }
-    boolean isDistrusted = !distrusted.isEmpty() && distrusted.containsKey(key);
-    return isDistrusted || !RedisKeys.ALL_DATABASES.contains(key) ? null : cache.guess(key);
+    return distrusted.isEmpty() ? null : distrusted.get(key);
+  }
+
+  boolean distrustsAny() {
+    return !distrusted.isEmpty();
   }
 
   boolean isOfOwnCommit(ByteString key) {

@@ -37,6 +37,8 @@ final class LaneBatch {
   /** From then on a MULTI or script waits for each record, because its runs grow ever longer. */
   private static final int MAX_REPEATED_ROUNDS = 64;
 
+  private static final long MAX_TURN_NANOS = 30_000_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(LaneBatch.class);
 
   private enum State {
@@ -169,6 +171,7 @@ final class LaneBatch {
     switch (outcome) {
       case BatchReader.Progress.COMPLETE -> run(reader);
       case BatchReader.Progress.KEY_CHANGED -> onConflict();
+      case BatchReader.Progress.NOT_ITS_TURN -> giveWay(Setback.TURN);
       case BatchReader.Progress.NO_MEMORY -> {
         hold(0);
         lastReads = null;
@@ -189,6 +192,12 @@ final class LaneBatch {
   /** Whether its reads claim their keys, because the lane has had a conflict lately. */
   boolean claimsKeys() {
     return jobs.lane().claims(context.nanoTime());
+  }
+
+  /** Not for long, because it may turn out to write nothing that the other batch reads. */
+  boolean awaitsTurn() {
+    return deadline.ageNanos(context.nanoTime()) < MAX_TURN_NANOS
+        && jobs.list().stream().anyMatch(Job::mayWrite);
   }
 
   @Nullable Claim claim(List<Command> reads) {
@@ -384,9 +393,7 @@ final class LaneBatch {
       fullQuotas = context.fullQuotas.with(fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.Claimed) {
-      context.events.yielded();
-      jobs.lane().noteConflict(context.nanoTime());
-      retry(Setback.CLAIMED, "older commands kept using its keys");
+      giveWay(Setback.CLAIMED);
     } else if (answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof KvAnswer.ConditionFailed) {
       Command op = plan.ops().get(failed.op());
@@ -457,6 +464,12 @@ final class LaneBatch {
       }
     }
     return !hasEnded();
+  }
+
+  private void giveWay(Setback setback) {
+    context.events.yielded();
+    jobs.lane().noteConflict(context.nanoTime());
+    retry(setback, "older commands kept using its keys");
   }
 
   private void onConflict() {

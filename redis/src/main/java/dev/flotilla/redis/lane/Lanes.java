@@ -61,7 +61,7 @@ public final class Lanes {
       lane = seats[i].join(lane);
     }
     if (lane == null) {
-      lane = new Lane();
+      lane = open(job);
     }
     job.caller.seat.take(lane);
     for (Seat seat : seats) {
@@ -69,6 +69,21 @@ public final class Lanes {
     }
     lane.add(job);
     offer(lane);
+  }
+
+  /**
+   * The lane of a busy key ends whenever all its clients have their replies, but the rival stays.
+   */
+  private Lane open(Job job) {
+    Lane lane = new Lane();
+    for (int i = 0; i < job.keys.size() && context.guesses.distrustsAny(); i++) {
+      Long conflictNanos = context.guesses.distrustedSince(job.keys.get(i), context.nanoTime());
+      if (conflictNanos != null && job.mayWrite()) {
+        lane.noteConflict(conflictNanos);
+        break;
+      }
+    }
+    return lane;
   }
 
   /** A batch is over, and these jobs leave the lane. */

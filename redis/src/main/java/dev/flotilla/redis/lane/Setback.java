@@ -9,6 +9,8 @@ enum Setback {
   CONFLICT(0),
   /** An older batch has claimed a key. */
   CLAIMED(8),
+  /** Another batch is ahead on a key, and will soon have committed. */
+  TURN(1),
   /** A transaction holds a key. */
   LOCKED(100),
   /** The balancer or a node has no room for the work. */
@@ -25,7 +27,7 @@ enum Setback {
   /** What the batch waits for until its next attempt. */
   TimePart awaited() {
     return switch (this) {
-      case CONFLICT, CLAIMED, LOCKED -> TimePart.LOCK;
+      case CONFLICT, CLAIMED, TURN, LOCKED -> TimePart.LOCK;
       case OVERLOAD -> TimePart.QUEUED;
       case GROUP_DOWN -> TimePart.LEADER;
     };
@@ -33,6 +35,6 @@ enum Setback {
 
   /** Whether other commands keep the batch from its keys. */
   boolean isContention() {
-    return this == CONFLICT || this == CLAIMED || this == LOCKED;
+    return awaited() == TimePart.LOCK;
   }
 }

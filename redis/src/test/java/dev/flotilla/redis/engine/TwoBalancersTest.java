@@ -108,6 +108,35 @@ class TwoBalancersTest {
   }
 
   @Test
+  void afterOneConflictABatchWaitsForItsTurnAndRunsNoScriptInVain() {
+    String[] increment = {"MULTI", "INCR n", "CALLS 'SELECT 0'", "EXEC"};
+    interrupted("SET n 10", increment);
+    List<Runnable> held = new ArrayList<>();
+    two.scripts = held::add;
+    there.send(increment);
+    redis.loop.runUntil(() -> !held.isEmpty());
+    here.run("INCR n");
+    held.removeFirst().run();
+    redis.loop.runUntil(() -> !held.isEmpty()); // its second run, which has claimed the key
+    redis.advance(Duration.ofMillis(1));
+    List<Runnable> runs = new ArrayList<>();
+    one.scripts =
+        run -> {
+          runs.add(run);
+          redis.loop.execute(run);
+        };
+
+    here.send(increment);
+    redis.advance(Duration.ofMillis(10));
+    assertThat(runs).isEmpty();
+    held.removeFirst().run();
+
+    assertThat(there.await().getLast()).isEqualTo(array(integer(13), array(OK)));
+    assertThat(here.await().getLast()).isEqualTo(array(integer(14), array(OK)));
+    assertThat(runs).hasSize(1);
+  }
+
+  @Test
   void claimsEndWithABatchThatWritesNothing() {
     interrupted("SET " + a + " 1", "MULTI", "GET " + a, "CALLS 'GET " + b + "'", "EXEC");
     assertThat(one.conflicts).isOne();

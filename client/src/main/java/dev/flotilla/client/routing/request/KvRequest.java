@@ -190,7 +190,9 @@ public sealed interface KvRequest {
       /** See {@link #looseRead}. */
       LOOSE,
       /** See {@link #endClaims}. */
-      END_CLAIMS
+      END_CLAIMS,
+      /** See {@link #looseReadInTurn}. */
+      LOOSE_IN_TURN
     }
 
     public Txn {
@@ -219,6 +221,11 @@ public sealed interface KvRequest {
      */
     public static Txn looseRead(List<Command> reads, @Nullable Claim claim) {
       return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.LOOSE, claim);
+    }
+
+    /** The same, but the answer is {@link KvAnswer.Claimed} while another batch is ahead. */
+    public static Txn looseReadInTurn(List<Command> reads, Claim claim) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.LOOSE_IN_TURN, claim);
     }
 
     /** Ends a batch's claims in the groups of these reads. The answer has no results. */

@@ -50,7 +50,7 @@ final class TxnValidation {
     if (!operation.fitsTransaction()) {
       return "a transaction cannot have the operation " + operation.text();
     }
-    if ((mode == Mode.LOOSE || mode == Mode.END_CLAIMS) && !operation.onlyReads()) {
+    if (mode != Mode.QUEUED && mode != Mode.ORDERED && !operation.onlyReads()) {
       return "a read cannot have the operation " + operation.text();
     }
     if (operation.key(op).isEmpty()) {
