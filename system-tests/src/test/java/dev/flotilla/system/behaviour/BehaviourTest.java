@@ -8,6 +8,7 @@ import dev.flotilla.system.cluster.Release;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * This build answers requests and commands as the last release did. At a release, {@code
+ * This build answers requests and commands as earlier releases did. At a release, {@code
  * -Dflotilla.behaviour=CHECKOUT} first records what that built checkout answers.
  */
 final class BehaviourTest {
@@ -31,19 +32,34 @@ final class BehaviourTest {
     if (checkout != null) {
       new Recorder(new Release(Path.of(checkout)), temp.resolve("recorded")).record();
     }
-    List<Answer> released = Answer.lines(RECORDING).stream().map(Answer::parse).toList();
+    assertThat(replay(RECORDING, Answer.lines("intended.txt")))
+        .as("differences from %s; target has this build's answers", RECORDING)
+        .isEmpty();
+  }
+
+  @Test
+  @Timeout(600)
+  void whatRelease03AnsweredIsStillAnswered() throws Exception {
+    List<String> sinceLastRelease = Answer.lines("intended.txt");
+    List<String> intended = new ArrayList<>(sinceLastRelease);
+    intended.addAll(Answer.lines("0.3.0-intended.txt"));
+
+    List<String> problems = replay("0.3.0.jsonl", intended);
+
+    // Those lines may be about steps that this release did not have.
+    sinceLastRelease.forEach(line -> problems.remove(Comparison.UNNEEDED + line));
+    assertThat(problems).as("differences from 0.3.0; target has this build's answers").isEmpty();
+  }
+
+  private List<String> replay(String recording, List<String> intended) throws Exception {
+    List<Answer> released = Answer.lines(recording).stream().map(Answer::parse).toList();
     List<Answer> today;
     try (Player player = new Player(temp.resolve("replayed"), BehaviourTest::run);
         InJvmCluster _ = player.cluster().inThisJvm()) {
       today = player.play(released.stream().map(Answer::step).toList());
     }
-    Files.write(Path.of("target/behaviour.jsonl"), today.stream().map(Answer::line).toList());
-
-    Comparison comparison =
-        new Comparison(Answer.lines("varying.txt"), Answer.lines("intended.txt"));
-    assertThat(String.join("\n", comparison.problems(released, today)))
-        .as("differences from %s; target/behaviour.jsonl has this build's answers", RECORDING)
-        .isEmpty();
+    Files.write(Path.of("target", recording), today.stream().map(Answer::line).toList());
+    return new Comparison(Answer.lines("varying.txt"), intended).problems(released, today);
   }
 
   private static Player.Printed run(List<String> arguments) {

@@ -16,6 +16,8 @@ import tools.jackson.databind.JsonNode;
  * difference; a list of another length is one.
  */
 final class Comparison {
+  static final String UNNEEDED = "no longer needed: ";
+
   private static final Pattern INTENDED = Pattern.compile("(.+) => (\\S+) because \\S.*");
 
   /**
@@ -65,7 +67,7 @@ final class Comparison {
               .toList();
       explained.forEach(unexplained::remove);
       if (explained.isEmpty()) {
-        problems.add("no longer needed: " + line);
+        problems.add(UNNEEDED + line);
       }
     }
     unexplained.forEach(difference -> problems.add(difference.toString()));
