@@ -54,7 +54,7 @@ public final class LargePage {
           pair(result, phase, "%,.0f", step -> step.balancerPeakBytes() / MIB));
     }
     text.paragraph(
-        "The load's write amplification, with the Raft log, is %s. The limits %s.",
+        "The load's write amplification, with the Raft log, is %s. %s",
         pair(result, Phase.LOAD, "%.1f", step -> amplification(setup, step)), verdict(result));
     return text.toString();
   }
@@ -74,7 +74,8 @@ public final class LargePage {
 
   static String verdict(LargeResult result) {
     List<String> violations = result.violations();
-    return violations.isEmpty() ? "hold" : "do not hold: " + String.join("; ", violations);
+    String aim = "The aim is that no process exceeds its memory, and that ten times the keys take at most ten times the processor time. ";
+    return aim + (violations.isEmpty() ? "This run meets it." : "This run misses it: " + String.join("; ", violations) + ".");
   }
 
   private static String pair(

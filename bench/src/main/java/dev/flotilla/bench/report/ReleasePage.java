@@ -46,7 +46,7 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
             format(
                 "These are the results of `bench/run %s` with commit `%s`.%s",
                 String.join(" ", part.arguments()), run.conditions().commit(), rivals(run));
-        sections.add(TurnsPage.section(run, part.heading, method));
+        sections.add(TurnsPage.briefSection(run, part.heading, method));
       }
     }
     return sections.isEmpty() ? NO_RESULTS + "\n" : String.join("\n", sections);

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ToDoubleFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Writes the turns of any benchmark as tables, and compares those of two builds. */
@@ -24,14 +27,25 @@ public final class TurnsPage {
           "others",
           "failed");
 
+  /** They help to judge a run, but a reader of the manual does not compare them. */
+  private static final Set<String> RAW_ONLY =
+      Set.of("others", "client's processor, µs", "compilers, % of a core", "p99.9, ms", "slowest, ms");
+
+  private static final String RATIO = "rate against the first row";
+
   private TurnsPage() {}
 
   /** A table for each experiment, with a row for each of its entrants. */
   public static String section(StoredRun run) {
-    return section(run, "Flotilla `" + run.conditions().commit() + "`", "");
+    return section(run, "Flotilla `" + run.conditions().commit() + "`", "", UnaryOperator.identity());
   }
 
-  static String section(StoredRun run, String heading, String method) {
+  /** For the manual, whose tables have only the columns that a reader compares. */
+  static String briefSection(StoredRun run, String heading, String method) {
+    return section(run, heading, method, TurnsPage::withoutDullColumns);
+  }
+
+  private static String section(StoredRun run, String heading, String method, UnaryOperator<List<List<String>>> columns) {
     StoredRun.Conditions conditions = run.conditions();
     MarkdownText text = new MarkdownText();
     text.paragraph("## %s", heading);
@@ -44,28 +58,48 @@ public final class TurnsPage {
           "Turns that are left out, because waiting servers disturbed them: %d.", disturbed);
     }
     for (Experiment experiment : Experiment.values()) {
-      table(text, experiment, run.byEntrant(experiment));
+      Map<String, List<Sample>> rows = run.byEntrant(experiment);
+      if (!rows.isEmpty()) {
+        List<List<String>> table = columns.apply(table(experiment, rows));
+        text.table(1, table.getFirst().toArray(String[]::new));
+        table.stream().skip(1).forEach(row -> text.row(row.toArray(String[]::new)));
+      }
     }
     return text.toString();
   }
 
-  private static void table(
-      MarkdownText text, Experiment experiment, Map<String, List<Sample>> rows) {
-    if (rows.isEmpty()) {
-      return;
-    }
+  /** The heads, and then a row for each entrant. */
+  private static List<List<String>> table(Experiment experiment, Map<String, List<Sample>> rows) {
     List<String> details = details(rows);
     List<String> heads = new ArrayList<>(HEADS);
-    heads.add("rate against the first row");
+    heads.add(RATIO);
     heads.addAll(details);
-    text.table(1, cells(List.of(experiment.title()), heads));
+    List<List<String>> table = new ArrayList<>();
+    table.add(List.of(cells(List.of(experiment.title()), heads)));
     List<Sample> first = rows.values().iterator().next();
     rows.forEach((entrant, turns) -> {
       List<String> figures = new ArrayList<>(figures(turns));
       figures.add(turns.equals(first) ? "–" : ratio(turns, first, Sample::perSecond));
       details.forEach(name -> figures.add(detail(turns, name)));
-      text.row(cells(List.of(entrant), figures));
+      table.add(List.of(cells(List.of(entrant), figures)));
     });
+    return table;
+  }
+
+  private static List<List<String>> withoutDullColumns(List<List<String>> table) {
+    List<Integer> kept =
+        IntStream.range(0, table.getFirst().size())
+            .filter(column -> !isDull(table.stream().map(row -> row.get(column)).toList()))
+            .boxed()
+            .toList();
+    return table.stream().map(row -> kept.stream().map(row::get).toList()).toList();
+  }
+
+  /** An experiment's own detail stays even if it is empty: that no write was lost is a result. */
+  private static boolean isDull(List<String> column) {
+    String head = column.getFirst();
+    boolean isEmpty = column.stream().skip(1).allMatch(cell -> cell.equals("–") || cell.equals("0"));
+    return RAW_ONLY.contains(head) || (isEmpty && (HEADS.contains(head) || head.equals(RATIO)));
   }
 
   /** Each figure of one build, divided by that of the other. */

@@ -43,7 +43,8 @@ final class LargeResultTest {
 
     assertThat(new LargeResult(SETUP, some, "").violations()).isNotEmpty();
     assertThat(LargePage.section(new LargeResult(SETUP, some, "n2 has ended")))
-        .contains("1.0 → –", "do not hold: the run ended early");
+        .contains("1.0 → –")
+        .containsIgnoringWhitespaces("This run misses it: the run ended early");
   }
 
   /** Each phase takes one second at the tenth, and the given time at the full size. */

@@ -35,6 +35,14 @@ final class TurnsPageTest {
   }
 
   @Test
+  void theManualLeavesOutEmptyColumnsButNoFailure() {
+    assertThat(TurnsPage.briefSection(run("abc", turn(1, "one", 100, 0, 0)), "Title", ""))
+        .contains("| turns | a second | p50, ms | p99, ms | scrapes |");
+    assertThat(TurnsPage.briefSection(run("abc", turn(1, "one", 100, 0, 3)), "Title", ""))
+        .contains("| p99, ms | failed | scrapes |");
+  }
+
+  @Test
   void usageThatWasNotMeasuredHasNoFigures() {
     assertThat(TurnsPage.section(run("abc", turn(1, "one", 100, 0, 0))))
         .contains("| 2.00 (2.00–2.00) | – | – | 0 % |");
