@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -108,6 +109,11 @@ final class ClusterJoin {
   }
 
   ClusterView view() {
+    return view(_ -> true);
+  }
+
+  /** @param hasTakenWrites whether an earlier view has shown the group with this id at work */
+  ClusterView view(IntPredicate hasTakenWrites) {
     TreeSet<Integer> ids = new TreeSet<>(known.keySet());
     nodes.values().stream()
         .flatMap(node -> node.status().getReplicasList().stream())
@@ -121,7 +127,8 @@ final class ClusterJoin {
             .filter(id -> !id.isEmpty())
             .findFirst()
             .orElse(before.cluster());
-    return new ClusterView(atMillis, cluster, groups, all, events(groups), null, List.of());
+    List<ClusterEvent> events = events(groups, hasTakenWrites);
+    return new ClusterView(atMillis, cluster, groups, all, events, null, List.of());
   }
 
   /** A replica and the node that hosts it. */
@@ -281,7 +288,7 @@ final class ClusterJoin {
   /**
    * Events reported by nodes, and changes of reachability and leadership since the previous view.
    */
-  private List<ClusterEvent> events(List<Group> groups) {
+  private List<ClusterEvent> events(List<Group> groups, IntPredicate hasTakenWrites) {
     List<ClusterEvent> events = new ArrayList<>();
     Map<Integer, String> groupNames = new HashMap<>();
     groups.forEach(group -> groupNames.put(group.id(), group.name()));
@@ -299,7 +306,10 @@ final class ClusterJoin {
       }
     }
     groups.forEach(group ->
-        before.group(group.id()).flatMap(last -> availability(last, group)).ifPresent(events::add));
+        before.group(group.id()).flatMap(last -> availability(last, group))
+            // A group's first leader ends no outage.
+            .filter(event -> event.kind() != Kind.AVAILABLE || hasTakenWrites.test(group.id()))
+            .ifPresent(events::add));
     events.sort(Comparator.comparingLong(ClusterEvent::atMillis));
     return events;
   }

@@ -38,6 +38,7 @@ public final class ClusterMonitor {
 
   // Guarded by this.
   private final Map<String, Long> lastEvents = new HashMap<>();
+  private final Set<Integer> groupsThatTookWrites = new HashSet<>();
   private ClusterView last = ClusterView.EMPTY;
 
   /**
@@ -149,7 +150,8 @@ public final class ClusterMonitor {
         status.getEventsList().forEach(event -> lastEvents.put(address, event.getNumber()));
       }
     });
-    last = new ClusterJoin(last, wallMillis.getAsLong(), known, answers, names).view();
+    last = new ClusterJoin(last, wallMillis.getAsLong(), known, answers, names).view(groupsThatTookWrites::contains);
+    last.groups().stream().filter(ClusterView.Group::takesWrites).forEach(group -> groupsThatTookWrites.add(group.id()));
     return last;
   }
 }

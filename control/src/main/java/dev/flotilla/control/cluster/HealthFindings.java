@@ -20,7 +20,7 @@ final class HealthFindings {
   /** Less than the time after which the followers of a dead leader campaign. */
   private static final long LEADER_CONTACT_MILLIS = 300;
 
-  private static final String CPU = "see what else uses its processors and memory, or limits them";
+  private static final String CPU = "look for a CPU limit, swapping or other busy programs";
   private static final String DISK = "see what else uses the disk";
 
   private final ClusterView view;
@@ -55,7 +55,8 @@ final class HealthFindings {
   private static Optional<Finding> withoutComparison(Node node, boolean isWarm) {
     NodeStatus status = node.status();
     if (status.getHealth().getPausedShare() >= Scores.PAUSED_FLOOR) {
-      String cause = "its process is often paused or gets no CPU";
+      // This finding often names several nodes, so its words must fit one and many.
+      String cause = "Flotilla is often paused there or gets no CPU";
       return Optional.of(finding(node, cause, CPU, Runbook.NODE_DEGRADED, 0)).filter(_ -> isWarm);
     }
     // The report's figure is of the same seconds as its pauses. The other one remembers earlier

@@ -106,13 +106,14 @@ final class DiagnosisTest {
     assertThat(texts())
         .singleElement()
         .asString()
-        .startsWith("n1: its process is paused or gets no CPU 60 % of the time; see what else");
+        .startsWith("n1: its process is paused or gets no CPU 60 % of the time; look for a CPU");
 
     nodes.values().forEach(node -> node.getHealthBuilder().setPausedShare(0.6f));
     assertThat(texts())
         .singleElement()
         .asString()
-        .startsWith("n1, n2 and n3: its process is often paused or gets no CPU");
+        .isEqualTo(
+ "n1, n2 and n3: Flotilla is often paused there or gets no CPU;" + " look for a CPU limit, swapping or other busy programs");
 
     nodes.values().forEach(node -> node.getHealthBuilder().clear());
     assertThat(texts()).as("the slow fsyncs of a pause that is over").isEmpty();

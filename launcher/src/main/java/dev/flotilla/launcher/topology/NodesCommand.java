@@ -78,7 +78,8 @@ public final class NodesCommand implements Callable<Integer> {
           node.zone(),
           node.answers() ? node.state() : new Table.Cell(node.state() + ", down", terminal::red),
           health == null ? "" : cell(health),
-          health == null ? "" : health.score(),
+          // A score only compares nodes, so it says nothing about a finding.
+          health == null || health.state().equals("troubled") ? "" : health.score(),
           node.answers() ? node.leaders() : "",
           node.answers() ? Amounts.bytes(node.diskFreeBytes()) : "",
           String.join(" ", node.groups()));

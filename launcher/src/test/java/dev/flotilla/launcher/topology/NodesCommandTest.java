@@ -30,8 +30,8 @@ final class NodesCommandTest {
       CommandRun run = new CommandRun();
       assertThat(run.run("nodes", "-c", balancer.url())).as(run::err).isZero();
       assertThat(run.out())
-          .containsPattern("n1 .* healthy")
-          .containsPattern("n2 .* troubled")
+          .containsPattern("n1 .* healthy +100 +0 ")
+          .containsPattern("n2 .* troubled +0 ")
           .contains("n2: its disk is full");
     }
   }

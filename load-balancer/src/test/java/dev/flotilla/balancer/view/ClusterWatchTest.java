@@ -186,6 +186,17 @@ final class ClusterWatchTest {
   }
 
   @Test
+  void aGroupThatGetsItsFirstLeaderDoesNotTakeWritesAgain() throws InterruptedException {
+    nodes.silent.put(1, true);
+    try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
+      next(watcher);
+      nodes.silent.clear();
+      tick();
+      assertThat(texts(next(watcher))).containsExactly("n1 answers again");
+    }
+  }
+
+  @Test
   void aSlowWatcherMissesPicturesButNoItem() throws InterruptedException {
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
       tick();
