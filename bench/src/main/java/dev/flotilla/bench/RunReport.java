@@ -10,8 +10,15 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * The results of a run. The JSON format is documented in docs/internals/measuring.md: fields may be
- * added, but existing fields must not change.
+ * The results of a run. In their JSON, fields may be added, but existing fields must not change.
+ *
+ * <p>{@code format} is 2, and {@code rows} are in the order of measurement. With {@code
+ * --utilization}, the pace and the rate describe the first row of each pair. A row's {@code
+ * operations}, {@code perSecond} and {@code latencyMicros} count successes only. {@code
+ * operationsByGroup} has the group 0 if the protocol does not tell it. {@code failures} are by
+ * {@code code}, with the {@code outcome} {@code NOT_APPLIED}, {@code UNKNOWN} or {@code WRONG}.
+ * {@code conflicts} are conditional writes that lost the race, and {@code reconnects} includes
+ * those during loading and warm-up.
  *
  * @param pace closed, fixed or poisson
  * @param rate operations due in a second; 0 in a closed loop

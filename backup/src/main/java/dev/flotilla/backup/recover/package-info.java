@@ -23,6 +23,20 @@
  * <p>{@code meta} says which slots a recovered group owns. When {@code meta} itself is recovered,
  * the groups say it ({@link dev.flotilla.backup.recover.TableCorrection}), and the fence is a part
  * of the built state.
+ *
+ * <h2>What is left of a transaction</h2>
+ *
+ * <ul>
+ *   <li>If the lost writes had none of its steps, it is whole: the recovered group keeps its locks
+ *       and decisions, and the nodes end them.
+ *   <li>If they had the group's own part, and the first key is in another group, that part may be
+ *       missing.
+ *   <li>If they had the commit, that group's part is missing, while other groups may have theirs. A
+ *       retry with the same number repeats those.
+ * </ul>
+ *
+ * <p>An archive that went on after the nodes' folders were put back from a copy is refused. If
+ * {@code meta} was lost too, that is noticed only when a survivor of the group has a later write.
  */
 @NullMarked
 package dev.flotilla.backup.recover;

@@ -10,7 +10,12 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A whole backup remains, and {@code list} and {@code verify} say what a restore will do. */
+/**
+ * A whole backup remains, and {@code list} and {@code verify} say what a restore will do.
+ *
+ * <p>It runs months in the life of a target, while clocks jump, objects are damaged and writers are
+ * killed. {@code -Darchive.seeds=N} sets the number of runs.
+ */
 final class ArchiveSimulationTest {
   private static final long FIRST_SEED = Long.getLong("archive.firstSeed", 1);
   private static final int SEEDS = Integer.getInteger("archive.seeds", 60);

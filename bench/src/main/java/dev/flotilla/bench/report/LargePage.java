@@ -74,8 +74,12 @@ public final class LargePage {
 
   static String verdict(LargeResult result) {
     List<String> violations = result.violations();
-    String aim = "The aim is that no process exceeds its memory, and that ten times the keys take at most ten times the processor time. ";
-    return aim + (violations.isEmpty() ? "This run meets it." : "This run misses it: " + String.join("; ", violations) + ".");
+    String aim =
+        "The aim is that no process exceeds its memory, and that ten times the keys take at most ten times the processor time. ";
+    return aim
+        + (violations.isEmpty()
+            ? "This run meets it."
+            : "This run misses it: " + String.join("; ", violations) + ".");
   }
 
   private static String pair(

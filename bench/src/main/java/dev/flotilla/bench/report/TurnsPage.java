@@ -29,7 +29,8 @@ public final class TurnsPage {
 
   /** They help to judge a run, but a reader of the manual does not compare them. */
   private static final Set<String> RAW_ONLY =
-      Set.of("others", "client's processor, µs", "compilers, % of a core", "p99.9, ms", "slowest, ms");
+      Set.of(
+          "others", "client's processor, µs", "compilers, % of a core", "p99.9, ms", "slowest, ms");
 
   private static final String RATIO = "rate against the first row";
 
@@ -37,7 +38,8 @@ public final class TurnsPage {
 
   /** A table for each experiment, with a row for each of its entrants. */
   public static String section(StoredRun run) {
-    return section(run, "Flotilla `" + run.conditions().commit() + "`", "", UnaryOperator.identity());
+    return section(
+        run, "Flotilla `" + run.conditions().commit() + "`", "", UnaryOperator.identity());
   }
 
   /** For the manual, whose tables have only the columns that a reader compares. */
@@ -45,7 +47,8 @@ public final class TurnsPage {
     return section(run, heading, method, TurnsPage::withoutDullColumns);
   }
 
-  private static String section(StoredRun run, String heading, String method, UnaryOperator<List<List<String>>> columns) {
+  private static String section(
+      StoredRun run, String heading, String method, UnaryOperator<List<List<String>>> columns) {
     StoredRun.Conditions conditions = run.conditions();
     MarkdownText text = new MarkdownText();
     text.paragraph("## %s", heading);
@@ -98,7 +101,8 @@ public final class TurnsPage {
   /** An experiment's own detail stays even if it is empty: that no write was lost is a result. */
   private static boolean isDull(List<String> column) {
     String head = column.getFirst();
-    boolean isEmpty = column.stream().skip(1).allMatch(cell -> cell.equals("–") || cell.equals("0"));
+    boolean isEmpty =
+        column.stream().skip(1).allMatch(cell -> cell.equals("–") || cell.equals("0"));
     return RAW_ONLY.contains(head) || (isEmpty && (HEADS.contains(head) || head.equals(RATIO)));
   }
 

@@ -112,7 +112,9 @@ final class ClusterJoin {
     return view(_ -> true);
   }
 
-  /** @param hasTakenWrites whether an earlier view has shown the group with this id at work */
+  /**
+   * @param hasTakenWrites whether an earlier view has shown the group with this id at work
+   */
   ClusterView view(IntPredicate hasTakenWrites) {
     TreeSet<Integer> ids = new TreeSet<>(known.keySet());
     nodes.values().stream()
@@ -306,7 +308,9 @@ final class ClusterJoin {
       }
     }
     groups.forEach(group ->
-        before.group(group.id()).flatMap(last -> availability(last, group))
+        before
+            .group(group.id())
+            .flatMap(last -> availability(last, group))
             // A group's first leader ends no outage.
             .filter(event -> event.kind() != Kind.AVAILABLE || hasTakenWrites.test(group.id()))
             .ifPresent(events::add));

@@ -150,8 +150,12 @@ public final class ClusterMonitor {
         status.getEventsList().forEach(event -> lastEvents.put(address, event.getNumber()));
       }
     });
-    last = new ClusterJoin(last, wallMillis.getAsLong(), known, answers, names).view(groupsThatTookWrites::contains);
-    last.groups().stream().filter(ClusterView.Group::takesWrites).forEach(group -> groupsThatTookWrites.add(group.id()));
+    last =
+        new ClusterJoin(last, wallMillis.getAsLong(), known, answers, names)
+            .view(groupsThatTookWrites::contains);
+    last.groups().stream()
+        .filter(ClusterView.Group::takesWrites)
+        .forEach(group -> groupsThatTookWrites.add(group.id()));
     return last;
   }
 }

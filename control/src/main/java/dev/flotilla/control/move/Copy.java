@@ -157,7 +157,10 @@ final class Copy {
             throw new MoveFailure("another driver has aborted the move");
           }
           frozenAtNanos = OptionalLong.of(context.timers().nanoTime());
-          String late = "the handover would have held requests for more than " + TimeUnit.NANOSECONDS.toMillis(limitNanos) + " ms";
+          String late =
+              "the handover would have held requests for more than "
+                  + TimeUnit.NANOSECONDS.toMillis(limitNanos)
+                  + " ms";
           context
               .timers()
               .after(limitNanos, () -> sealed.completeExceptionally(MoveFailure.tooBusy(late)));

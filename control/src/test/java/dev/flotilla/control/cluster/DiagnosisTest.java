@@ -113,7 +113,8 @@ final class DiagnosisTest {
         .singleElement()
         .asString()
         .isEqualTo(
- "n1, n2 and n3: Flotilla is often paused there or gets no CPU;" + " look for a CPU limit, swapping or other busy programs");
+            "n1, n2 and n3: Flotilla is often paused there or gets no CPU;"
+                + " look for a CPU limit, swapping or other busy programs");
 
     nodes.values().forEach(node -> node.getHealthBuilder().clear());
     assertThat(texts()).as("the slow fsyncs of a pause that is over").isEmpty();

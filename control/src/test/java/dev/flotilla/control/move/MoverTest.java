@@ -265,7 +265,8 @@ class MoverTest {
     scene.afterStep = step -> scene.group(3).down |= step.hasFreeze();
     scene.drive();
     scene.runUntil(() -> !scene.pauses.isEmpty());
-    assertThat(scene.failed.getFirst().getProblem()).isEqualTo("the handover would have held requests for more than 300 ms");
+    assertThat(scene.failed.getFirst().getProblem())
+        .isEqualTo("the handover would have held requests for more than 300 ms");
     assertThat(scene.put(tag, "v")).isEqualTo(Status.STATUS_OK);
     scene.afterStep = _ -> {};
     scene.group(3).down = false;

@@ -14,6 +14,9 @@
  * holder: deadline NANOS | stop | kill
  * guard:  started PID, and at the end: ended CODE | expired | failed MESSAGE
  * </pre>
+ *
+ * <p>Without renewals, the guard sends SIGTERM 2.5 s and SIGKILL 1 s before the lease ends. It
+ * follows daemons only on Linux, and nothing is stopped if it is killed together with the holder.
  */
 @NullMarked
 package dev.flotilla.launcher.guard;

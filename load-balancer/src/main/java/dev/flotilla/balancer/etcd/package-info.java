@@ -27,7 +27,6 @@
  * <h2>Unsupported etcd features</h2>
  *
  * <ul>
- *   <li>Snapshots: they are etcd's own database file, which only an etcd can restore.
  *   <li>Alarms raised by hand.
  *   <li>Changes of members and of the leader: the flotilla command makes them. Clients see the live
  *       balancers as members.

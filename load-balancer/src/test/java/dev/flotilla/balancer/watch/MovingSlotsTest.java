@@ -35,7 +35,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Writes, lists and watches while slots move between real state machines. */
+/**
+ * Writes, lists and watches while slots move between real state machines.
+ *
+ * <p>{@code -Dflotilla.moves.seeds=1000} is the long form.
+ */
 final class MovingSlotsTest {
   private static final List<String> KEYS = List.of("k0", "k1", "k2", "k3", "k4", "k5");
   private static final KeyInterval RANGE = KeyInterval.ofPrefix(ByteString.copyFromUtf8("k"));

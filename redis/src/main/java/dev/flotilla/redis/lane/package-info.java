@@ -14,6 +14,14 @@
  *
  * <p>Another attempt follows only a {@code Setback}, which certainly had no effect. After an
  * unknown outcome the jobs get an error that says so.
+ *
+ * <p>A batch has up to 256 jobs. After 64 rounds of reading, a script waits for each further record
+ * instead of running again. After a failed check, the batch asks the leaders to keep younger
+ * batches away from its keys. Batches run on the balancer's first event loop; scripts, and commands
+ * that turn out to be large, move to other threads.
+ *
+ * <p>A group refuses a write under a full quota when it applies it, and cannot tell a batch's
+ * commands apart. So after such a refusal {@code QuotaJudge} judges them one by one.
  */
 @NullMarked
 package dev.flotilla.redis.lane;

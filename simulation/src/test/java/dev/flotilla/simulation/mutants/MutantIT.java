@@ -31,6 +31,10 @@ import org.slf4j.LoggerFactory;
  * <p>{@code -Dmutants.starts=11} looks for each from so many places, far from each other, so that
  * the median means something; {@code -Dmutants.only=name,name} looks for some only, and {@code
  * -Dmutants.share=3/10} for every tenth from the third on.
+ *
+ * <p>If a mutant survives, add a rule or runs that provoke it ({@code Focus}). Remove it only if it
+ * behaves exactly like the original. {@code mutant-seeds.properties} has the seeds that catch them,
+ * and this test prints its new lines.
  */
 final class MutantIT {
   private static final int PARALLEL = 2;

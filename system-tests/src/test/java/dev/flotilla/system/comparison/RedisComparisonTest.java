@@ -23,6 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Sends the same random commands to the Redis port of two groups and to Redis 7.0, and compares the
  * replies. The long form is {@code -Dflotilla.comparison.rounds=20}.
+ *
+ * <p>{@code -Dflotilla.comparison.seed=N} chooses other commands.
  */
 @Tag("slow")
 class RedisComparisonTest {

@@ -13,7 +13,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node comes and another one goes beside {@code flotilla up}, with TLS, and both stay so. */
+/**
+ * A node comes and another one goes beside {@code flotilla up}, with TLS, and both stay so.
+ *
+ * <p>{@code -Dflotilla.nodes.processes=true} gives each node a process.
+ */
 class NodesIT {
   @TempDir private Path directory;
 

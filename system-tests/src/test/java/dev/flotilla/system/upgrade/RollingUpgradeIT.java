@@ -24,6 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Real processes go from each earlier release to this one by {@code flotilla restart}, under load
  * from the old client and the new one. No request may fail.
+ *
+ * <p>{@code -Dflotilla.upgrade.back=true} is the long form, which also goes back.
  */
 final class RollingUpgradeIT {
   @TempDir Path temp;

@@ -28,6 +28,11 @@
  *
  * <p>Each event loop has a {@link dev.flotilla.client.routing.cache.RollCalls} of its own, so
  * nothing here takes a lock.
+ *
+ * <p>A lock counts as a change, because its transaction takes effect in another group. An election
+ * or a move empties a group's part of the cache. The port for stale reads answers at once if a
+ * round that began within its bound has confirmed the records; it alone trusts a clock. Roll calls
+ * begin at level 6.
  */
 @NullMarked
 package dev.flotilla.client.routing.cache;
