@@ -26,10 +26,14 @@ public final class RespSocket implements AutoCloseable {
 
   /** Connects a new socket to a port of loopback. */
   public RespSocket(Socket socket, int port) throws IOException {
+    this(socket, new InetSocketAddress("127.0.0.1", port));
+  }
+
+  public RespSocket(Socket socket, InetSocketAddress address) throws IOException {
     this.socket = socket;
     socket.setSoTimeout(PATIENCE_MILLIS);
     socket.setTcpNoDelay(true);
-    socket.connect(new InetSocketAddress("127.0.0.1", port));
+    socket.connect(address);
     this.in = new BufferedInputStream(socket.getInputStream());
   }
 
