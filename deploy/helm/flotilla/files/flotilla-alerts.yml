@@ -127,6 +127,30 @@ groups:
             The voters of {{ $labels.group }} number {{ $value }}, while other groups have three or more.
           runbook_url: docs/operate/runbook.md#flotillagroupfragile
 
+      # The planner ends this by itself if it can, after its cooldown of ten minutes.
+      - alert: FlotillaSiteHoldsMajority
+        expr: max by (site) (flotilla_site_majority_groups) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The loss of the site '{{ $labels.site }}' may lose writes.
+          description: >-
+            The groups that have a majority of their voters in '{{ $labels.site }}' number {{ $value }}. They acknowledge
+            writes that no other site has.
+          runbook_url: docs/operate/runbook.md#flotillasiteholdsmajority
+
+      - alert: FlotillaSiteNotListed
+        expr: max by (site) (flotilla_site_listed) == 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The zone '{{ $labels.site }}' has nodes, but is not among the sites.
+          description: >-
+            The planner gives the nodes in '{{ $labels.site }}' no replica (flotilla_site_listed is {{ $value }}).
+          runbook_url: docs/operate/runbook.md#flotillasitenotlisted
+
       # Only the leader knows. The maximum over time bridges elections.
       - alert: FlotillaTimeAhead
         expr: max by (group) (max_over_time(flotilla_raft_time_ahead_seconds[2m])) > 60

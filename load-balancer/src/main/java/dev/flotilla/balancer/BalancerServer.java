@@ -203,6 +203,7 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(quotas::close);
     watch.showQuotas(quotas::last);
     QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::last);
+    SiteMetrics.register(registry.getPrometheusRegistry(), watch::sites);
     Consumer<MetaCopy> learn = watch::learn;
     meta.map(store -> store.follow(StateKeys.PREFIX, learn.andThen(quotas::learn)))
         .ifPresent(follower -> closers.push(follower::close));

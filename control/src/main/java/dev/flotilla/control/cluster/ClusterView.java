@@ -6,6 +6,7 @@ import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.Site;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.BackupStatus;
@@ -169,6 +170,11 @@ public record ClusterView(
             .map(Overview.Node::name)
             .collect(Collectors.toSet());
     return overview.spareNodes().stream().filter(answering::contains).toList();
+  }
+
+  /** Empty without an {@link #overview}, and without the setting {@code sites}. */
+  public List<Site> sites() {
+    return overview == null ? List.of() : overview.sites();
   }
 
   /** The cluster's problems and their remedies. */

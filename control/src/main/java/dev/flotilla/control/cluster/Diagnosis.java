@@ -63,7 +63,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
   }
 
   /** As in {@code g1, g2 and g3}, or {@code g1, g2, g3 and 7 more}. */
-  static String list(List<String> names, String word) {
+  public static String list(List<String> names, String word) {
     int size = names.size();
     if (size <= 1) {
       return String.join("", names);
@@ -105,6 +105,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
       GroupLocks.in(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
       findings.addAll(MaintenanceFindings.of(view));
+      findings.addAll(SiteFindings.of(view));
       findings.addAll(QuotaFindings.of(view));
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =

@@ -49,6 +49,8 @@ public record Finding(
     MOVE_STUCK("FlotillaMoveStuck"),
     LOCK_STUCK("FlotillaLockStuck"),
     GROUP_FRAGILE("FlotillaGroupFragile"),
+    SITE_HOLDS_MAJORITY("FlotillaSiteHoldsMajority"),
+    SITE_NOT_LISTED("FlotillaSiteNotListed"),
     TIME_AHEAD("FlotillaTimeAhead"),
     QUOTA_FULL("FlotillaQuotaFull"),
     QUOTA_NEARLY_FULL("FlotillaQuotaNearlyFull"),

@@ -67,7 +67,9 @@ final class MaintenanceFindings {
       }
     }
     examinePlaces(sturdy, "on the machine ", "machines", node -> host(node.address()));
-    examinePlaces(sturdy, "in the zone ", "zones", this::zoneOf);
+    if (view.sites().isEmpty()) {
+      examinePlaces(sturdy, "in the zone ", "zones", this::zoneOf);
+    }
   }
 
   /**

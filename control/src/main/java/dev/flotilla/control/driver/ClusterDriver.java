@@ -150,9 +150,10 @@ public final class ClusterDriver implements AutoCloseable {
   /** An operator may have been quicker than the first driver; those settings stay. */
   private StateChange withFileSettings(ClusterState basis) {
     Placement stored = basis.placement().toBuilder().setHasFileSettings(true).build();
+    PlacementSettings first =
+        basis.level() < Levels.V0_5 ? placement.first().with("sites", "") : placement.first();
     return new StateChange(basis)
-        .put(
-            StateKeys.PLACEMENT, PlacementSettings.of(stored).over(placement.first()).into(stored));
+        .put(StateKeys.PLACEMENT, PlacementSettings.of(stored).over(first).into(stored));
   }
 
   /** Returns the write, if there is one. */

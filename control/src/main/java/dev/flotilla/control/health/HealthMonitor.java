@@ -129,10 +129,9 @@ public final class HealthMonitor {
   }
 
   private static void log(ClusterState before, ClusterState after) {
-    HealthMark none = HealthMark.getDefaultInstance();
     for (int node : after.addresses().keySet()) {
-      HealthMark mark = after.health().getOrDefault(node, none);
-      if (!mark.equals(before.health().getOrDefault(node, none))) {
+      HealthMark mark = stateIn(after, node);
+      if (!mark.equals(stateIn(before, node))) {
         LOG.info(
             "event=node-health node={} state={} why=\"{}\"",
             after.nodes().containsKey(node) ? after.nodes().get(node).getName() : node,
@@ -140,6 +139,11 @@ public final class HealthMonitor {
             mark.getReason());
       }
     }
+  }
+
+  private static HealthMark stateIn(ClusterState state, int node) {
+    HealthMark mark = state.health().getOrDefault(node, HealthMark.getDefaultInstance());
+    return mark.toBuilder().clearBackSinceMillis().build();
   }
 
   private ClusterState state() {

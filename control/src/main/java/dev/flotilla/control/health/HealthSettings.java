@@ -12,6 +12,7 @@ import java.time.Duration;
  * @param degradedAfter how long a score must be below 50
  * @param recoveredAfter how long the score of a degraded node must be above 80
  * @param deadAfter how long a node must be suspect
+ * @param remembersReturns how long a mark says that its node is back from a silence
  */
 public record HealthSettings(
     Duration interval,
@@ -20,7 +21,8 @@ public record HealthSettings(
     Duration minDeviation,
     Duration degradedAfter,
     Duration recoveredAfter,
-    Duration deadAfter) {
+    Duration deadAfter,
+    Duration remembersReturns) {
 
   public static final HealthSettings DEFAULT =
       new HealthSettings(
@@ -30,13 +32,33 @@ public record HealthSettings(
           Duration.ofMillis(100),
           Duration.ofSeconds(30),
           Duration.ofMinutes(5),
-          Duration.ofMinutes(10));
+          Duration.ofMinutes(10),
+          Duration.ZERO);
 
   /** With the waits that operators can set. */
   public HealthSettings withWaits(
       Duration degradedAfter, Duration recoveredAfter, Duration deadAfter) {
     return new HealthSettings(
-        interval, window, allowedPause, minDeviation, degradedAfter, recoveredAfter, deadAfter);
+        interval,
+        window,
+        allowedPause,
+        minDeviation,
+        degradedAfter,
+        recoveredAfter,
+        deadAfter,
+        remembersReturns);
+  }
+
+  public HealthSettings withRememberedReturns(Duration time) {
+    return new HealthSettings(
+        interval,
+        window,
+        allowedPause,
+        minDeviation,
+        degradedAfter,
+        recoveredAfter,
+        deadAfter,
+        time);
   }
 
   long intervalNanos() {

@@ -134,9 +134,9 @@ final class HealthTracker {
         .forEach((node, health) -> {
           HealthMark.Builder mark = health.mark().toBuilder();
           if (health.isAlive()) {
-            mark.clearLiveness().clearSilentSinceMillis();
+            noteReturn(mark, wallMillis, settings);
           } else if (history(node, settings).isSuspect()) {
-            mark.setLiveness(health.liveness());
+            mark.setLiveness(health.liveness()).clearBackSinceMillis();
             if (mark.getSilentSinceMillis() == 0) {
               mark.setSilentSinceMillis(wallMillis);
             }
@@ -162,6 +162,19 @@ final class HealthTracker {
         });
     // Otherwise two drivers could each degrade one voter of the same group.
     return change.requireNoWrites(StateKeys.HEALTH);
+  }
+
+  /** The time is in {@code meta}, because the return of a site often brings a new driver. */
+  private static void noteReturn(
+      HealthMark.Builder mark, long wallMillis, HealthSettings settings) {
+    if (mark.getSilentSinceMillis() != 0) {
+      mark.setBackSinceMillis(wallMillis);
+    }
+    if (Math.abs(wallMillis - mark.getBackSinceMillis())
+        >= settings.remembersReturns().toMillis()) {
+      mark.clearBackSinceMillis();
+    }
+    mark.clearLiveness().clearSilentSinceMillis();
   }
 
   /** The nodes that should be degraded: the most urgent ones, up to a minority of each group. */

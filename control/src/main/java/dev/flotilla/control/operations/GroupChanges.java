@@ -3,6 +3,8 @@ package dev.flotilla.control.operations;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.planner.NodeChoice;
+import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.planner.SiteRule;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
@@ -72,6 +74,16 @@ final class GroupChanges {
       return addAgain(existing.get(), kind, wanted);
     }
     List<NodeSpec> nodes = wanted.nodes().isEmpty() ? leastLoaded() : named(wanted.nodes());
+    change.requireUnchanged(StateKeys.PLACEMENT);
+    SiteRule sites = new SiteRule(PlacementSettings.of(state.placement()).sites());
+    List<String> zones = nodes.stream().map(NodeSpec::getZone).toList();
+    Optional<String> majority = sites.majority(zones);
+    if (majority.isPresent() && wanted.nodes().isEmpty()) {
+      throw RefusedChange.conflict(
+          ("The site %s would hold a majority of the voters of %s. Start a node in another site,"
+                  + " or choose the nodes with --nodes.")
+              .formatted(majority.get(), wanted.name()));
+    }
     GroupSpec.Builder spec =
         GroupSpec.newBuilder()
             .setId(freeId(wanted.name(), kind))
@@ -99,7 +111,9 @@ final class GroupChanges {
             .setMembers(members)
             .build());
     List<String> names = nodes.stream().map(NodeSpec::getName).toList();
-    return decide("Add %s on %s.".formatted(wanted.name(), String.join(", ", names)), names);
+    String warning = sites.warning(wanted.name(), zones).map(text -> " Then " + text).orElse("");
+    return decide(
+        "Add %s on %s.%s".formatted(wanted.name(), String.join(", ", names), warning), names);
   }
 
   /** The same request again is no error, and brings a draining group back. */

@@ -93,11 +93,7 @@ final class NodeChanges {
       NodeSpec target =
           choice
               .instead(node.getId(), others, size)
-              .orElseThrow(() ->
-                  RefusedChange.conflict(
-                      ("The replica of %s on %s has nowhere to go: no other node answers, has disk"
-                              + " space and is not in that group yet. Start another node first.")
-                          .formatted(group.getName(), name)));
+              .orElseThrow(() -> nowhereToGo(choice, group.getName(), node, others));
       targets.add(target.getName());
     }
     if (draining) {
@@ -111,6 +107,19 @@ final class NodeChanges {
             ? "Remove %s, which has no replica.".formatted(name)
             : "Remove %s; its replicas go to %s.".formatted(name, String.join(", ", targets));
     return new Decision(change, summary, 0, bytes, List.copyOf(targets));
+  }
+
+  private static RefusedChange nowhereToGo(
+      NodeChoice choice, String group, NodeSpec node, SortedSet<Integer> others) {
+    String why =
+        choice
+            .keptFromMajority(group, node.getId(), others)
+            .map(rule -> rule + ", or move the replica with flotilla members replace.")
+            .orElse(
+                "no other node answers, has disk space and is not in that group yet. Start another"
+                    + " node first.");
+    return RefusedChange.conflict(
+        "The replica of %s on %s has nowhere to go: %s".formatted(group, node.getName(), why));
   }
 
   /** Tells the planner that the node will be away for a while. */

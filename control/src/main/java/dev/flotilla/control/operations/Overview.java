@@ -17,14 +17,27 @@ import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Resharding;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The groups and nodes of a cluster, and how far they are from the wanted state. The API serves
  * these records as they are, so their names are fields of it.
+ *
+ * @param sites empty unless the setting {@code sites} is set
  */
 public record Overview(
-    int level, long epoch, List<Group> groups, List<Node> nodes, Progress progress) {
+    int level,
+    long epoch,
+    List<Group> groups,
+    List<Node> nodes,
+    Progress progress,
+    List<Site> sites) {
+
+  /** The answer of a balancer of an earlier release has no sites. */
+  public Overview {
+    sites = Objects.requireNonNullElse(sites, List.of());
+  }
 
   /**
    * @param state {@code founding}, {@code active} or {@code draining}
@@ -105,7 +118,8 @@ public record Overview(
         state.addresses().keySet().stream()
             .map(node -> node(state, reports, health, node))
             .toList(),
-        progress(state, reports, health, nowMillis));
+        progress(state, reports, health, nowMillis),
+        SiteSurvey.of(state, reports));
   }
 
   /** The names of the nodes that have no replica. */

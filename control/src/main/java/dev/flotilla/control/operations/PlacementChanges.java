@@ -5,7 +5,10 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.control.v1.Placement;
+import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -30,7 +33,10 @@ final class PlacementChanges {
     store(settings);
     return decision(
         settings.entrySet().stream()
-            .map(each -> each.getKey() + " to " + each.getValue().strip())
+            .map(each ->
+                each.getKey()
+                    + " to "
+                    + (each.getValue().isBlank() ? "nothing" : each.getValue().strip()))
             .collect(Collectors.joining(", ", "Set ", ".")));
   }
 
@@ -60,8 +66,39 @@ final class PlacementChanges {
                     key.substring(0, Math.min(key.length(), MAX_SHOWN_CHARS)), e.getMessage()));
       }
     }
+    if (given.containsKey("sites") && !settings.sites().isEmpty()) {
+      checkSites(settings.sites());
+    }
     if (!settings.into(stored).equals(stored)) {
       change.put(StateKeys.PLACEMENT, settings.into(stored));
+    }
+  }
+
+  /** A node that is being removed needs no site, so that its site can be given up. */
+  private void checkSites(List<String> sites) {
+    if (state.level() < Levels.V0_5) {
+      throw RefusedChange.conflict(
+          "The cluster can still go back to 0.4, which knows no sites. Once all processes are"
+              + " upgraded, run flotilla upgrade finalize.");
+    }
+    List<NodeSpec> nodes =
+        state.nodes().values().stream()
+            .filter(node -> node.getState() != NodeState.NODE_STATE_REMOVED)
+            .toList();
+    for (String site : sites) {
+      if (nodes.stream().noneMatch(node -> node.getZone().equals(site))) {
+        throw RefusedChange.conflict(
+            "No node is in the zone %s. See: flotilla nodes".formatted(site));
+      }
+    }
+    for (NodeSpec node : nodes) {
+      if (node.getState() == NodeState.NODE_STATE_ACTIVE && !sites.contains(node.getZone())) {
+        throw RefusedChange.conflict(
+            node.getZone().isEmpty()
+                ? "%s names no zone. Give it one, and restart it.".formatted(node.getName())
+                : "%s is in the zone %s. List that too, or remove the node."
+                    .formatted(node.getName(), node.getZone()));
+      }
     }
   }
 

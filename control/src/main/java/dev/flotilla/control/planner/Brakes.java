@@ -5,6 +5,7 @@ import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +19,10 @@ final class Brakes {
   private static final long HEAP_BYTES_PER_REPLICA = 2L << 20;
 
   private static final long SLOW_FSYNC_MICROS = 100_000;
+
+  /** Longer than a node takes to stop after it has handed its leaderships on. */
+  private static final long TRANSFER_PAUSE_MILLIS = 10_000;
+
   private static final Optional<String> FREE = Optional.empty();
 
   private final Draft draft;
@@ -27,6 +32,7 @@ final class Brakes {
   private final int maxMoves;
   private final int maxDiskPercent;
   private final int maxReplicas;
+  private final Optional<String> switchedOff;
   private final Optional<String> automatic;
 
   Brakes(Draft draft, PlacementSettings settings, long nowMillis) {
@@ -37,7 +43,8 @@ final class Brakes {
     maxMoves = settings.maxMoves();
     maxDiskPercent = settings.maxDiskPercent();
     maxReplicas = settings.maxReplicas();
-    automatic = level().or(() -> paused(settings)).or(this::manySuspect);
+    switchedOff = level().or(() -> paused(settings));
+    automatic = switchedOff.or(this::manySuspect);
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // this module does not depend on that annotation
@@ -50,6 +57,11 @@ final class Brakes {
   /** Holds every step that no operator has ordered. */
   Optional<String> automatic() {
     return automatic;
+  }
+
+  /** Holds even the steps that are meant for a time in which a whole site is silent. */
+  Optional<String> switchedOff() {
+    return switchedOff;
   }
 
   private Optional<String> level() {
@@ -212,6 +224,20 @@ final class Brakes {
         : FREE;
   }
 
+  /** With sites, the same holds for a node that was cut off: its link may break again. */
+  Optional<String> steady(DraftNode node) {
+    HealthMark mark = node.health.mark();
+    long leftMillis = 0;
+    if (draft.sites.applies() && mark.getSilentSinceMillis() != 0) {
+      leftMillis = minUptimeMillis;
+    } else if (draft.sites.applies() && mark.getBackSinceMillis() != 0) {
+      leftMillis = minUptimeMillis - since(mark.getBackSinceMillis());
+    }
+    return leftMillis > 0
+        ? holds("%s was silent lately; %s to go (min-uptime)", node.name, words(leftMillis))
+        : uptime(node);
+  }
+
   /** Steps that wait were counted as done, so the one after them must be worth it by itself. */
   static Optional<String> spreadShrinks(DraftNode from, DraftNode to) {
     return from.replicas - to.replicas < 2 ? holds("earlier steps go first") : FREE;
@@ -287,13 +313,30 @@ final class Brakes {
 
   /** It follows every transfer. A leader that an election has chosen may move at once. */
   Optional<String> leaderCooldown(DraftGroup group) {
-    long sinceMillis =
-        group.replicas.values().stream()
-            .filter(ReplicaStatus::hasSinceTransferMillis)
-            .mapToLong(ReplicaStatus::getSinceTransferMillis)
-            .min()
-            .orElse(Long.MAX_VALUE);
-    return cooldown("the leadership of " + group.name + " was transferred", sinceMillis);
+    return cooldown("the leadership of " + group.name + " was transferred", sinceTransfer(group));
+  }
+
+  private static long sinceTransfer(DraftGroup group) {
+    return group.replicas.values().stream()
+        .filter(ReplicaStatus::hasSinceTransferMillis)
+        .mapToLong(ReplicaStatus::getSinceTransferMillis)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Takes the place of the cooldown for {@code prefer}. A node that is stopping must not get its
+   * leaderships back, and transfers that fail must leave the group time to serve.
+   */
+  Optional<String> transferPause(DraftGroup group, DraftNode to) {
+    ReplicaStatus target = group.replicas.get(to.id);
+    if (target == null || group.report == null || target.getTerm() != group.report.getTerm()) {
+      return holds("%s is changing its leader", group.name);
+    }
+    long leftMillis = Math.min(TRANSFER_PAUSE_MILLIS, minUptimeMillis) - sinceTransfer(group);
+    return leftMillis > 0
+        ? holds("the leadership of %s has just moved; %s to go", group.name, words(leftMillis))
+        : FREE;
   }
 
   /** Bytes come and go, so they must stay uneven for a while. */

@@ -6,19 +6,33 @@ import org.jspecify.annotations.Nullable;
 /**
  * Measures how many of a group's voters share a zone or a machine. 0 means that the group survives
  * the loss of any zone, and has one voter per machine. Zones count before machines.
+ *
+ * <p>With sites, a majority in one of them counts most, so 2 + 2 voters are better than 3 + 1. Each
+ * of the first two sites that has no voter counts between zones and machines.
  */
 final class Crowding {
   /** More than the voters of any group. */
-  private static final int PER_ZONE = 1 << 10;
+  private static final int STEP = 1 << 7;
 
-  private Crowding() {}
+  private static final int PER_EMPTY_SITE = STEP;
+  private static final int PER_ZONE = STEP * PER_EMPTY_SITE;
+  private static final int PER_MAJORITY = STEP * PER_ZONE;
 
-  static int of(List<DraftNode> voters) {
+  /** Leaders are in the first site, or in the second while that is away. */
+  private static final int LEADING_SITES = 2;
+
+  private final boolean hasSites;
+
+  Crowding(SiteRule sites) {
+    hasSites = sites.applies();
+  }
+
+  int of(List<DraftNode> voters) {
     return after(voters, null, null);
   }
 
   /** The measure without the voter {@code from}, and with the voter {@code to}. */
-  static int after(List<DraftNode> voters, @Nullable DraftNode from, @Nullable DraftNode to) {
+  int after(List<DraftNode> voters, @Nullable DraftNode from, @Nullable DraftNode to) {
     int size = voters.size() + (to == null ? 0 : 1) - (voters.contains(from) ? 1 : 0);
     int crowding = to == null ? 0 : added(voters, voters.size(), from, to, size);
     for (int i = 0; i < voters.size(); i++) {
@@ -26,11 +40,18 @@ final class Crowding {
         crowding += added(voters, i, from, voters.get(i), size);
       }
     }
+    for (int rank = 0; hasSites && rank < LEADING_SITES; rank++) {
+      crowding += (to != null && to.rank == rank) || has(voters, from, rank) ? 0 : PER_EMPTY_SITE;
+    }
     return crowding;
   }
 
+  private static boolean has(List<DraftNode> voters, @Nullable DraftNode without, int rank) {
+    return voters.stream().anyMatch(voter -> voter.rank == rank && !voter.equals(without));
+  }
+
   /** What the node adds to the measure of the first voters. */
-  private static int added(
+  private int added(
       List<DraftNode> voters, int first, @Nullable DraftNode without, DraftNode node, int size) {
     int inZone = 0;
     int onMachine = 0;
@@ -41,7 +62,14 @@ final class Crowding {
         onMachine += other.machine == node.machine ? 1 : 0;
       }
     }
-    return (inZone >= perZone(size) ? PER_ZONE : 0) + Math.min(1, onMachine);
+    return (hasSites && inZone >= half(size) ? PER_MAJORITY : 0)
+        + (inZone >= perZone(size) ? PER_ZONE : 0)
+        + Math.min(1, onMachine);
+  }
+
+  /** The most voters that are no majority, but at least one. */
+  private static int half(int voters) {
+    return Math.max(1, voters / 2);
   }
 
   /** The most voters whose loss a group survives, but at least one. */
@@ -50,13 +78,23 @@ final class Crowding {
   }
 
   /** No group of this size does better in a cluster with so many zones and machines. */
-  static int least(int voters, int zones, int machines) {
-    return Math.max(0, voters - zones * perZone(voters)) * PER_ZONE
+  int least(int voters, int zones, int machines) {
+    return (hasSites ? Math.max(0, voters - zones * half(voters)) * PER_MAJORITY : 0)
+        + Math.max(0, voters - zones * perZone(voters)) * PER_ZONE
         + Math.max(0, voters - machines);
   }
 
-  /** Whether two measures differ by a zone, and not only by machines. */
-  static boolean differsByZone(int before, int after) {
-    return before / PER_ZONE != after / PER_ZONE;
+  /** In words, the worst fault that a move of a voter lessens. */
+  static String fault(String group, DraftNode from, DraftNode to, int before, int after) {
+    String zone = from.spec.getZone();
+    if (before / PER_MAJORITY != after / PER_MAJORITY) {
+      return "the site %s holds a majority of the voters of %s".formatted(zone, group);
+    }
+    if (before / PER_ZONE != after / PER_ZONE) {
+      return "%s would not survive the loss of the zone %s".formatted(group, zone);
+    }
+    return before / PER_EMPTY_SITE != after / PER_EMPTY_SITE
+        ? "%s has no voter in the site %s".formatted(group, to.spec.getZone())
+        : "two voters of %s are on the machine of %s".formatted(group, from.name);
   }
 }

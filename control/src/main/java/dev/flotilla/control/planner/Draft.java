@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster as it will be once the running steps, and those planned so far, are done. */
@@ -27,6 +28,8 @@ final class Draft {
   static final int HORIZON = 256;
 
   final ClusterState state;
+  final SiteRule sites;
+  final Crowding crowding;
   final List<PlanStep> running = new ArrayList<>();
   final List<PlanStep> steps = new ArrayList<>();
 
@@ -45,6 +48,8 @@ final class Draft {
 
   Draft(ClusterState state, NodeReports reports, HealthView health) {
     this.state = state;
+    sites = new SiteRule(PlacementSettings.of(state.placement()).sites());
+    crowding = new Crowding(sites);
     addNodes(reports, health);
     SortedMap<Integer, DraftGroup> byId = new TreeMap<>();
     for (GroupSpec spec : state.specs().values()) {
@@ -92,7 +97,8 @@ final class Draft {
                   health.of(id),
                   reports.nodes().get(id),
                   zones.getOrDefault(spec.getZone(), 0),
-                  machines.getOrDefault(host, 0)));
+                  machines.getOrDefault(host, 0),
+                  sites.rank(spec.getZone())));
         });
   }
 
@@ -136,6 +142,15 @@ final class Draft {
   /** Ascending by id. */
   Collection<DraftNode> nodes() {
     return nodes.values();
+  }
+
+  /** The voters that the group's leader has now, whatever steps run or are planned. */
+  List<DraftNode> presentVoters(DraftGroup group) {
+    return group.report == null
+        ? List.of()
+        : group.report.getVotersList().stream()
+            .flatMap(id -> Stream.ofNullable(nodes.get(id)))
+            .toList();
   }
 
   /** Plans a step, which starts unless a brake holds it. Later steps take it as done either way. */

@@ -25,6 +25,9 @@ final class DraftNode {
 
   final int machine;
 
+  /** Of its site in the order of preference, from 0. Without sites it is 0 for all nodes. */
+  final int rank;
+
   /** Those that it has a replica of, once all steps so far are done. */
   final List<DraftGroup> groups = new ArrayList<>();
 
@@ -42,7 +45,13 @@ final class DraftNode {
   /** The group of which it receives a snapshot, by a step that runs or starts. */
   @Nullable DraftGroup receives;
 
-  DraftNode(NodeSpec spec, NodeHealth health, @Nullable NodeStatus status, int zone, int machine) {
+  DraftNode(
+      NodeSpec spec,
+      NodeHealth health,
+      @Nullable NodeStatus status,
+      int zone,
+      int machine,
+      int rank) {
     this.id = spec.getId();
     this.name = spec.getName();
     this.spec = spec;
@@ -51,6 +60,7 @@ final class DraftNode {
     this.status = status != null && answers ? status : NodeStatus.getDefaultInstance();
     this.zone = zone;
     this.machine = machine;
+    this.rank = rank;
   }
 
   /** A removed node still has replicas after {@code flotilla recover}. */

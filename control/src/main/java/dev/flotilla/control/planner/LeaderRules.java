@@ -12,7 +12,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** Moves leaderships off nodes that should have none, and evens out the rest. */
+/**
+ * Moves leaderships off nodes that should have none and into the preferred site, and evens them out
+ * within a site.
+ */
 final class LeaderRules {
   /** A group serves nothing during its transfer, so balancing starts few at once. */
   private static final int MAX_TRANSFERS = 32;
@@ -45,19 +48,66 @@ final class LeaderRules {
             ? from.name + " is degraded: " + from.health.mark().getReason()
             : from.name + " is paused";
     Optional<DraftNode> target =
-        group.voters.stream()
-            .filter(node -> Brakes.canLead(group, node))
-            .min(
-                Comparator.comparing((DraftNode node) -> Brakes.isSick(node))
-                    .thenComparing(node -> brakes.uptime(node).isPresent())
-                    .thenComparingInt(node -> node.led.size())
-                    .thenComparingInt(node -> node.id));
+        group.voters.stream().filter(node -> Brakes.canLead(group, node)).min(bestLeaderFirst());
     if (target.isPresent()) {
-      draft.add(PlacementRule.EVACUATE, group, from, target.get(), reason, brakes.automatic());
+      // Held here, the step would keep the rule prefer from making it.
+      Optional<String> brake =
+          target.get().rank < from.rank ? brakes.switchedOff() : brakes.automatic();
+      draft.add(PlacementRule.EVACUATE, group, from, target.get(), reason, brake);
     } else {
       String why = "no other voter of %s is healthy and has caught up".formatted(group.name);
       draft.addBlocked(PlacementRule.EVACUATE, group, from, reason, why);
     }
+  }
+
+  private Comparator<DraftNode> bestLeaderFirst() {
+    return Comparator.comparing((DraftNode node) -> Brakes.isSick(node))
+        .thenComparing(node -> brakes.steady(node).isPresent())
+        .thenComparingInt(node -> node.rank)
+        .thenComparingInt(node -> node.led.size())
+        .thenComparingInt(node -> node.id);
+  }
+
+  /**
+   * This is needed most after the loss of a site, so missing voters, moves of replicas, cooldowns
+   * and many silent nodes do not hold it back.
+   */
+  void prefer() {
+    long transfers = draft.groups.stream().filter(group -> group.spec.hasLeaderMove()).count();
+    int limit = draft.steps.size() + Draft.HORIZON;
+    // meta goes last, because its driver ends with the transfer.
+    for (DraftGroup group : draft.groups.reversed()) {
+      DraftNode from = group.leader;
+      if (from != null && from.rank > 0 && !group.movesLeader && draft.steps.size() < limit) {
+        transfers += prefer(group, from, transfers < MAX_TRANSFERS) ? 1 : 0;
+      }
+    }
+  }
+
+  /** Returns whether a transfer is planned. */
+  private boolean prefer(DraftGroup group, DraftNode from, boolean hasTurn) {
+    DraftNode to =
+        draft.presentVoters(group).stream()
+            .filter(node -> node.rank < from.rank)
+            .filter(node -> !Brakes.isSick(node) && Brakes.canLead(group, node))
+            .min(bestLeaderFirst())
+            .orElse(null);
+    if (to == null) {
+      return false;
+    }
+    String reason = "the site %s comes before that of %s".formatted(to.spec.getZone(), from.name);
+    Optional<String> notYet = brakes.steady(to).or(() -> brakes.transferPause(group, to));
+    if (notYet.isPresent()) {
+      // Counted as done, it would keep the site that leads meanwhile from being balanced.
+      draft.addBlocked(PlacementRule.PREFER, group, from, reason, notYet.get());
+      return false;
+    }
+    Optional<String> brake =
+        brakes
+            .switchedOff()
+            .or(() -> hasTurn ? Optional.empty() : Optional.of("earlier transfers go first"));
+    draft.add(PlacementRule.PREFER, group, from, to, reason, brake);
+    return true;
   }
 
   /** One transfer of a chain. */
@@ -141,6 +191,7 @@ final class LeaderRules {
   private static boolean isPossible(Hop hop) {
     return hop.group.isActive()
         && !hop.group.movesLeader
+        && hop.to.rank == hop.from.rank
         && !Brakes.isSick(hop.to)
         && Brakes.canLead(hop.group, hop.to);
   }
@@ -148,7 +199,7 @@ final class LeaderRules {
   private Optional<String> brake(Hop hop) {
     return brakes
         .leaderCooldown(hop.group)
-        .or(() -> brakes.uptime(hop.to))
+        .or(() -> brakes.steady(hop.to))
         .or(() -> Brakes.oneChangePerGroup(hop.group))
         .or(() -> Brakes.settled(hop.group))
         .or(() -> Brakes.complete(hop.group))

@@ -30,13 +30,14 @@ public final class NodeChoice {
   /** The ids of the nodes that could take a replica now. */
   public List<Integer> available() {
     return draft.nodes().stream()
-        .filter(node -> node.answers && node.takesReplicas())
+        .filter(node -> node.answers && node.takesReplicas() && draft.sites.admits(node))
         .map(node -> node.id)
         .toList();
   }
 
   /**
-   * The best node for one more replica of a group. The replica counts for later choices.
+   * The best node for one more replica of a group. The replica counts for later choices. The caller
+   * checks the complete group against {@link SiteRule}.
    *
    * @param others the nodes of the group's other replicas
    */
@@ -44,17 +45,29 @@ public final class NodeChoice {
     return instead(0, others, bytes);
   }
 
-  /** The same for a replica that leaves the node {@code from}. */
+  /** The same for a replica that leaves the node {@code from}. It gives no site a majority. */
   public Optional<NodeSpec> instead(int from, Collection<Integer> others, long bytes) {
-    List<DraftNode> voters =
-        draft.nodes().stream().filter(node -> others.contains(node.id)).toList();
-    DraftNode leaving =
-        draft.nodes().stream().filter(node -> node.id == from).findFirst().orElse(null);
-    Optional<DraftNode> best = targets.ordered(voters, List.of(), leaving, bytes);
+    Optional<DraftNode> best =
+        targets.ordered(members(from, others), List.of(), node(from).orElse(null), bytes);
     best.ifPresent(node -> {
       node.groups.add(new DraftGroup(GroupSpec.getDefaultInstance()));
       node.arrivingBytes += bytes;
     });
     return best.map(node -> node.spec);
+  }
+
+  /** Why {@link #instead} finds no node, if the rule of sites is the reason. */
+  public Optional<String> keptFromMajority(String group, int from, Collection<Integer> others) {
+    return node(from).flatMap(node -> targets.keptFromMajority(group, members(from, others), node));
+  }
+
+  private List<DraftNode> members(int from, Collection<Integer> others) {
+    return draft.nodes().stream()
+        .filter(node -> node.id == from || others.contains(node.id))
+        .toList();
+  }
+
+  private Optional<DraftNode> node(int id) {
+    return draft.nodes().stream().filter(node -> node.id == id).findFirst();
   }
 }

@@ -7,6 +7,8 @@ import java.util.stream.Stream;
 public enum PlacementRule {
   /** A leadership leaves a degraded or paused node. */
   EVACUATE,
+  /** A leadership moves to a site that comes earlier in the setting {@code sites}. */
+  PREFER,
   /** A replica on a dead node is replaced. */
   REPAIR,
   /** A replica leaves a node that an operator removes. */
@@ -30,7 +32,7 @@ public enum PlacementRule {
   }
 
   public boolean movesLeader() {
-    return this == EVACUATE || this == LEADERS;
+    return this == EVACUATE || this == PREFER || this == LEADERS;
   }
 
   public boolean movesReplica() {

@@ -10,6 +10,7 @@ import dev.flotilla.text.Sizes;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +28,8 @@ public final class PlacementSettings {
   public static final PlacementSettings DEFAULT = new PlacementSettings(new TreeMap<>());
 
   private static final Duration LONGEST = Duration.ofDays(365);
+  private static final int MAX_SITES = 16;
+  private static final String ZONE = "[A-Za-z0-9][A-Za-z0-9._-]{0,62}";
   private static final String STORED_DURATION = "\\d{1,12}\\s*(us|ms|s|m|h)";
   private static final String STORED_SIZE = "\\d{1,15}\\s*(B|KiB|MiB|GiB)?";
 
@@ -53,6 +56,20 @@ public final class PlacementSettings {
             "auto or " + Booleans.FORM,
             text ->
                 text.equalsIgnoreCase("auto") ? Optional.of("auto") : BOOLEAN.stored.apply(text));
+
+    static final Form SITES =
+        new Form(
+            "from 2 to %s different zones with commas between them, or nothing"
+                .formatted(MAX_SITES),
+            text -> {
+              List<String> names = namesIn(text);
+              boolean isValid =
+                  names.size() != 1
+                      && names.size() <= MAX_SITES
+                      && names.stream().distinct().count() == names.size()
+                      && names.stream().allMatch(name -> name.matches(ZONE));
+              return isValid ? Optional.of(String.join(",", names)) : Optional.empty();
+            });
 
     static Form number(int min, int max) {
       return new Form(
@@ -92,7 +109,8 @@ public final class PlacementSettings {
     MAX_REPLICAS("0", Form.number(0, 65_535)),
     BALANCE_BYTES("auto", Form.AUTO_OR_BOOLEAN),
     MIN_UNEVEN_BYTES("256MiB", Form.SIZE),
-    BACKGROUND_PERCENT(Integer.toString(BackgroundBudget.DEFAULT_PERCENT), Form.number(1, 100));
+    BACKGROUND_PERCENT(Integer.toString(BackgroundBudget.DEFAULT_PERCENT), Form.number(1, 100)),
+    SITES("", Form.SITES);
 
     final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
     final String byDefault;
@@ -141,7 +159,8 @@ public final class PlacementSettings {
                             Collectors.joining(
                                 ", ", "there is no such setting; expected one of ", ""))));
     SortedMap<String, String> changed = new TreeMap<>(given);
-    changed.put(key, known.form.read(value));
+    String stored = known.form.read(value);
+    changed.compute(key, (_, _) -> stored.isEmpty() ? null : stored);
     return new PlacementSettings(changed);
   }
 
@@ -173,8 +192,18 @@ public final class PlacementSettings {
 
   /** The health settings with the waits that operators set here. */
   public HealthSettings applyTo(HealthSettings health) {
-    return health.withWaits(
-        duration(Key.DEGRADED_AFTER), duration(Key.RECOVERED_AFTER), deadAfter());
+    return health
+        .withWaits(duration(Key.DEGRADED_AFTER), duration(Key.RECOVERED_AFTER), deadAfter())
+        .withRememberedReturns(sites().isEmpty() ? Duration.ZERO : minUptime());
+  }
+
+  /** The zones in order of preference; empty when the cluster is not told that it has sites. */
+  public List<String> sites() {
+    return namesIn(value(Key.SITES));
+  }
+
+  private static List<String> namesIn(String text) {
+    return text.isEmpty() ? List.of() : Stream.of(text.split(",", -1)).map(String::strip).toList();
   }
 
   Duration deadAfter() {

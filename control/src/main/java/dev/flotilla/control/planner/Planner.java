@@ -29,6 +29,7 @@ public final class Planner {
     LeaderRules leaders = new LeaderRules(draft, brakes);
 
     leaders.evacuate();
+    leaders.prefer();
     voters.repair();
     voters.drain();
     voters.spread();

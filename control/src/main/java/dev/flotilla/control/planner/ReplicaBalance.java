@@ -18,7 +18,9 @@ final class ReplicaBalance {
   ReplicaBalance(Draft draft, Brakes brakes) {
     this.draft = draft;
     this.brakes = brakes;
-    this.targets = new ArrayList<>(draft.nodes().stream().filter(DraftNode::isFit).toList());
+    this.targets =
+        new ArrayList<>(
+            draft.nodes().stream().filter(DraftNode::isFit).filter(draft.sites::admits).toList());
   }
 
   void plan() {
@@ -78,13 +80,14 @@ final class ReplicaBalance {
     return false;
   }
 
-  private static boolean mayMove(DraftGroup group, DraftNode from, DraftNode to) {
+  private boolean mayMove(DraftGroup group, DraftNode from, DraftNode to) {
     return group.isActive()
         && !group.spec.getPinned()
         && !group.has(to)
         && group.voters.contains(from)
         && Brakes.staysInSet(from, to)
-        && Crowding.after(group.voters, from, to) <= Crowding.of(group.voters);
+        && draft.crowding.after(group.voters, from, to) <= draft.crowding.of(group.voters)
+        && draft.sites.allows(group.voters, from, to);
   }
 
   /** One that can move now, needs no new leader, and has few bytes to copy. */

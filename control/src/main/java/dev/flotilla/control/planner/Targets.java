@@ -9,13 +9,18 @@ import org.jspecify.annotations.Nullable;
 final class Targets {
   private final List<DraftNode> candidates;
   private final Brakes brakes;
+  private final SiteRule sites;
+  private final Crowding measure;
 
   Targets(Draft draft, Brakes brakes) {
     this.candidates =
         draft.nodes().stream()
             .filter(node -> Brakes.keepsLiveVoters(node) && node.takesReplicas())
+            .filter(draft.sites::admits)
             .toList();
     this.brakes = brakes;
+    this.sites = draft.sites;
+    this.measure = draft.crowding;
   }
 
   /** For a step that nobody has ordered: it keeps every limit. */
@@ -36,13 +41,26 @@ final class Targets {
     return best(group.voters, from, node -> isInSet(group, from, node))
         .flatMap(node -> brakes.capacity(node, group.bytes))
         .map(why -> "no node has room: " + why)
+        .or(() -> keptFromMajority(group.name, group.voters, from))
         .orElse(
             "no other node%s is free for %s; start one"
                 .formatted(set.isEmpty() ? "" : " of the set " + set, group.name));
   }
 
+  /** Says so if the only nodes that the group lacks would give their site a majority. */
+  Optional<String> keptFromMajority(String group, List<DraftNode> voters, DraftNode from) {
+    List<DraftNode> free = candidates.stream().filter(node -> !voters.contains(node)).toList();
+    return free.isEmpty() || free.stream().anyMatch(node -> sites.allows(voters, from, node))
+        ? Optional.empty()
+        : Optional.of(
+            "any other node would give its site a majority of %s; start one in %s"
+                .formatted(
+                    group, sites.admits(from) ? from.spec.getZone() : "a site that has fewer"));
+  }
+
   /**
-   * For an operator's order: it leaves the set or passes a limit if it must.
+   * For an operator's order: it leaves the set or passes a limit if it must, but keeps the rule of
+   * sites.
    *
    * @param from null for a new group
    */
@@ -66,7 +84,7 @@ final class Targets {
         .map(any ->
             best(voters, from, allowed.and(node -> brakes.capacity(node, bytes).isEmpty()))
                 .filter(
-                    node -> Crowding.after(voters, from, node) == Crowding.after(voters, from, any))
+                    node -> measure.after(voters, from, node) == measure.after(voters, from, any))
                 .orElse(any));
   }
 
@@ -84,8 +102,9 @@ final class Targets {
       if ((leastCrowding == 0 && !isEmptier) || voters.contains(node)) {
         continue;
       }
-      int crowding = Crowding.after(voters, from, node);
+      int crowding = measure.after(voters, from, node);
       if ((crowding < leastCrowding || (crowding == leastCrowding && isEmptier))
+          && sites.allows(voters, from, node)
           && allowed.test(node)) {
         best = node;
         leastCrowding = crowding;

@@ -119,7 +119,10 @@ final class VoterRules {
           String none =
               "no other node answers, has disk space and is not in %s yet; start one"
                   .formatted(group.name);
-          String why = unsettled.orElse(none);
+          String why =
+              unsettled
+                  .or(() -> targets.keptFromMajority(group.name, group.voters, node))
+                  .orElse(none);
           draft.addBlocked(PlacementRule.DRAIN, group, node, reason, why);
         }
       }
@@ -127,7 +130,8 @@ final class VoterRules {
   }
 
   void spread() {
-    List<DraftNode> usable = draft.nodes().stream().filter(DraftNode::isFit).toList();
+    List<DraftNode> usable =
+        draft.nodes().stream().filter(DraftNode::isFit).filter(draft.sites::admits).toList();
     // Each node without a zone may be in another one.
     int zones = (int) usable.stream().map(n -> n.zone == 0 ? -n.id : n.zone).distinct().count();
     int machines = (int) usable.stream().map(node -> node.machine).distinct().count();
@@ -136,21 +140,29 @@ final class VoterRules {
       if (draft.steps.size() < limit
           && group.isActive()
           && !group.movesReplica
-          && Crowding.of(group.voters) > Crowding.least(group.voters.size(), zones, machines)) {
+          && isCrowded(group, zones, machines)) {
         spread(group, usable);
       }
     }
   }
 
+  private boolean isCrowded(DraftGroup group, int zones, int machines) {
+    return draft.crowding.of(group.voters)
+        > draft.crowding.least(group.voters.size(), zones, machines);
+  }
+
   private record Swap(DraftNode from, DraftNode to, int crowding) {}
 
   private void spread(DraftGroup group, List<DraftNode> usable) {
-    int before = Crowding.of(group.voters);
+    int before = draft.crowding.of(group.voters);
     List<Swap> better = new ArrayList<>();
     for (DraftNode from : group.voters) {
       for (DraftNode to : usable) {
-        int after = Crowding.after(group.voters, from, to);
-        if (after < before && !group.has(to) && Brakes.staysInSet(from, to)) {
+        int after = draft.crowding.after(group.voters, from, to);
+        if (after < before
+            && !group.has(to)
+            && Brakes.staysInSet(from, to)
+            && draft.sites.allows(group.voters, from, to)) {
           better.add(new Swap(from, to, after));
         }
       }
@@ -168,11 +180,7 @@ final class VoterRules {
     }
     DraftNode from = best.get().from;
     DraftNode to = best.get().to;
-    String reason =
-        Crowding.differsByZone(before, best.get().crowding)
-            ? "%s would not survive the loss of the zone %s"
-                .formatted(group.name, from.spec.getZone())
-            : "two voters of %s are on the machine of %s".formatted(group.name, from.name);
+    String reason = Crowding.fault(group.name, from, to, before, best.get().crowding);
     Optional<String> blocked = Brakes.pinned(group).or(() -> brakes.capacity(to, group.bytes));
     if (blocked.isPresent()) {
       draft.addBlocked(PlacementRule.SPREAD, group, from, reason, blocked.get());

@@ -10,7 +10,8 @@
  *
  * <p>The plan of an unchanging cluster becomes empty, because every step lowers the first of these
  * and raises no earlier one: the replicas on dead and leaving nodes; the voters that share a zone
- * or a machine; the sum of the squares of the nodes' replicas; the same of their leaderships.
+ * or a machine; the sum of the squares of the nodes' replicas; the ranks of the leaders' sites; the
+ * sum of the squares of the nodes' leaderships.
  */
 @NullMarked
 package dev.flotilla.control.planner;

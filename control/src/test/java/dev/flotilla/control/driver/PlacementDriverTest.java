@@ -119,6 +119,33 @@ class PlacementDriverTest {
   }
 
   @Test
+  void withSitesANodesReturnIsRememberedForAMinuteAlsoByTheNextDriver() {
+    for (int node = 1; node <= 6; node++) {
+      cluster
+          .operations
+          .register(FakeCluster.node(node).toBuilder().setZone("z" + node % 3).build())
+          .join();
+    }
+    set("sites", "z0,z1,z2");
+    cluster.uptimeMillis = Duration.ofHours(1).toMillis();
+    cluster.down.addAll(List.of(3, 6));
+    ClusterDriver first = drive();
+    cluster.pass(A_MOMENT);
+    cluster.down.clear();
+    cluster.pass(WAIT);
+    first.close();
+    drive();
+
+    cluster.pass(Duration.ofSeconds(39));
+    assertThat(heard).isEmpty();
+    assertThat(waits()).isNotEmpty().allMatch(wait -> wait.contains("was silent lately"));
+
+    cluster.pass(A_MOMENT);
+    assertThat(heard).contains("started move the leadership of meta from n1 to n3");
+    assertThat(cluster.state.health()).isEmpty();
+  }
+
+  @Test
   void aPauseThatComesBetweenPlanAndWriteStopsTheStep() {
     drive();
     cluster.pass(A_MOMENT);

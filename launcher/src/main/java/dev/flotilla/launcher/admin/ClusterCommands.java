@@ -6,6 +6,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.GroupLocks;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.Site;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ClusterConnection;
@@ -18,6 +19,7 @@ import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.status.ClusterTable;
 import dev.flotilla.launcher.status.QuotaTable;
+import dev.flotilla.launcher.status.SiteLines;
 import dev.flotilla.launcher.status.StateComparison;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
@@ -128,6 +130,7 @@ public interface ClusterCommands {
                   .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                   .readValue(status.path("progress"))));
     }
+    lines.addAll(SiteLines.of(listIn(status, "sites", Site.class)));
     List<BackupTarget> targets = listIn(status, "backupTargets", BackupTarget.class);
     if (!targets.isEmpty()) {
       JsonNode age = status.path("restorableAgeMillis");

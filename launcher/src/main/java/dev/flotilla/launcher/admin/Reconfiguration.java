@@ -2,6 +2,7 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
+import dev.flotilla.control.planner.SiteRule;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -14,6 +15,7 @@ import dev.flotilla.proto.admin.v1.ChangeStage;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
+import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterDocument;
@@ -24,9 +26,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -199,6 +203,7 @@ final class Reconfiguration implements AutoCloseable {
         "The change may go on. Repeat the command to follow it. See also: flotilla members "
             + group.name()
             + options.cluster().argument());
+    warnOfSites();
     while (true) {
       Group now = fetchGroup();
       Member leader = now.leader();
@@ -225,6 +230,26 @@ final class Reconfiguration implements AutoCloseable {
       }
       Thread.sleep(PAUSE_MILLIS);
     }
+  }
+
+  /** It comes before the change, which may take long, and which the operator may interrupt. */
+  private void warnOfSites() {
+    ClusterLayout layout = cluster.layoutMessage();
+    if (layout.getSitesList().isEmpty()) {
+      return;
+    }
+    Map<Integer, String> zones = new TreeMap<>();
+    layout.getNodesList().forEach(node -> zones.put(node.getId(), node.getZone()));
+    List<String> after =
+        Stream.concat(
+                fetchGroup().voters().stream().map(voter -> voter.node().id()), Stream.of(added))
+            .filter(node -> node != 0 && node != removed)
+            .distinct()
+            .map(node -> zones.getOrDefault(node, ""))
+            .toList();
+    new SiteRule(layout.getSitesList())
+        .warning(group.name(), after)
+        .ifPresent(text -> terminal.problem("warning: after this change " + text));
   }
 
   /** Sends the request to the leader. Returns whether the change is complete; false = try again. */

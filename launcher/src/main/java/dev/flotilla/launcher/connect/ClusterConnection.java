@@ -11,6 +11,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
+import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
@@ -173,6 +174,11 @@ public final class ClusterConnection implements AutoCloseable {
   /** The file's settings with the groups and nodes that the cluster has now. */
   public ClusterConfig config() {
     return layout().config();
+  }
+
+  /** The layout as a node has sent it, or as the file has it while none has. */
+  public ClusterLayout layoutMessage() {
+    return layout().message();
   }
 
   public GrpcClusterAdmin admin() {

@@ -107,6 +107,7 @@ public final class ClusterTable {
     Overview overview = view.overview();
     if (overview != null) {
       lines.addAll(changes(view.spareNodes(), overview.progress()));
+      lines.addAll(SiteLines.of(overview.sites()));
     }
     view.backup()
         .ifPresent(backup ->
@@ -231,6 +232,7 @@ public final class ClusterTable {
     if (overview != null) {
       document.put("progress", overview.progress());
       document.put("spareNodes", view.spareNodes());
+      document.put("sites", overview.sites());
     }
     view.backup().ifPresent(backup -> document.put("backupTargets", BackupTarget.in(backup)));
     view.backup()

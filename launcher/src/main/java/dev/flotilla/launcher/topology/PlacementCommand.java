@@ -30,6 +30,7 @@ import picocli.CommandLine.Parameters;
       "  flotilla placement pause                  only operators' orders run",
       "  flotilla placement --dry-run              what would start if it were not paused",
       "  flotilla placement set dead-after=5m      replaces a silent node's voters sooner",
+      "  flotilla placement set sites=a,b,c        leaders go to the zone a; no zone gets a majority",
       "  flotilla placement pin g1                 g1 stays on its nodes"
     })
 public final class PlacementCommand implements Callable<Integer> {

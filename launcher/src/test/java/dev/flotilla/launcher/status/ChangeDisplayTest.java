@@ -41,7 +41,8 @@ class ChangeDisplayTest {
         List.of(),
         List.of(),
         new Overview.Progress(
-            slotsLeft == 0, 4_096, slotsLeft, 48L << 20, 9, List.of(), List.of(), 0));
+            slotsLeft == 0, 4_096, slotsLeft, 48L << 20, 9, List.of(), List.of(), 0),
+        List.of());
   }
 
   private int show(Supplier<Overview> cluster, boolean holds) throws InterruptedException {

@@ -70,6 +70,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     if (overview != null) {
       json.set("progress", JsonBody.of(overview.progress()));
       json.set("spareNodes", JsonBody.of(cluster.spareNodes()));
+      json.set("sites", JsonBody.of(overview.sites()));
     }
   }
 

@@ -12,6 +12,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.control.operations.Site;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
@@ -151,6 +152,11 @@ public final class ClusterWatch implements AutoCloseable {
     return Optional.ofNullable(last)
         .map(snapshot -> snapshot.cluster().overview())
         .map(Overview::progress);
+  }
+
+  /** The sites at the last poll. */
+  public synchronized List<Site> sites() {
+    return last == null ? List.of() : last.cluster().sites();
   }
 
   /** The diagnosis from the last poll; empty before the first. */

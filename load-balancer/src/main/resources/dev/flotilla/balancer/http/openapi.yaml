@@ -619,6 +619,7 @@ paths:
                   clusterSize: {type: integer}
                   progress: {$ref: "#/components/schemas/Progress"}
                   spareNodes: {type: array, items: {type: string}, description: "Nodes that answer and have no replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
+                  sites: {$ref: "#/components/schemas/Sites"}
                   restorableAgeMillis: {type: integer, format: int64, description: Of the newest point that the worst backup target can restore; absent without one.}
                   staleReadsMillis: {type: integer, format: int64, description: How old a read may be at this balancer's port `balancer.redis-stale`; absent if that is closed.}
                   backupTargets:
@@ -1797,7 +1798,7 @@ components:
             title: PlacementStep
             type: object
             properties:
-              rule: {type: string, enum: [evacuate, repair, drain, spread, share, replicas, leaders]}
+              rule: {type: string, enum: [evacuate, prefer, repair, drain, spread, share, replicas, leaders]}
               state: {type: string, enum: [running, starting, waiting]}
               group: {type: string}
               from: {type: string, nullable: true, description: A node; null for the rule share.}
@@ -1845,6 +1846,22 @@ components:
               leaders: {type: integer, description: How many groups it leads.}
               diskFreeBytes: {type: integer, format: int64}
         progress: {$ref: "#/components/schemas/Progress"}
+        sites: {$ref: "#/components/schemas/Sites"}
+    Sites:
+      type: array
+      description: "Those of the setting `sites` in its order, then other zones that have nodes. Empty without that setting."
+      items:
+        title: Site
+        type: object
+        properties:
+          name: {type: string, description: Empty for the nodes that name no zone.}
+          listed: {type: boolean, description: Whether the setting has it. The planner puts no replica into others.}
+          nodes: {type: array, items: {type: string}}
+          answering: {type: integer, description: How many of its nodes answer.}
+          leaders: {type: integer, description: How many groups they lead.}
+          survivesLoss: {type: boolean, description: Whether every group has a majority of working voters outside it now.}
+          stoppedByLoss: {type: array, items: {type: string}, description: The groups that have not.}
+          majorityOf: {type: array, items: {type: string}, description: "The groups that have a majority of their voters in it, so that its loss may lose writes."}
     Progress:
       type: object
       properties:

@@ -2,6 +2,7 @@ package dev.flotilla.server.config;
 
 import dev.flotilla.control.planner.PlacementSettings;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,7 @@ public record PlacementSection(
     @Nullable String balanceBytes,
     @Nullable String minUnevenBytes,
     @Nullable String backgroundPercent,
+    @Nullable List<String> sites,
     @Nullable String nodeSet) {
 
   /**
@@ -45,6 +47,7 @@ public record PlacementSection(
     given.put("balance-bytes", balanceBytes);
     given.put("min-uneven-bytes", minUnevenBytes);
     given.put("background-percent", backgroundPercent);
+    given.put("sites", sites == null ? null : String.join(",", sites));
     PlacementSettings settings = PlacementSettings.DEFAULT;
     for (Map.Entry<String, @Nullable String> each : given.entrySet()) {
       String value = each.getValue();

@@ -3,6 +3,7 @@ package dev.flotilla.server.layout;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.GroupLayout;
@@ -38,7 +39,8 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
     ClusterLayout.Builder message =
         state.table().toBuilder()
             .setClusterId(file.clusterId())
-            .addAllGroups(state.groups().values());
+            .addAllGroups(state.groups().values())
+            .addAllSites(PlacementSettings.of(state.placement()).sites());
     if (state.level() >= Levels.V0_2) {
       message.getLevelBuilder().setLevel(state.level()).setMovesAllowed(state.movesAllowed());
     }

@@ -36,6 +36,16 @@ class PlacementSectionTest {
     assertThat(read(ClusterYaml.write(config), Map.of()).tuning()).isEqualTo(config.tuning());
   }
 
+  @Test
+  void sitesAreAListInTheFileAndInAVariable() {
+    ClusterConfig config = read(FILE + "placement: {sites: [east, west]}", Map.of());
+
+    assertThat(config.tuning().firstPlacement().sites()).containsExactly("east", "west");
+    assertThat(read(ClusterYaml.write(config), Map.of()).tuning()).isEqualTo(config.tuning());
+    assertThat(read(FILE, Map.of("FLOTILLA_PLACEMENT_SITES", "east,west")).tuning())
+        .isEqualTo(config.tuning());
+  }
+
   /** Release 0.2 would refuse the section. */
   @Test
   void aFileWithoutTheSectionIsWrittenWithoutIt() {
@@ -51,7 +61,13 @@ class PlacementSectionTest {
           assertThatThrownBy(() -> read(FILE + "placement: {" + key + ": soon}", Map.of()))
               .isInstanceOf(ConfigException.class)
               .hasMessageStartingWith("c.yaml:4: placement." + key + ": expected ");
-          assertThat(manual).contains("| `placement." + key + "` | `" + value + "` |");
+          assertThat(manual)
+              .contains(
+                  "| `placement."
+                      + key
+                      + "` | "
+                      + (value.isEmpty() ? "none" : "`" + value + "`")
+                      + " |");
         });
   }
 }

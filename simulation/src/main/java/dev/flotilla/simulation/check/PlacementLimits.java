@@ -24,7 +24,8 @@ public final class PlacementLimits {
           Duration.ofMillis(50),
           DEGRADED_AFTER,
           Duration.ofSeconds(2),
-          DEAD_AFTER);
+          DEAD_AFTER,
+          Duration.ZERO);
 
   public static final PlacementSettings PLACEMENT =
       PlacementSettings.DEFAULT

@@ -119,6 +119,7 @@ public final class StepChecker {
         .hit(
             switch (step.rule) {
               case EVACUATE -> Mark.LEADER_EVACUATED;
+              case PREFER -> Mark.LEADER_PREFERRED;
               case REPAIR -> Mark.VOTER_REPAIRED;
               case DRAIN -> Mark.VOTER_DRAINED;
               case SPREAD -> Mark.VOTER_SPREAD;

@@ -259,7 +259,10 @@ public enum Mark {
   GUESS_TAKEN,
   STALE_READ_ANSWERED,
   STALE_SESSION_READ_OLD_VALUE,
-  STALE_SESSION_RAISED_BY_WATCH;
+  STALE_SESSION_RAISED_BY_WATCH,
+
+  // Sites
+  LEADER_PREFERRED;
 
   /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {

@@ -44,10 +44,14 @@ final class MetricsPageTest {
 
   private String page() throws Exception {
     try (InJvmCluster cluster =
-        ClusterBuilder.in(temp.resolve("data")).redisPort().upInThisJvm(1, 3)) {
+        ClusterBuilder.in(temp.resolve("data"))
+            .nodes(3, "east", "central", "west")
+            .redisPort()
+            .upInThisJvm(1, 3)) {
       ClusterConfig config = cluster.config();
       LiveScrape.addBackupTarget(config);
       LiveScrape.addQuota(config);
+      LiveScrape.addSites(config);
       // A leader shows more than a follower, and there may be none when its turn comes.
       LiveScrape scrape =
           Awaitility.await("metrics of a leader")

@@ -74,6 +74,19 @@ public record LiveScrape(List<Target> targets) {
         .until(() -> of(config).names().contains("flotilla_quota_refused_writes_total"));
   }
 
+  /** The same for sites. The nodes must be in the zones east, central and west. */
+  public static void addSites(ClusterConfig config) {
+    String balancer = "http://" + config.balancer().advertise();
+    CommandRun run = CommandRun.quick();
+    assertThat(run.run("placement", "set", "sites=east,central,west", "-c", balancer))
+        .as(run::err)
+        .isZero();
+    Awaitility.await("the metrics of sites")
+        .atMost(Duration.ofSeconds(60))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> of(config).names().contains("flotilla_site_listed"));
+  }
+
   private static Target target(HttpClient http, String job, String instance)
       throws IOException, InterruptedException {
     HttpResponse<String> answer =

@@ -44,7 +44,10 @@ class ObservabilityIT {
 
   @BeforeAll
   static void startAndUse() throws Exception {
-    cluster = ClusterBuilder.in(temp.resolve("data")).upInThisJvm(1, 3);
+    cluster =
+        ClusterBuilder.in(temp.resolve("data"))
+            .nodes(3, "east", "central", "west")
+            .upInThisJvm(1, 3);
     config = cluster.config();
     HttpApi client =
         new HttpApi(URI.create("http://" + config.balancer().advertise()), Duration.ofSeconds(10));
@@ -55,6 +58,7 @@ class ObservabilityIT {
     client.send("DELETE", HttpApi.keyPath("key-0")).orFail("key-0");
     LiveScrape.addBackupTarget(config);
     LiveScrape.addQuota(config);
+    LiveScrape.addSites(config);
     // Pauses are there to be measured once there was one.
     System.gc();
   }

@@ -1,0 +1,55 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.control.operations.Site;
+import dev.flotilla.control.planner.SiteRule;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The part of a {@link Diagnosis} about sites. That the loss of a site would stop a group is no
+ * finding: two sites are meant so, and otherwise the nodes that are down have findings of their
+ * own.
+ */
+final class SiteFindings {
+  private SiteFindings() {}
+
+  static List<Finding> of(ClusterView view) {
+    List<Finding> findings = new ArrayList<>();
+    for (Site site : view.sites()) {
+      if (!site.majorityOf().isEmpty()) {
+        findings.add(
+            new Finding(
+                Severity.WARN,
+                site.majorityOf(),
+                site.majorityOf(),
+                SiteRule.describe(site.name())
+                    + " holds a majority of the voters, so its loss may lose writes",
+                "move a voter to another site, or see why the planner does not",
+                List.of("flotilla placement"),
+                Runbook.SITE_HOLDS_MAJORITY,
+                0));
+      }
+      if (!site.listed()) {
+        boolean hasName = !site.name().isEmpty();
+        findings.add(
+            new Finding(
+                Severity.WARN,
+                List.of(),
+                site.nodes(),
+                (hasName
+                        ? "its zone " + site.name() + " is not among the sites"
+                        : "it names no zone")
+                    + ", so the planner gives it no replica",
+                hasName
+                    ? "correct its zone, or add that with flotilla placement set sites="
+                    : "give it the zone of its site, and restart it",
+                List.of(),
+                Runbook.SITE_NOT_LISTED,
+                0));
+      }
+    }
+    return findings;
+  }
+}

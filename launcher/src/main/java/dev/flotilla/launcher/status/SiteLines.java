@@ -1,0 +1,45 @@
+package dev.flotilla.launcher.status;
+
+import dev.flotilla.control.cluster.Diagnosis;
+import dev.flotilla.control.operations.Site;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What {@code flotilla status} says about sites. */
+public final class SiteLines {
+  private SiteLines() {}
+
+  /** Empty without sites. */
+  public static List<String> of(List<Site> sites) {
+    List<String> lines = new ArrayList<>();
+    if (!sites.isEmpty()) {
+      lines.add("Sites, in order of preference:");
+    }
+    for (Site site : sites) {
+      lines.add(
+          "  %s%s: %d of %d %s, and %s; %s"
+              .formatted(
+                  site.name().isEmpty() ? "no zone" : site.name(),
+                  site.listed() ? "" : " (not listed)",
+                  site.answering(),
+                  site.nodes().size(),
+                  site.answering() == 1 ? "nodes answers" : "nodes answer",
+                  site.leaders() == 1
+                      ? "1 group is led there"
+                      : site.leaders() + " groups are led there",
+                  loss(site)));
+    }
+    return lines;
+  }
+
+  private static String loss(Site site) {
+    if (site.survivesLoss()) {
+      return "the cluster survives its loss";
+    }
+    return "its loss would stop "
+        + Diagnosis.list(site.stoppedByLoss(), "and")
+        + (site.majorityOf().isEmpty()
+            ? ", but lose no write"
+            : ", and may lose writes of " + String.join(", ", site.majorityOf()));
+  }
+}

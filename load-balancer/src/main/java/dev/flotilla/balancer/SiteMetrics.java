@@ -1,0 +1,44 @@
+package dev.flotilla.balancer;
+
+import dev.flotilla.control.operations.Site;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+
+/** The metrics of each site. They are of the whole cluster, as this balancer sees it. */
+final class SiteMetrics {
+  private final PrometheusRegistry registry;
+  private final Supplier<List<Site>> sites;
+
+  private SiteMetrics(PrometheusRegistry registry, Supplier<List<Site>> sites) {
+    this.registry = registry;
+    this.sites = sites;
+  }
+
+  static void register(PrometheusRegistry registry, Supplier<List<Site>> sites) {
+    SiteMetrics all = new SiteMetrics(registry, sites);
+    all.gauge(
+        "survives_loss",
+        "Whether every group would go on without a site.",
+        site -> site.survivesLoss() ? 1 : 0);
+    all.gauge(
+        "majority_groups",
+        "Groups that have a majority of their voters in a site, whose loss may then lose writes.",
+        site -> site.majorityOf().size());
+    all.gauge("leaders", "Groups that are led from a site.", Site::leaders);
+    all.gauge(
+        "listed", "Whether the setting sites has a zone of nodes.", site -> site.listed() ? 1 : 0);
+  }
+
+  private void gauge(String name, String help, ToDoubleFunction<Site> value) {
+    GaugeWithCallback.builder()
+        .name("flotilla_site_" + name)
+        .help(help)
+        .labelNames("site")
+        .callback(
+            row -> sites.get().forEach(each -> row.call(value.applyAsDouble(each), each.name())))
+        .register(registry);
+  }
+}
