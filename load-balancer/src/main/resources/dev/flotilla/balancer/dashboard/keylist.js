@@ -1,6 +1,7 @@
 // The list of the key browser: the keys and folders below a prefix that the user may read.
 
 import { afterPrefix, compare, keyLabel, textOf, utf8 } from './bytes.js';
+import { RedisOffer } from './databases.js';
 import { byId, h, icon, setAttr, setText } from './dom.js';
 import { typeName } from './elements.js';
 import { BATCH, foldedPage, folderOf, within } from './folding.js';
@@ -44,6 +45,7 @@ export class KeyList {
   #input = byId('prefix-input');
   #items = byId('key-list');
   #pager = new Pager('list');
+  #redis = new RedisOffer(byId('list-redis'), (prefix) => go(address('keys', { prefix })));
   #prefix = null;
   #selected = null;
   #links = [];
@@ -79,6 +81,7 @@ export class KeyList {
     this.#pager.open({
       read: (position) => {
         this.leave();
+        this.#redis.clear();
         return foldedPage(list, ranges, prefix, position);
       },
       clear: () => this.#items.replaceChildren(),
@@ -89,6 +92,9 @@ export class KeyList {
         this.#items.scrollTop = 0;
         if (currentPage() === 'keys') {
           this.#countLarge(prefix);
+        }
+        if (page.rows.length === 0 && number === 1) {
+          this.#redis.show(prefix);
         }
         this.#mark();
         return ranges.length > 0 ? summary(page, number, prefix) : `You may read no keys${prefix.length > 0 ? ' with this prefix' : ''}.`;

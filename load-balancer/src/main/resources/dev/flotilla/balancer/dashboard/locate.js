@@ -1,6 +1,7 @@
 // Looks up the slot, group and leader of a key while the user types it.
 
-import { utf8, percentEncoded, keyLabel } from './bytes.js';
+import { utf8, percentEncoded, keyLabel, textOf } from './bytes.js';
+import { RedisOffer } from './databases.js';
 import { byId, setAttr, setText, show } from './dom.js';
 import { integer } from './format.js';
 import { describe, Failure, json } from './http.js';
@@ -13,6 +14,11 @@ export class LocateView {
   #text = byId('locate-text');
   #members = byId('locate-members');
   #open = byId('locate-open');
+  #redis = new RedisOffer(byId('locate-redis'), (key) => {
+    this.#input.value = textOf(key);
+    this.#input.focus();
+    this.#ask();
+  });
   #timer = 0;
   #pendingRequest = null;
   #found = null;
@@ -42,6 +48,7 @@ export class LocateView {
     this.#pendingRequest?.abort();
     this.#pendingRequest = null;
     const key = this.#input.value;
+    this.#redis.show(utf8(key));
     if (key === '') {
       this.#forget('');
       return;

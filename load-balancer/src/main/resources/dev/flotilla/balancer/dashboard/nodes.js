@@ -31,15 +31,20 @@ export function worstFirst(nodes) {
   return nodes.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** The node's health, and what an operator has ordered for it. Pure. */
-export function stateWords({ health, orders }) {
-  return [health, ...orders].join(', ');
+/** The findings and a group's members call a silent node down, so its health has the same word. */
+function healthWord({ health, answers }) {
+  return health === 'suspect' || (health === 'troubled' && !answers) ? 'down' : health;
 }
 
-/** As in "7 healthy, 1 suspect, 1 paused". Pure. */
+/** The node's health, and what an operator has ordered for it. Pure. */
+export function stateWords(node) {
+  return [healthWord(node), ...node.orders].join(', ');
+}
+
+/** As in "7 healthy, 1 down, 1 paused". Pure. */
 export function nodesSummary(nodes) {
   const counts = new Map();
-  for (const word of [...nodes.map((node) => node.health), ...nodes.flatMap((node) => node.orders)]) {
+  for (const word of [...nodes.map(healthWord), ...nodes.flatMap((node) => node.orders)]) {
     counts.set(word, (counts.get(word) ?? 0) + 1);
   }
   return [...counts].map(([word, number]) => `${number} ${word}`).join(', ');
@@ -64,7 +69,8 @@ function row({ name }) {
     setText(address, now.address ?? '');
     setText(zone, now.zone ?? NONE);
     setAttr(zone, 'data-empty', now.zone === null ? 'yes' : null);
-    setText(score, integer(now.score));
+    // A score only compares nodes, so it says nothing about a finding.
+    setText(score, now.health === 'troubled' ? NONE : integer(now.score));
     setText(replicas, now.groups.length === 0 ? 'none' : list(now.groups, 5));
     setAttr(replicas, 'title', list(now.groups, 40));
     setText(leads, now.answers ? integer(now.leaders) : NONE);

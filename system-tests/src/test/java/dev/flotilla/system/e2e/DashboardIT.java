@@ -360,8 +360,8 @@ final class DashboardIT {
     await(() -> attribute(find("node-row"), "data-health").equals("suspect"));
     String dead = attribute(find("node-row"), "data-node");
     window.open("overview");
-    assertThat(find("nodes-summary").getText()).contains("1 suspect");
-    assertThat(find("nodes-tile").getText()).containsSubsequence(dead, "suspect");
+    assertThat(find("nodes-summary").getText()).contains("1 down");
+    assertThat(find("nodes-tile").getText()).containsSubsequence(dead, "down");
     window.open("nodes");
 
     operate("/api/placement", Map.of("dead-after", "2s"));
