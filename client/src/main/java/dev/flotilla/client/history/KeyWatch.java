@@ -40,7 +40,7 @@ public final class KeyWatch {
   /** A new watch waits this long for all groups. Then it begins with those that have answered. */
   private static final long START_NANOS = 1_000_000_000L;
 
-  /** Limits of the pause between two looks at the source of a move. */
+  /** Limits of the pause between two looks at a position that is awaited. */
   private static final long FIRST_LOOK_NANOS = 1_000_000L;
 
   private static final long MAX_LOOK_NANOS = 250_000_000L;
@@ -425,6 +425,19 @@ public final class KeyWatch {
       progress.run(this::report);
     }
     loop.after(PROGRESS_NANOS, this::reportProgress);
+  }
+
+  /** Reports the position as soon as it has come so far. May be called by any thread. */
+  public void reportAt(WatchPosition awaited) {
+    loop.execute(() -> reportAt(awaited, FIRST_LOOK_NANOS));
+  }
+
+  private void reportAt(WatchPosition awaited, long pauseNanos) {
+    if (position().hasReached(awaited)) {
+      report();
+    } else if (!closed) {
+      loop.after(pauseNanos, () -> reportAt(awaited, Math.min(MAX_LOOK_NANOS, 2 * pauseNanos)));
+    }
   }
 
   /** Resumes when the listener is ready again. May be called by any thread. */

@@ -33,6 +33,12 @@ public record WatchPosition(SortedMap<Integer, Long> entries) {
     return Optional.of(new WatchPosition(entries));
   }
 
+  /** Whether a watch at this position has delivered all changes before the other one. */
+  public boolean hasReached(WatchPosition other) {
+    return other.entries.entrySet().stream()
+        .allMatch(entry -> entries.getOrDefault(entry.getKey(), 0L) >= entry.getValue());
+  }
+
   @Override
   public String toString() {
     return entries.entrySet().stream()

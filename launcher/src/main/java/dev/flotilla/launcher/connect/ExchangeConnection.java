@@ -55,14 +55,8 @@ public final class ExchangeConnection implements AutoCloseable {
     return refusal == null ? service.layout().level() : Levels.NEWEST;
   }
 
-  /**
-   * Watches sharded keys from now on.
-   *
-   * @return ends the watch
-   * @throws IOException if it cannot begin
-   */
-  public synchronized Runnable watch(KeyInterval keys, KeyWatch.Listener listener)
-      throws IOException {
+  /** Where a watch of these sharded keys would begin now. */
+  public synchronized WatchPosition position(KeyInterval keys) throws IOException {
     BalancerService service = service();
     CompletableFuture<WatchPosition> position = new CompletableFuture<>();
     KvAnswer.Failed failure =
@@ -82,7 +76,17 @@ public final class ExchangeConnection implements AutoCloseable {
     if (failure != null) {
       throw new IOException("this cluster's changes cannot be watched: " + failure.message());
     }
-    return service.watch(keys, position.join(), listener)::close;
+    return position.join();
+  }
+
+  /**
+   * Watches sharded keys, and returns what ends the watch.
+   *
+   * @param awaited see {@link KeyWatch#reportAt}
+   */
+  public synchronized Runnable watch(
+      KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
+    return service().watch(keys, from, awaited, listener)::close;
   }
 
   private BalancerService service() {

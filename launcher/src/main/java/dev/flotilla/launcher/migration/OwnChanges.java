@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.migration;
 
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.WatchPosition;
@@ -14,31 +16,37 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the keys of the Redis port that a watch names. That needs no notifications. */
 final class OwnChanges implements ChangeFeed {
-  /** A watch does not say when it has caught up, so the last answer waits for this long. */
-  private static final Duration DELIVERY = Duration.ofMillis(250);
-
+  private final RedisExport.Positions positions;
   private final RedisExport.Watches watches;
   private final RedisScope scope;
+  private final KeyInterval keys;
   private @Nullable Subscription subscription;
   private Batch batch = new Batch();
   private boolean isComparing;
 
-  OwnChanges(RedisExport.Watches watches, RedisScope scope) {
+  OwnChanges(RedisExport.Positions positions, RedisExport.Watches watches, RedisScope scope) {
+    this.positions = positions;
     this.watches = watches;
     this.scope = scope;
+    Integer database = scope.database();
+    this.keys =
+        database == null
+            ? RedisKeys.ALL_DATABASES
+            : KeyInterval.ofPrefix(RedisKeys.of(database, ByteString.copyFromUtf8(scope.prefix())));
   }
 
   @Override
   public void subscribe() throws IOException {
     close();
-    Integer database = scope.database();
-    KeyInterval keys =
-        database == null
-            ? RedisKeys.ALL_DATABASES
-            : KeyInterval.ofPrefix(RedisKeys.of(database, ByteString.copyFromUtf8(scope.prefix())));
-    Subscription opened = new Subscription();
-    opened.end = watches.open(keys, opened);
+    WatchPosition now = positions.now(keys);
+    open(now, now);
+  }
+
+  private Subscription open(WatchPosition from, WatchPosition awaited) {
+    Subscription opened = new Subscription(from, awaited);
+    opened.end = watches.open(keys, from, awaited, opened);
     subscription = opened;
+    return opened;
   }
 
   /** The changes that are still on their way are dropped. The comparison finds them. */
@@ -52,12 +60,11 @@ final class OwnChanges implements ChangeFeed {
     isComparing = true;
   }
 
+  /** During the comparison, it has all changes that were made before this call. */
   @Override
   public Batch take() throws IOException, InterruptedException {
-    if (isComparing) {
-      Thread.sleep(DELIVERY);
-    }
-    boolean isLost = subscription == null || subscription.hasEnded;
+    Subscription open = subscription;
+    boolean isLost = open == null || (isComparing ? !catchUp(open) : open.hasEnded);
     if (isLost) {
       subscribe();
     }
@@ -69,18 +76,40 @@ final class OwnChanges implements ChangeFeed {
     }
   }
 
+  /** A quiet watch seldom tells its position, so one that is asked to takes its place. */
+  private boolean catchUp(Subscription old) throws IOException, InterruptedException {
+    WatchPosition now = positions.now(keys);
+    close();
+    Subscription next = open(old.position, now);
+    return next.outcome.await(RedisLink.CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        && next.position.hasReached(now);
+  }
+
   @Override
   public void close() {
     if (subscription != null) {
-      subscription.hasEnded = true;
+      subscription.ended();
       subscription.end.run();
       subscription = null;
     }
   }
 
   private final class Subscription implements KeyWatch.Listener {
+    private final WatchPosition awaited;
+
+    /** Opens when it has reached the awaited position, or has ended. */
+    private final CountDownLatch outcome = new CountDownLatch(1);
+
+    /** All changes before it are noted. */
+    private volatile WatchPosition position;
+
     private volatile boolean hasEnded;
     private Runnable end = () -> {};
+
+    Subscription(WatchPosition from, WatchPosition awaited) {
+      this.position = from;
+      this.awaited = awaited;
+    }
 
     @Override
     public boolean isReady() {
@@ -88,10 +117,14 @@ final class OwnChanges implements ChangeFeed {
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition position) {
+    public void changed(List<Event> changes, WatchPosition next) {
       synchronized (OwnChanges.this) {
         if (!hasEnded) {
           changes.forEach(this::note);
+          position = next;
+          if (next.hasReached(awaited)) {
+            outcome.countDown();
+          }
         }
       }
     }
@@ -110,21 +143,20 @@ final class OwnChanges implements ChangeFeed {
     }
 
     @Override
-    public void reached(WatchPosition position) {}
+    public void reached(WatchPosition next) {
+changed(List.of(), next);
+}
 
     @Override
-    public void lost(String reason) {
-      hasEnded = true;
+    public void lost(String reason) { ended();
     }
 
     @Override
-    public void missed(WatchPosition position) {
-      hasEnded = true;
+    public void missed(WatchPosition next) { ended();
     }
 
     @Override
-    public void ended() {
-      hasEnded = true;
+    public void ended() { hasEnded = true; outcome.countDown();
     }
   }
 }

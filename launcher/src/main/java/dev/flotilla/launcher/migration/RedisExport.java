@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.migration;
 
+import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.StopSignals;
@@ -21,10 +22,20 @@ public final class RedisExport {
   /** More than any value here has, whatever the cluster's limit was when it was written. */
   private static final int MAX_VALUE_BYTES = 8 << 20;
 
+  /** Finds the position after all changes of this cluster so far. */
+  public interface Positions {
+    WatchPosition now(KeyInterval keys) throws IOException;
+  }
+
   /** Watches this cluster's keys. */
   public interface Watches {
-    /** Begins now, and returns what ends the watch. */
-    Runnable open(KeyInterval keys, KeyWatch.Listener listener) throws IOException;
+    /**
+     * Returns what ends the watch.
+     *
+     * @param awaited see {@link KeyWatch#reportAt}
+     */
+    Runnable open(
+        KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener);
   }
 
   @Option(
@@ -88,8 +99,7 @@ public final class RedisExport {
    */
   public int run(
       OwnRedisPort port,
-      Watches watches,
-      Terminal terminal,
+      Positions positions, Watches watches, Terminal terminal,
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
@@ -111,7 +121,7 @@ public final class RedisExport {
                 OwnSource.STATE,
                 target(part.server()),
                 terminal::problem),
-            new OwnChanges(watches, scope));
+            new OwnChanges(positions, watches, scope));
       }
       return migration.run(once ? null : signals);
     } catch (IOException | CopyException e) {

@@ -1,5 +1,7 @@
 package dev.flotilla.launcher.data;
 
+import java.util.Set;
+import java.util.TreeSet;
 import static dev.flotilla.launcher.data.CopyRig.await;
 import static dev.flotilla.launcher.data.CopyRig.script;
 import static dev.flotilla.launcher.data.CopyRig.write;
@@ -104,7 +106,8 @@ final class RedisRoundTripTest {
         "GEOADD places 13.4 52.5 berlin",
         "RPUSH few a 1 -5000 ",
         "SADD shorts 1 2",
-        "SADD longs 1 9007199254740993",
+        "SADD middles 1 70000",
+"SADD longs 1 9007199254740993",
         "HSET small a 1 \u00ff b",
         "ZADD scores -inf low 0.1 \u00ff inf high 1e300 far",
         "XADD log 5-1 a \u00ff a 2",
@@ -135,6 +138,10 @@ final class RedisRoundTripTest {
     write(
         source,
         "PEXPIREAT hash 4102444800456",
+"PEXPIREAT set 4102444800457",
+"PEXPIREAT ranks 4102444800458",
+"PEXPIREAT few 4102444800459",
+"PEXPIREAT jobs 4102444800460",
         "XGROUP CREATE jobs workers 0",
         "XGROUP CREATE jobs late 1-2000",
         "XREADGROUP GROUP workers ann COUNT 1500 STREAMS jobs >",
@@ -143,6 +150,12 @@ final class RedisRoundTripTest {
         "XACK jobs workers 1-1",
         "XGROUP CREATECONSUMER jobs late idle");
     source.write(RespSocket.command("FUNCTION", "LOAD", LIBRARY)).read();
+    Set<String> encodings = new TreeSet<>();
+    for (String key : "number padded zeros list shorts set small hash scores ranks log".split(" ", -1)) {
+      encodings.add(source.call("OBJECT ENCODING " + key).split(" ", 2)[1]);
+    }
+    assertThat(encodings)
+        .contains("int", "embstr", "raw", "quicklist", "intset", "hashtable", "listpack", "skiplist", "stream");
   }
 
   /** What is known of a Redis beyond its digest, without the layout of streams. */
@@ -151,7 +164,7 @@ final class RedisRoundTripTest {
     for (String command : List.of("DEBUG DIGEST", "FUNCTION LIST WITHCODE")) {
       facts.add(server.call(command));
     }
-    for (String key : List.of("\u00ff\r\n", "zeros", "hash", "list")) {
+    for (String key : List.of("\u00ff\r\n", "zeros", "hash", "set", "ranks", "few", "jobs", "list")) {
       facts.add(server.call("PEXPIRETIME " + key));
     }
     for (String key : List.of("log", "drained", "unused", "jobs")) {
@@ -196,18 +209,18 @@ final class RedisRoundTripTest {
     fillWithEveryEncoding();
     Path pipe = pipe(gzipped(Files.readAllBytes(saved())));
 
-    assertThat(rig.run(DONE, "import", "" + pipe).out()).startsWith("523 keys written, 1 lib");
+    assertThat(rig.run(DONE, "import", "" + pipe).out()).startsWith("524 keys written, 1 lib");
     assertThat(here.call("PFCOUNT visitors")).isEqualTo(":2");
     assertThat(here.call("FCALL charge 0")).isEqualTo(":7");
     assertThat(rig.run(DONE, "import", "" + redis.dump, "--if-absent").out())
-        .startsWith("0 keys written, 523 kept");
+        .startsWith("0 keys written, 524 kept");
     rig.run(DONE, "set", "config/colour", "green");
     script(here, "return 'a script is the port\\'s own'");
     CommandRun export = rig.run(DONE, "export", "--format", "rdb");
 
     assertThat(facts(loaded(export.outBytes()), true)).isEqualTo(facts(source, true));
     assertThat(export.err())
-        .contains("left out: config/colour", "1 keys are left out", "523 keys exported")
+        .contains("left out: config/colour", "1 keys are left out", "524 keys exported")
         .containsOnlyOnce("warning: the stream")
         .contains("redis/0/sizes has a value of exactly 16,378");
   }
@@ -219,7 +232,7 @@ final class RedisRoundTripTest {
 
     rig.run(DONE, "import", "--redis", redis.url(), "--once");
     assertThat(rig.run(DONE, "export", "--redis", back.url(), "--once").out())
-        .contains("Equal: 523 keys compared.");
+        .contains("Equal: 524 keys compared.");
 
     assertThat(facts(rig.connect(back), false)).isEqualTo(facts(source, false));
   }
@@ -414,7 +427,7 @@ final class RedisRoundTripTest {
       CommandRun run =
           following(
               (port, terminal, signals) ->
-                  command.run(port, exchange::watch, terminal, false, signals),
+                  command.run(port, exchange::position, exchange::watch, terminal, false, signals),
               () -> {
                 write(here, "DEL \u00ac\u00ed", "RENAME old new", "LPOP jobs", "RPUSH jobs c");
                 write(here, "XGROUP CREATE log g 0", "XREADGROUP GROUP g ann STREAMS log >");
@@ -429,24 +442,38 @@ final class RedisRoundTripTest {
   }
 
   @Test
-  void aWriteDuringTheComparisonIsNotEqual() throws Exception {
+  void aWriteDuringTheComparisonIsNotEqualHoweverLateItsWatchIs() throws Exception {
+    assertThat(exportWithALateWatch("SET a 2", FAILED).err()).contains("is still written");
+  }
+
+  @Test
+  void aWriteToAnotherDatabaseLeavesTheCopyEqual() throws Exception {
+    assertThat(exportWithALateWatch("SELECT 1,SET a 2,SELECT 0", DONE).out())
+        .contains("Equal: 1 keys compared.")
+        .doesNotContain("Comparing again");
+  }
+
+  /** Writes whenever a watch begins. Only a watch that is asked to catch up delivers anything. */
+  private CommandRun exportWithALateWatch(String writes, int exitCode) throws Exception {
     write(here, "SET a 1");
     RedisExport command =
-        CommandLine.populateCommand(new RedisExport(), "--redis", redis.url(), "--once");
+        CommandLine.populateCommand(new RedisExport(), "--redis", redis.url() + "/0", "--once");
     OwnRedisPort port = new OwnRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
     CommandRun run = new CommandRun();
-    Event write =
-        Event.newBuilder()
-            .setKv(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/a")))
-            .build();
-    RedisExport.Watches busy =
-        (_, listener) -> {
-          listener.changed(List.of(write), new WatchPosition(new TreeMap<>()));
-          return () -> {};
-        };
-
-    assertThat(command.run(port, busy, run.terminal, false, StopSignals::new)).isEqualTo(FAILED);
-    assertThat(run.err()).contains("is still written");
+    try (ExchangeConnection exchange = exchange()) {
+      RedisExport.Watches late =
+          (keys, from, awaited, listener) -> {
+            if (!from.equals(awaited)) {
+              return exchange.watch(keys, from, awaited, listener);
+            }
+            assertThatCode(() -> write(here, writes.split(",", -1))).doesNotThrowAnyException();
+            return () -> {};
+          };
+      assertThat(command.run(port, exchange::position, late, run.terminal, false, StopSignals::new))
+          .as(run::err)
+          .isEqualTo(exitCode);
+    }
+    return run;
   }
 
   @Test

@@ -81,6 +81,7 @@ record ExchangeWatches(KeyFeeds feeds) {
       body.onReady(watch::resume);
       request.onHangUp(watch::close);
       watch.start();
+      WatchPosition.parse(call.getAwaitedPosition()).ifPresent(watch::reportAt);
     }
     return unbuffered().chunks(CallFormat.CONTENT_TYPE, body);
   }

@@ -54,21 +54,13 @@ interface ElementTransfer {
     return switch (type) {
       case STRING -> new OfString(view, key);
       case LIST -> new OfList(view, key);
-      case SET -> new OfSet(view, key);
-      case HASH -> new OfHash(view, key);
-      case ZSET -> new OfZSet(view, key);
+      case SET -> new ByHash<>(() -> TreeMembers.open(view, key), TreeMembers::scan, Element.Value::new, ElementTransfer::value);
+      case HASH -> new ByHash<>(() -> TreeHash.open(view, key), TreeHash::scan,
+          field -> new Element.Field(field.name(), field.value()), element -> stored((Element.Field) element));
+      case ZSET -> new ByHash<>(() -> TreeZSet.open(view, key), TreeZSet::scan,
+          scored -> new Element.Scored(scored.member(), scored.score()), element -> stored((Element.Scored) element));
       case STREAM -> new StreamTransfer(view, key);
       case UNKNOWN -> throw new DumpException("it has a type that this release does not know");
-    };
-  }
-
-  private static <T> Supplier<Step> scan(
-      LongFunction<Slice<T>> slices, long cursor, Function<T, Element> element) {
-    return () -> {
-      Slice<T> slice = slices.apply(cursor);
-      return new Step(
-          slice.items().stream().map(element).toList(),
-          slice.cursor() == 0 ? null : scan(slices, slice.cursor(), element));
     };
   }
 
@@ -80,6 +72,14 @@ interface ElementTransfer {
 
   private static ByteString value(Element element) {
     return ((Element.Value) element).value();
+  }
+
+  private static TreeHash.Field stored(Element.Field field) {
+    return new TreeHash.Field(field.name(), field.value());
+  }
+
+  private static TreeZSet.Scored stored(Element.Scored scored) {
+    return new TreeZSet.Scored(scored.member(), scored.score());
   }
 
   /** A string is one element. */
@@ -127,74 +127,35 @@ interface ElementTransfer {
     }
   }
 
-  /** A set. */
-  record OfSet(KeyView view, ByteString key) implements ElementTransfer {
+  /** A set, a hash or a sorted set. It is read by a scan, which no writer shifts. */
+  record ByHash<T, C extends StoredCollection<T>>(
+      Supplier<C> open, Scan<T, C> scan, Function<T, Element> element, Function<Element, T> stored)
+      implements ElementTransfer {
+
+    interface Scan<T, C> {
+      Slice<T> of(C collection, long cursor, long count);
+    }
+
     @Override
     public Supplier<Step> begin() {
-      return scan(
-          at -> TreeMembers.open(view, key).scan(at, Element.MAX_IN_PIECE), 0, Element.Value::new);
+      return () -> step(0);
+    }
+
+    private Step step(long cursor) {
+      Slice<T> slice = scan.of(open.get(), cursor, Element.MAX_IN_PIECE);
+      return new Step(
+          slice.items().stream().map(element).toList(),
+          slice.cursor() == 0 ? null : () -> step(slice.cursor()));
     }
 
     @Override
     public CollectionPage page(long from, long to) {
-      return CollectionPage.of(TreeMembers.open(view, key), from, to, Element.Value::new);
+      return CollectionPage.of(open.get(), from, to, element);
     }
 
     @Override
     public void add(List<Element> elements, @Nullable CollectionHeader header) {
-      addAll(TreeMembers.open(view, key), elements, ElementTransfer::value);
-    }
-  }
-
-  /** A hash. */
-  record OfHash(KeyView view, ByteString key) implements ElementTransfer {
-    @Override
-    public Supplier<Step> begin() {
-      return scan(at -> TreeHash.open(view, key).scan(at, Element.MAX_IN_PIECE), 0, OfHash::field);
-    }
-
-    @Override
-    public CollectionPage page(long from, long to) {
-      return CollectionPage.of(TreeHash.open(view, key), from, to, OfHash::field);
-    }
-
-    @Override
-    public void add(List<Element> elements, @Nullable CollectionHeader header) {
-      addAll(TreeHash.open(view, key), elements, element -> stored((Element.Field) element));
-    }
-
-    private static Element field(TreeHash.Field field) {
-      return new Element.Field(field.name(), field.value());
-    }
-
-    private static TreeHash.Field stored(Element.Field field) {
-      return new TreeHash.Field(field.name(), field.value());
-    }
-  }
-
-  /** A sorted set. */
-  record OfZSet(KeyView view, ByteString key) implements ElementTransfer {
-    @Override
-    public Supplier<Step> begin() {
-      return scan(at -> TreeZSet.open(view, key).scan(at, Element.MAX_IN_PIECE), 0, OfZSet::scored);
-    }
-
-    @Override
-    public CollectionPage page(long from, long to) {
-      return CollectionPage.of(TreeZSet.open(view, key), from, to, OfZSet::scored);
-    }
-
-    @Override
-    public void add(List<Element> elements, @Nullable CollectionHeader header) {
-      addAll(TreeZSet.open(view, key), elements, element -> stored((Element.Scored) element));
-    }
-
-    private static Element scored(TreeZSet.Scored scored) {
-      return new Element.Scored(scored.member(), scored.score());
-    }
-
-    private static TreeZSet.Scored stored(Element.Scored scored) {
-      return new TreeZSet.Scored(scored.member(), scored.score());
+      addAll(open.get(), elements, stored);
     }
   }
 }
