@@ -1,27 +1,40 @@
-// The client-side cache of node-redis, with a writer on another connection. Argument: PORT.
+// The client-side cache of node-redis. Arguments: the ports of the reader and of the writer.
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { createClient, BasicClientSideCache } = require('redis');
 
-async function main() {
-  const socket = { host: '127.0.0.1', port: Number(process.argv[2]) };
-  const cache = new BasicClientSideCache();
-  const reader = await createClient({ socket, RESP: 3, clientSideCache: cache }).connect();
-  const writer = await createClient({ socket }).connect();
-
-  await reader.get('js');
-  await reader.get('js');
-  console.log(`hits: ${cache.stats().hitCount}`);
-  for (const [value, change] of [
-    ['1', () => writer.set('js', '1')],
-    ['12', () => writer.append('js', '2')],
-    [null, () => writer.pExpire('js', 1)],
-  ]) {
-    await change();
-    const deadline = Date.now() + 30_000;
-    while ((await reader.get('js')) !== value && Date.now() < deadline) {
-      await nextTurn();
+async function until(condition) {
+  const deadline = Date.now() + 30_000;
+  while (Date.now() < deadline) {
+    if (await condition()) {
+      return true;
     }
-    console.log(`value: ${await reader.get('js')}`);
+    await nextTurn();
+  }
+  return false;
+}
+
+async function main() {
+  const socket = (argument) => ({ host: '127.0.0.1', port: Number(process.argv[argument]) });
+  const cache = new BasicClientSideCache();
+  const reader = await createClient({ socket: socket(2), RESP: 3, clientSideCache: cache }).connect();
+  const writer = await createClient({ socket: socket(3) }).connect();
+  const string = () => reader.get('js');
+  const field = () => reader.hGet('js:hash', 'f');
+
+  for (const [read, change] of [
+    [string, () => writer.set('js', '1')],
+    [string, () => writer.append('js', '2')],
+    [string, () => writer.pExpire('js', 1)],
+    [field, () => writer.hSet('js:hash', 'f', 'a')],
+    [field, () => writer.multi().hSet('js:hash', 'f', 'b').set('js', '3').exec()],
+    [field, () => writer.flushAll()],
+  ]) {
+    const before = await read();
+    const hits = cache.stats().hitCount;
+    const cached = await until(async () => (await read()) === before && cache.stats().hitCount > hits);
+    await change();
+    await until(async () => (await read()) !== before);
+    console.log(`${cached ? 'cached' : 'not cached'}, then ${await read()}`);
   }
   reader.destroy();
   writer.destroy();

@@ -55,6 +55,9 @@ final class ChangeHistory {
   /** The bits for the change that is being stored. */
   private int cause;
 
+  /** Of the last change, for the note that may follow it. */
+  private long lastRevision;
+
   ChangeHistory(int maxBytes) {
     this.maxBytes = Integer.highestOneBit(maxBytes);
   }
@@ -93,6 +96,10 @@ final class ChangeHistory {
 
   void expire(byte[] recordKey, DataRecord record) {
     add(KeyCodec.userKey(recordKey), record.revision(), null, record.type().getNumber() | EXPIRED);
+    if (record.changeRevision() != record.revision()) {
+      // An expiry has no revision of its own. It counts as the one after the key's last change.
+      add(KeyCodec.userKey(recordKey), record.changeRevision() + 1, ByteString.EMPTY, NOTE);
+    }
   }
 
   void put(byte[] recordKey, long revision, ByteString value) {
@@ -104,10 +111,15 @@ final class ChangeHistory {
     add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber() | cause);
   }
 
-  /** Only the key's expiry has changed. */
-  void changeExpiry(byte[] recordKey) {
-    if (cause != NOTED) {
-      add(KeyCodec.userKey(recordKey), 0, ByteString.EMPTY, NOTE);
+  /**
+   * The key has a change revision that no event of its value tells: only its expiry has changed, or
+   * an import has chosen the value's revision.
+   */
+  void raiseChangeRevision(byte[] recordKey, long changeRevision) {
+    if (cause == NOTED) {
+      lastRevision = changeRevision;
+    } else {
+      add(KeyCodec.userKey(recordKey), changeRevision, ByteString.EMPTY, NOTE);
     }
   }
 
@@ -116,12 +128,13 @@ final class ChangeHistory {
    */
   void withNote(byte[] recordKey, ByteString note, Runnable store) {
     cause = NOTED;
+    lastRevision = 0;
     try {
       store.run();
     } finally {
       cause = 0;
     }
-    add(KeyCodec.userKey(recordKey), 0, note, NOTE);
+    add(KeyCodec.userKey(recordKey), lastRevision, note, NOTE);
   }
 
   /** The key that this removes is evicted. */
@@ -135,6 +148,7 @@ final class ChangeHistory {
   }
 
   private void add(ByteString key, long revision, @Nullable ByteString value, int tag) {
+    lastRevision = revision;
     int size = ChangeBuffer.sizeOf(key, value);
     if (size > maxBytes) {
       changes.truncateFrom(0);

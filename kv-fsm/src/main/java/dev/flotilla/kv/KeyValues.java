@@ -84,7 +84,7 @@ final class KeyValues implements TxnGroup {
     records.replaceKey(key, stored, record);
     if (!write.isEvent()) {
       if (record != null) {
-        state.history().changeExpiry(key);
+        state.history().raiseChangeRevision(key, record.changeRevision());
       }
       return;
     }
@@ -94,6 +94,9 @@ final class KeyValues implements TxnGroup {
       state.history().putTyped(key, record.revision(), record.type());
     } else {
       state.history().put(key, record.revision(), record.value());
+    }
+    if (record != null && record.revision() != record.changeRevision()) {
+      state.history().raiseChangeRevision(key, record.changeRevision());
     }
   }
 

@@ -168,12 +168,16 @@ public final class BalancerService implements KvService, MvccService {
   /**
    * @param awaited see {@link KeyWatch#reportAt}
    */
-  public RemoteWatch watch(KeyInterval keys, WatchPosition from, @Nullable WatchPosition awaited, KeyWatch.Listener listener) {
+  public RemoteWatch watch(
+      KeyInterval keys,
+      WatchPosition from,
+      @Nullable WatchPosition awaited,
+      KeyWatch.Listener listener) {
     WatchKeys.Builder watch =
         WatchKeys.newBuilder()
             .setRange(CallFormat.range(keys))
             .setPosition(from.toString())
-.setAwaitedPosition(awaited == null ? "" : awaited.toString())
+            .setAwaitedPosition(awaited == null ? "" : awaited.toString())
             .setKnowsTypes(true);
     RemoteWatch remote = new RemoteWatch(balancers, loop.environment().timer(), listener);
     remote.start(

@@ -134,7 +134,13 @@ public final class ExportCommand implements Callable<Integer> {
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
-      return redis.run(port, exchange::position, exchange::watch, terminal, options.json(), StopSignals::install);
+      return redis.run(
+          port,
+          exchange::position,
+          exchange::watch,
+          terminal,
+          options.json(),
+          StopSignals::install);
     }
   }
 }

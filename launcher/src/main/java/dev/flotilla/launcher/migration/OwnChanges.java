@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.migration;
 
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.WatchPosition;
@@ -10,8 +8,9 @@ import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.RedisKeys;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the keys of the Redis port that a watch names. That needs no notifications. */
@@ -144,19 +143,23 @@ final class OwnChanges implements ChangeFeed {
 
     @Override
     public void reached(WatchPosition next) {
-changed(List.of(), next);
-}
-
-    @Override
-    public void lost(String reason) { ended();
+      changed(List.of(), next);
     }
 
     @Override
-    public void missed(WatchPosition next) { ended();
+    public void lost(String reason) {
+      ended();
     }
 
     @Override
-    public void ended() { hasEnded = true; outcome.countDown();
+    public void missed(WatchPosition next) {
+      ended();
+    }
+
+    @Override
+    public void ended() {
+      hasEnded = true;
+      outcome.countDown();
     }
   }
 }

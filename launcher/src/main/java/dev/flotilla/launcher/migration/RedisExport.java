@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.migration;
 
-import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -99,7 +99,9 @@ public final class RedisExport {
    */
   public int run(
       OwnRedisPort port,
-      Positions positions, Watches watches, Terminal terminal,
+      Positions positions,
+      Watches watches,
+      Terminal terminal,
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {

@@ -1,7 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import java.util.Set;
-import java.util.TreeSet;
 import static dev.flotilla.launcher.data.CopyRig.await;
 import static dev.flotilla.launcher.data.CopyRig.script;
 import static dev.flotilla.launcher.data.CopyRig.write;
@@ -11,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.launcher.commands.CommandRun;
@@ -24,8 +21,6 @@ import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.migration.RedisProcess;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
@@ -38,7 +33,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -107,7 +103,7 @@ final class RedisRoundTripTest {
         "RPUSH few a 1 -5000 ",
         "SADD shorts 1 2",
         "SADD middles 1 70000",
-"SADD longs 1 9007199254740993",
+        "SADD longs 1 9007199254740993",
         "HSET small a 1 \u00ff b",
         "ZADD scores -inf low 0.1 \u00ff inf high 1e300 far",
         "XADD log 5-1 a \u00ff a 2",
@@ -138,10 +134,10 @@ final class RedisRoundTripTest {
     write(
         source,
         "PEXPIREAT hash 4102444800456",
-"PEXPIREAT set 4102444800457",
-"PEXPIREAT ranks 4102444800458",
-"PEXPIREAT few 4102444800459",
-"PEXPIREAT jobs 4102444800460",
+        "PEXPIREAT set 4102444800457",
+        "PEXPIREAT ranks 4102444800458",
+        "PEXPIREAT few 4102444800459",
+        "PEXPIREAT jobs 4102444800460",
         "XGROUP CREATE jobs workers 0",
         "XGROUP CREATE jobs late 1-2000",
         "XREADGROUP GROUP workers ann COUNT 1500 STREAMS jobs >",
@@ -151,11 +147,21 @@ final class RedisRoundTripTest {
         "XGROUP CREATECONSUMER jobs late idle");
     source.write(RespSocket.command("FUNCTION", "LOAD", LIBRARY)).read();
     Set<String> encodings = new TreeSet<>();
-    for (String key : "number padded zeros list shorts set small hash scores ranks log".split(" ", -1)) {
+    for (String key :
+        "number padded zeros list shorts set small hash scores ranks log".split(" ", -1)) {
       encodings.add(source.call("OBJECT ENCODING " + key).split(" ", 2)[1]);
     }
     assertThat(encodings)
-        .contains("int", "embstr", "raw", "quicklist", "intset", "hashtable", "listpack", "skiplist", "stream");
+        .contains(
+            "int",
+            "embstr",
+            "raw",
+            "quicklist",
+            "intset",
+            "hashtable",
+            "listpack",
+            "skiplist",
+            "stream");
   }
 
   /** What is known of a Redis beyond its digest, without the layout of streams. */
@@ -164,7 +170,8 @@ final class RedisRoundTripTest {
     for (String command : List.of("DEBUG DIGEST", "FUNCTION LIST WITHCODE")) {
       facts.add(server.call(command));
     }
-    for (String key : List.of("\u00ff\r\n", "zeros", "hash", "set", "ranks", "few", "jobs", "list")) {
+    for (String key :
+        List.of("\u00ff\r\n", "zeros", "hash", "set", "ranks", "few", "jobs", "list")) {
       facts.add(server.call("PEXPIRETIME " + key));
     }
     for (String key : List.of("log", "drained", "unused", "jobs")) {

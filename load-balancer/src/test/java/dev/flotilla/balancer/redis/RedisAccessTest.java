@@ -103,6 +103,24 @@ final class RedisAccessTest {
   }
 
   @Test
+  void onlyAnOperatorChangesTheNotificationsButAnybodyMayAskForThoseThatAreSent()
+      throws IOException {
+    String set = "CONFIG SET notify-keyspace-events ";
+    RespSocket anna = as("anna");
+    for (RespSocket user : List.of(anna, as("observer"))) {
+      assertThat(user.call(set + "KEA")).endsWith("a change needs the privilege operate");
+      assertThat(user.call(set + "Ex")).isEqualTo("+OK");
+    }
+    assertThat(port.requests).isEmpty();
+
+    assertThat(as("operator").call(set + "KEA")).isEqualTo("+OK");
+    assertThat(port.requests).hasSize(1);
+    await(() -> port.audit.size() == 3);
+    assertThat(port.audit.getFirst()).contains("denied", "anna@127.0.0.1");
+    assertThat(port.audit.getLast()).contains("operator", "notify-keyspace-events AKE");
+  }
+
+  @Test
   void aRevokedTokenEndsAtOnce() throws IOException {
     RespSocket anna = as("anna");
     access.set(TestAccess.table());

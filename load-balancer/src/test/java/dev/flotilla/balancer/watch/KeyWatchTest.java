@@ -183,6 +183,22 @@ final class KeyWatchTest {
   }
 
   @Test
+  void aQuietWatchReportsAnAwaitedPositionAsSoonAsItHasReachedIt() {
+    Client client = new Client();
+    KeyWatch watch = watch("a", client);
+    put("b1", "another", 0);
+    Client later = new Client();
+    watch("a", later);
+    WatchPosition awaited = later.last.orElseThrow();
+    world.pass(SECOND);
+    assertThat(client.last.orElseThrow().hasReached(awaited)).isFalse();
+
+    watch.reportAt(awaited);
+    world.pass(SECOND);
+    assertThat(client.last).contains(awaited);
+  }
+
+  @Test
   void aClientThatReconnectsAtAnyTimeMissesNothingAndGetsNothingTwice() {
     SplittableRandom random = new SplittableRandom(7);
     Client client = new Client();

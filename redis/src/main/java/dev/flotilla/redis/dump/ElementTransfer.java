@@ -13,7 +13,6 @@ import dev.flotilla.redis.view.KeyView;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,11 +53,24 @@ interface ElementTransfer {
     return switch (type) {
       case STRING -> new OfString(view, key);
       case LIST -> new OfList(view, key);
-      case SET -> new ByHash<>(() -> TreeMembers.open(view, key), TreeMembers::scan, Element.Value::new, ElementTransfer::value);
-      case HASH -> new ByHash<>(() -> TreeHash.open(view, key), TreeHash::scan,
-          field -> new Element.Field(field.name(), field.value()), element -> stored((Element.Field) element));
-      case ZSET -> new ByHash<>(() -> TreeZSet.open(view, key), TreeZSet::scan,
-          scored -> new Element.Scored(scored.member(), scored.score()), element -> stored((Element.Scored) element));
+      case SET ->
+          new ByHash<>(
+              () -> TreeMembers.open(view, key),
+              TreeMembers::scan,
+              Element.Value::new,
+              ElementTransfer::value);
+      case HASH ->
+          new ByHash<>(
+              () -> TreeHash.open(view, key),
+              TreeHash::scan,
+              field -> new Element.Field(field.name(), field.value()),
+              element -> stored((Element.Field) element));
+      case ZSET ->
+          new ByHash<>(
+              () -> TreeZSet.open(view, key),
+              TreeZSet::scan,
+              scored -> new Element.Scored(scored.member(), scored.score()),
+              element -> stored((Element.Scored) element));
       case STREAM -> new StreamTransfer(view, key);
       case UNKNOWN -> throw new DumpException("it has a type that this release does not know");
     };

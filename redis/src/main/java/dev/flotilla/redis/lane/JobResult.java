@@ -100,9 +100,9 @@ public final class JobResult {
     return unserved;
   }
 
-  /** The stored keys that it has read, if its connection tracks them. */
-  public Collection<ByteString> keysRead() {
-    return trace == null ? List.of() : trace.read();
+  /** The stored keys that it has read and their change revisions, if its connection tracks them. */
+  public Map<ByteString, Long> keysRead() {
+    return trace == null ? Map.of() : trace.read();
   }
 
   public Collection<ByteString> keysChanged() {

@@ -31,7 +31,7 @@ final class JobTrace {
 
   private final LaneRun run;
   private final Set<BatchKey> opened = new LinkedHashSet<>();
-  private final Set<ByteString> read = new LinkedHashSet<>();
+  private final Map<ByteString, Long> read = new LinkedHashMap<>();
   private final Map<BatchKey, List<KeyEvent>> changed = new LinkedHashMap<>();
   private final Map<BatchKey, Before> ofCommand = new LinkedHashMap<>();
   private boolean onlyReads;
@@ -44,8 +44,8 @@ final class JobTrace {
     return job.caller.tracks || (context.notifications.wantsNotes() && job.mayWrite());
   }
 
-  /** The stored keys that its commands for reading have looked at. */
-  Set<ByteString> read() {
+  /** The stored keys that its commands for reading have looked at, with their change revisions. */
+  Map<ByteString, Long> read() {
     return read;
   }
 
@@ -64,7 +64,7 @@ final class JobTrace {
     if (write) {
       before(key);
     } else if (onlyReads) {
-      read.add(key.name);
+      read.putIfAbsent(key.name, key.changeRevision);
     }
   }
 

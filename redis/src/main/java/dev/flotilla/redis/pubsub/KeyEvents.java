@@ -55,8 +55,14 @@ final class KeyEvents implements StandingWatch.User {
     this.subscriptions = subscriptions;
     this.setting = setting;
     this.watch = new StandingWatch(watches, loop, keys, EventFilter.REMOVALS, this);
-    setting.onChange(() ->
-        watch.setFilter(setting.flags().needsNotes() ? EventFilter.NOTES : EventFilter.REMOVALS));
+    setting.onChange(this::followSetting);
+  }
+
+  private void followSetting() {
+    watch.setFilter(setting.flags().needsNotes() ? EventFilter.NOTES : EventFilter.REMOVALS);
+    if (!waiting.isEmpty()) {
+      needWatch();
+    }
   }
 
   /** Whether a subscription may cover any notification, whatever the setting is. */
@@ -78,7 +84,16 @@ final class KeyEvents implements StandingWatch.User {
 
   /** Completes the outcome with true, on the loop, once the watch has begun. */
   void begin(ChangeOutcome done) {
+    waiting.removeIf(ChangeOutcome::isDone);
     waiting.add(done);
+    if (setting.isKnown()) {
+      needWatch();
+    } else {
+      setting.refresh(); // without it, the watch would leave out events that are asked for
+    }
+  }
+
+  private void needWatch() {
     watch.need();
     if (watch.isLive()) {
       begun();

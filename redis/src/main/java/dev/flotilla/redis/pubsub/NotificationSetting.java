@@ -38,6 +38,10 @@ public final class NotificationSetting {
   private volatile @Nullable EventFlags stored;
 
   private volatile boolean wantsNotes;
+
+  /** From the first refresh until the first answer. */
+  private volatile boolean isAwaited;
+
   private boolean isKnown;
   private boolean reading;
 
@@ -55,7 +59,16 @@ public final class NotificationSetting {
 
   /** Whether commits must name their events. */
   public boolean wantsNotes() {
-    return wantsNotes;
+    return wantsNotes || (isAwaited && hasLevel());
+  }
+
+  private boolean hasLevel() {
+    return router.layout().level() >= Levels.V0_5;
+  }
+
+  /** Whether it has been read, or cannot be set at the cluster's level. */
+  boolean isKnown() {
+    return isKnown || (router.knowsLevel() && !hasLevel());
   }
 
   /** Whether they must also say which keys they create. */
@@ -86,11 +99,12 @@ public final class NotificationSetting {
 
   /** Reads it again. Until the first answer, commits name their events in case they are wanted. */
   public void refresh() {
-    if (reading || router.layout().level() < Levels.V0_5) {
+    isAwaited = !isKnown;
+    if (reading || !hasLevel()) {
       return;
     }
     reading = true;
-    wantsNotes |= !isKnown;
+
     long changesBefore = changes;
     KvRequest read = KvRequest.Read.ofValue(KEY.toByteArray(), MAX_BYTES, Consistency.LINEARIZABLE);
     loop.whenDone(
@@ -129,6 +143,7 @@ public final class NotificationSetting {
     isKnown = true;
     stored = flags;
     wantsNotes = flags().needsNotes();
+    isAwaited = false;
     whenChanged.run();
   }
 }

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 public final class ReadPath {
   /** Hears what has become of gathered reads, on their loop. */
   public interface Listener {
-    /** One reply for each command. */
-    void answered(List<Reply> replies);
+    /** One reply for each command, and the records of their keys. */
+    void answered(List<Reply> replies, Lookup records);
 
     /** They have had no effect, and must go to a lane. */
     void missed();
@@ -95,7 +95,7 @@ public final class ReadPath {
       if (replies == null) {
         listener.missed();
       } else {
-        listener.answered(replies);
+        listener.answered(replies, this);
       }
     }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.session;
 
+import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.Reply;
@@ -32,9 +33,12 @@ final class GatheredReads implements ReadPath.Listener {
   }
 
   @Override
-  public void answered(List<Reply> replies) {
+  public void answered(List<Reply> replies, Lookup records) {
     access.enter();
     try {
+      if (slots.getFirst().start != null) {
+        SessionTracking.noteReads(slots, commands, records);
+      }
       answers.answerFromCache(slots, replies);
     } finally {
       access.leave();

@@ -11,7 +11,6 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.tracking.Tracker;
-import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -338,17 +337,9 @@ public final class RedisSession {
       starter.start(spec, command, submitted - waiting.size(), waiting.size());
     }
     if (tracking != null) {
-      List<ByteString> named = cached && instead == null ? storedKeys(spec, command) : List.of();
-      tracking.started(started.last(), spec, named, local || multi.isOpen());
+      tracking.started(started.last(), spec, local || multi.isOpen());
     }
     return true;
-  }
-
-  private List<ByteString> storedKeys(CommandSpec spec, List<ByteString> command) {
-    return spec.keys(command).stream()
-        .map(key -> RedisKeys.of(database(), key))
-        .filter(peer.rights()::mayRead)
-        .toList();
   }
 
   /** Whether the next command is kept from this error, by a pause or by closing. */

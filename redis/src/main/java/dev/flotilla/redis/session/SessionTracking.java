@@ -1,8 +1,10 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.pubsub.Subscriber;
@@ -10,8 +12,10 @@ import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.tracking.InvalidationInbox;
 import dev.flotilla.redis.tracking.Tracker;
 import dev.flotilla.redis.tracking.TrackingMode;
-import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +28,10 @@ public final class SessionTracking implements InvalidationInbox {
   /**
    * What is known of a command when it starts.
    *
-   * @param named its stored keys, if the cache may answer it
+   * @param cached gets the stored keys that the cache has answered, with their change revisions
    * @param chosen whether CLIENT CACHING has come before it
    */
-  record Start(long clock, List<ByteString> named, boolean chosen, boolean isExec) {}
+  record Start(long clock, Map<ByteString, Long> cached, boolean chosen, boolean isExec) {}
 
   private final SessionContext context;
   private final SessionPeer peer;
@@ -91,11 +95,23 @@ public final class SessionTracking implements InvalidationInbox {
    *
    * @param keepsChoice whether it is a command about the connection, or leaves a MULTI open
    */
-  void started(
-      ReplyQueue.Slot slot, CommandSpec spec, List<ByteString> named, boolean keepsChoice) {
+  void started(ReplyQueue.Slot slot, CommandSpec spec, boolean keepsChoice) {
     if (tracker != null) {
-      slot.start = new Start(tracker.now(), named, chosen, spec.action() == SessionAction.EXEC);
+      slot.start =
+          new Start(
+              tracker.now(), new LinkedHashMap<>(), chosen, spec.action() == SessionAction.EXEC);
       chosen &= keepsChoice;
+    }
+  }
+
+  /** Call it before the cache's replies to these commands leave. */
+  static void noteReads(List<ReplyQueue.Slot> slots, List<Invocation> commands, Lookup records) {
+    int index = 0;
+    for (int i = 0; i < slots.size(); i++) {
+      Start start = Objects.requireNonNull(slots.get(i).start);
+      for (ByteString key : commands.get(i).keys()) {
+        start.cached.put(key, records.record(index++).changeRevision());
+      }
     }
   }
 
@@ -122,9 +138,9 @@ public final class SessionTracking implements InvalidationInbox {
           case OPT_IN -> start.chosen || chosenInside;
           case OPT_OUT -> !start.chosen;
         };
-    Collection<ByteString> read = result == null ? start.named : result.keysRead();
+    Map<ByteString, Long> read = result == null ? start.cached : result.keysRead();
     on.replied(
-        start.clock, wanted ? read : List.of(), result == null ? List.of() : result.keysChanged());
+        start.clock, wanted ? read : Map.of(), result == null ? List.of() : result.keysChanged());
   }
 
   void close() {

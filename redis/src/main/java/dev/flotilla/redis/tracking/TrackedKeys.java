@@ -8,7 +8,6 @@ import dev.flotilla.redis.pubsub.ChangeNote;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.StandingWatch;
 import dev.flotilla.redis.waiting.Watches;
-import dev.flotilla.slot.KeyHash;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,7 +30,8 @@ public final class TrackedKeys implements StandingWatch.User {
   /** A change that takes longer to arrive counts as missed. */
   private static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private static final int STAMPS = 1 << 16;
+  /** In place of a change revision: no read can have seen it. */
+  private static final long UNSEEN = Long.MAX_VALUE;
 
   private final TaskLoop loop;
   private final StandingWatch watch;
@@ -45,8 +45,7 @@ public final class TrackedKeys implements StandingWatch.User {
   /** Counts the changes that have arrived. */
   private long clock;
 
-  /** By the hash of a key: when it has last changed. Empty until somebody tracks keys. */
-  private long[] stamps = new long[0];
+  private final RecentChanges recent = new RecentChanges();
 
   /** Whether changes may be missing now, and when that was last so. */
   private boolean inDoubt = true;
@@ -62,7 +61,7 @@ public final class TrackedKeys implements StandingWatch.User {
    * @param origin a random number
    */
   public Tracker add(InvalidationInbox inbox, TrackingMode mode, long origin) {
-    stamps = stamps.length == 0 ? new long[STAMPS] : stamps;
+
     Tracker tracker = new Tracker(this, inbox, origin | 1, mode);
     trackers.add(tracker);
     if (tracker.listensToPrefixes()) {
@@ -79,7 +78,16 @@ public final class TrackedKeys implements StandingWatch.User {
       begun.complete(true);
     } else {
       waiting.add(begun);
-      loop.after(MAX_DELAY_NANOS, () -> begun.complete(false));
+      loop.after(
+          MAX_DELAY_NANOS,
+          () -> {
+            if (!begun.isDone()) {
+              // Its client goes on, and may read through other connections.
+              inDoubt = true;
+              lastDoubt = ++clock;
+              begun.complete(false);
+            }
+          });
     }
     return begun;
   }
@@ -95,31 +103,27 @@ public final class TrackedKeys implements StandingWatch.User {
     return clock;
   }
 
-  /** It errs on the safe side where keys share a hash. */
-  boolean mayHaveChanged(ByteString key, long since) {
-    return inDoubt || !watch.isLive() || lastDoubt > since || stamps[stampOf(key)] > since;
+  /** Whether a read that began then, and has seen this change revision, may be outdated. */
+  boolean mayHaveChanged(ByteString key, long revision, long since) {
+    return inDoubt || !watch.isLive() || lastDoubt > since || recent.mayHave(key, revision, since);
   }
 
-  private static int stampOf(ByteString key) {
-    return (int) (KeyHash.of(key) & (STAMPS - 1));
-  }
-
-  void remember(ByteString key, Tracker tracker) {
+  void remember(ByteString key, long revision, Tracker tracker) {
     // A copy, because the key may be a view of a whole command.
-    ByteString kept = tracker.keys.contains(key) ? null : ByteString.copyFrom(key.toByteArray());
+    ByteString kept = tracker.keys.containsKey(key) ? null : ByteString.copyFrom(key.toByteArray());
     if (kept != null) {
-      tracker.keys.add(kept);
+      tracker.keys.put(kept, revision);
       readers.computeIfAbsent(kept, _ -> LinkedHashSet.newLinkedHashSet(1)).add(tracker);
       bytes += ENTRY_BYTES + key.size();
     }
     while (bytes > MAX_BYTES) {
-      invalidate(readers.firstEntry().getKey(), 0);
+      invalidate(readers.firstEntry().getKey(), UNSEEN, 0);
     }
   }
 
   /** False if it has not tracked the key. */
   boolean forget(ByteString key, Tracker tracker) {
-    if (!tracker.keys.remove(key)) {
+    if (tracker.keys.remove(key) == null) {
       return false;
     }
     bytes -= ENTRY_BYTES + key.size();
@@ -129,12 +133,13 @@ public final class TrackedKeys implements StandingWatch.User {
   }
 
   void forgetKeysOf(Tracker tracker) {
-    List.copyOf(tracker.keys).forEach(key -> forget(key, tracker));
+    List.copyOf(tracker.keys.keySet()).forEach(key -> forget(key, tracker));
   }
 
-  private void invalidate(ByteString key, long origin) {
+  private void invalidate(ByteString key, long revision, long origin) {
     for (Tracker tracker : List.copyOf(readers.getOrDefault(key, Set.of()))) {
-      if (origin == 0 || origin != tracker.mark()) {
+      if (revision > tracker.keys.getOrDefault(key, 0L)
+          && (origin == 0 || origin != tracker.mark())) {
         forget(key, tracker);
         tracker.invalidate(key);
       }
@@ -179,8 +184,9 @@ public final class TrackedKeys implements StandingWatch.User {
         continue;
       }
       long origin = event.hasNote() ? ChangeNote.decode(event.getNote()).origin() : 0;
-      stamps[stampOf(key)] = ++clock;
-      invalidate(key, origin);
+      long revision = revisionOf(event);
+      recent.add(key, revision, ++clock);
+      invalidate(key, revision, origin);
       for (Tracker tracker : ofPrefixes) {
         if (origin == 0 || origin != tracker.mark()) {
           tracker.invalidate(key);
@@ -188,6 +194,13 @@ public final class TrackedKeys implements StandingWatch.User {
       }
     }
     flush();
+  }
+
+  /** A read that has found this change revision, or a later one, has seen the event. */
+  private static long revisionOf(Event event) {
+    long version = event.getKv().getVersion();
+    // The event of an expiry has the revision of the value that ends.
+    return version == 0 ? UNSEEN : version + (event.getExpired() ? 1 : 0);
   }
 
   @Override

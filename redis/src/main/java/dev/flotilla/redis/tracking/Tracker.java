@@ -24,8 +24,11 @@ public final class Tracker {
   private static final Reply MESSAGE = Reply.bulk("message");
   private static final Reply CHANNEL = Reply.bulk("__redis__:invalidate");
 
-  /** The stored keys that its client may have copies of, unless it listens to prefixes. */
-  final Set<ByteString> keys = new LinkedHashSet<>();
+  /**
+   * The stored keys that its client may have copies of, unless it listens to prefixes. Each has the
+   * change revision of the oldest copy.
+   */
+  final Map<ByteString, Long> keys = new LinkedHashMap<>();
 
   final long origin;
 
@@ -77,19 +80,22 @@ public final class Tracker {
   /**
    * A reply has just left.
    *
-   * @param read the stored keys of which its client may now keep copies
+   * @param read the stored keys of which its client may now keep copies, each with the change
+   *     revision that it has seen, or 0
    * @param changed those that its command has changed. The client is told at once, so that it reads
    *     its own writes
    */
-  public void replied(long since, Collection<ByteString> read, Collection<ByteString> changed) {
-    for (ByteString key : read) {
-      if (all.mayHaveChanged(key, since)) {
+  public void replied(long since, Map<ByteString, Long> read, Collection<ByteString> changed) {
+    read.forEach((key, revision) -> {
+      if (all.mayHaveChanged(key, revision, since)) {
         all.forget(key, this);
         invalidate(key);
-      } else if (!listensToPrefixes()) {
-        all.remember(key, this);
       }
-    }
+      // Also after that invalidation: Lettuce may handle it before it stores the copy.
+      if (!listensToPrefixes()) {
+        all.remember(key, revision, this);
+      }
+    });
     for (ByteString key : changed) {
       if (!mode.noLoop() && all.forget(key, this)) {
         invalidate(key);
@@ -98,8 +104,9 @@ public final class Tracker {
     all.flush();
   }
 
-  /** Tells its client to drop all copies. */
+  /** Tells its client to drop all copies. Their names come first, as Lettuce heeds only those. */
   public void forgetAll() {
+    keys.keySet().forEach(this::invalidate);
     mustForgetAll = true;
     all.forgetKeysOf(this);
     send();
@@ -127,11 +134,10 @@ public final class Tracker {
   void send() {
     Map<ByteString, Set<ByteString>> names = unsent;
     unsent = new LinkedHashMap<>();
+    names.values().forEach(ofPrefix -> send(Reply.bulks(List.copyOf(ofPrefix))));
     if (mustForgetAll) {
       mustForgetAll = false;
       send(Reply.NULL);
-    } else {
-      names.values().forEach(ofPrefix -> send(Reply.bulks(List.copyOf(ofPrefix))));
     }
   }
 

@@ -3,6 +3,12 @@ package dev.flotilla.redis.tracking;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.PrefixRights;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
@@ -11,11 +17,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The tracking connections are at one balancer, and the writers at another. */
 class TrackingTest {
@@ -182,12 +191,76 @@ class TrackingTest {
     redis.groups.holdEvents(true);
     redis.run("SET k 1");
     redis.advance(Duration.ofSeconds(4));
-    assertThat(received(client)).containsExactly(FORGET_ALL);
+    assertThat(received(client)).containsExactly("[invalidate, [k]]", FORGET_ALL);
     assertThat(run(client, "GET k")).containsExactly("1", "[invalidate, [k]]");
     redis.groups.holdEvents(false);
     redis.advance(Duration.ofSeconds(4));
-    received(client);
+    assertThat(received(client)).containsExactly("[invalidate, [k]]", FORGET_ALL);
     assertThat(run(client, "GET k")).containsExactly("1");
+  }
+
+  @Test
+  void allIsForgottenWhenTheWatchBeginsAfterTheClientWasAnswered() {
+    redis.groups.set(1, MemoryGroups.Trouble.DOWN);
+    RedisFixture.Client client = track(other.connect(), TrackingMode.Choice.BROADCAST, false, "");
+    redis.groups.set(1, MemoryGroups.Trouble.NONE);
+    redis.groups.put(1, redis.groups.keyIn(1, "k"), "unheard");
+    redis.advance(Duration.ofSeconds(10));
+    assertThat(received(client)).containsExactly(FORGET_ALL);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"GET k", "EVAL_RO \"return redis.call('GET', 'k')\" 0"})
+  void aChangeThatTheReadHasSeenIsNotTold(String read) {
+    RedisFixture.Client client = tracker();
+    RedisFixture.Client marking = track(redis.connect(), TrackingMode.Choice.ALL_READS, true);
+    for (RedisFixture.Client writer : List.of(redis.connect(), marking)) {
+      for (boolean arrivesDuringTheRead : List.of(false, true)) {
+        redis.groups.holdEvents(true);
+        List.of("SET k 1", "DEL k", "SET k 2", "PEXPIRE k 100000").forEach(writer::run);
+        client.send(read);
+        redis.groups.holdEvents(!arrivesDuringTheRead);
+        assertThat(ReplyText.of(client.await())).containsExactly("2");
+        redis.groups.holdEvents(false);
+        assertThat(received(client)).isEmpty();
+        writer.run("PERSIST k");
+        assertThat(received(client)).containsExactly("[invalidate, [k]]");
+      }
+    }
+  }
+
+  @Test
+  void anExpiryIsToldOnlyToThoseWhoHaveReadTheKeyBeforeIt() {
+    RedisFixture.Client before = tracker();
+    RedisFixture.Client after = tracker();
+    List.of("SET k 1", "PEXPIRE k 5000", "PEXPIRE k 500").forEach(redis::run);
+    before.run("GET k");
+    assertThat(received(before)).isEmpty();
+    redis.groups.holdEvents(true);
+    redis.advance(Duration.ofMillis(600));
+    redis.groups.holdEvents(false);
+    assertThat(received(before)).containsExactly("[invalidate, [k]]");
+
+    List.of("SET k 1", "PEXPIRE k 500").forEach(redis::run);
+    redis.groups.holdEvents(true);
+    redis.advance(Duration.ofMillis(600));
+    redis.run("SET k 2");
+    after.run("GET k");
+    redis.groups.holdEvents(false);
+    assertThat(received(after)).isEmpty();
+  }
+
+  @Test
+  void anImportIsToldAlthoughItRestoresAnOlderRevision() {
+    RedisFixture.Client client = tracker();
+    List.of("SET {t}k 1", "SET {t}other 1", "PEXPIRE {t}k 100000").forEach(redis::run);
+    Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/{t}k"));
+    KvRequest write = new KvRequest.Write(Command.newBuilder().setPut(put.setRestoredRevision(2)));
+    client.run("GET {t}k");
+    assertThat(received(client)).isEmpty();
+    var written = other.router.execute(write, CallOptions.DEFAULT);
+    assertThat(received(client)).containsExactly("[invalidate, [{t}k]]");
+    assertThat(((KvAnswer.Written) written.join()).revision()).isEqualTo(2);
   }
 
   @Test
@@ -201,7 +274,7 @@ class TrackingTest {
           .tracker()
           .replied(
               client.session.tracker().now(),
-              List.of(ByteString.copyFromUtf8("redis/0/" + name + i)),
+              Map.of(ByteString.copyFromUtf8("redis/0/" + name + i), 0L),
               List.of());
     }
     assertThat(received(client)).startsWith("[invalidate, [oldest]]").hasSizeLessThan(100);

@@ -2,11 +2,19 @@ package dev.flotilla.system.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.connect.Readiness;
+import dev.flotilla.raft.FatalHandler;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.BalancerInstance;
+import dev.flotilla.server.node.NodeInstance;
+import dev.flotilla.server.node.NodeResources;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.HostTools;
-import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisURI;
 import io.lettuce.core.TrackingArgs;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.support.caching.CacheAccessor;
@@ -14,65 +22,165 @@ import io.lettuce.core.support.caching.CacheFrontend;
 import io.lettuce.core.support.caching.ClientSideCaching;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client-side caches of real libraries. */
+/** The client-side caches of real libraries at one balancer, with a writer at another. */
 @Tag("slow")
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClientCachesTest {
 
   @TempDir private static Path temp;
-  private static InJvmCluster cluster;
+  private static final Deque<AutoCloseable> open = new ArrayDeque<>();
+
+  /** The last has the only replica of the second group. */
+  private static final List<NodeInstance> nodes = new ArrayList<>();
+
   private static int port;
+
+  private final Map<String, String> copies = new ConcurrentHashMap<>();
+  private RedisClient client;
+  private RedisCommands<String, String> writer;
+  private CacheFrontend<String, String> cache;
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     port = FreePorts.base();
-    cluster =
+    ClusterBuilder builder =
         ClusterBuilder.in(temp)
-            .nodes(1)
             .group("g1", "n1")
-            .group("g2", "n1")
+            .group("g2", "n3")
             .balancer("redis: '127.0.0.1:" + port + "'", "event-loops: 2")
-            .inThisJvm();
-    cluster.awaitReady();
+            .with("placement: {paused: true}");
+    ClusterConfig config = builder.write();
+    NodeResources shared = NodeResources.create(config, config.nodes());
+    open.push(shared::close);
+    open.push(() -> {
+      for (NodeInstance node : nodes) {
+        node.shutdown(1_000);
+      }
+    });
+    FatalHandler fail =
+        (_, reason, cause) -> {
+          throw new AssertionError(reason, cause);
+        };
+    for (ClusterConfig.Node node : config.nodes()) {
+      nodes.add(new NodeInstance(config, node, shared, false, fail));
+    }
+    List<String> second =
+        List.of("balancer.redis=127.0.0.1:" + (port + 1), "balancer.http=127.0.0.1:" + (port + 2));
+    for (ClusterConfig each :
+        List.of(config, ClusterYaml.read(builder.file(), Overrides.of(second, Map.of())))) {
+      open.push(BalancerInstance.start(each, BalancerInstance.Operator.PLAIN, null));
+      assertThat(Readiness.await(each, RedisCluster.PATIENCE, () -> false, _ -> {}).missing())
+          .isEmpty();
+    }
   }
 
   @AfterAll
-  static void stop() {
-    if (cluster != null) {
-      cluster.close();
+  static void stop() throws Exception {
+    while (!open.isEmpty()) {
+      open.pop().close();
     }
   }
 
-  @Test
-  void nodeRedis() {
-    assertThat(HostTools.run(RedisLibraries.node("cache.cjs", port)).lines())
-        .containsExactly("hits: 1", "value: 1", "value: 12", "value: null");
+  @BeforeEach
+  void connect() {
+    client = RedisClient.create("redis://127.0.0.1:" + port);
+    writer = client.connect(RedisURI.create("127.0.0.1", port + 1)).sync();
+    cache =
+        ClientSideCaching.enable(
+            CacheAccessor.forMap(copies), client.connect(), TrackingArgs.Builder.enabled());
+  }
+
+  @AfterEach
+  void disconnect() {
+    client.close();
+  }
+
+  private static ConditionFactory patiently() {
+    return Awaitility.await().pollInterval(Duration.ofMillis(5)).atMost(Duration.ofSeconds(30));
   }
 
   @Test
-  void lettuce() {
-    Map<String, String> copies = new ConcurrentHashMap<>();
-    try (RedisClient client = RedisClient.create("redis://127.0.0.1:" + port)) {
-      RedisCommands<String, String> writer = client.connect().sync();
-      writer.set("java", "0");
-      CacheFrontend<String, String> cache =
-          ClientSideCaching.enable(
-              CacheAccessor.forMap(copies), client.connect(), TrackingArgs.Builder.enabled());
-      assertThat(cache.get("java")).isEqualTo("0");
-      assertThat(copies).containsEntry("java", "0");
+  void nodeRedisFollowsEachKindOfChange() {
+    assertThat(HostTools.run(RedisLibraries.node("cache.cjs", port, port + 1)).lines())
+        .containsExactly(
+            "cached, then 1",
+            "cached, then 12",
+            "cached, then null",
+            "cached, then a",
+            "cached, then b",
+            "cached, then null");
+  }
 
-      writer.incr("java");
-
-      Awaitility.await().atMost(RedisCluster.PATIENCE).until(copies::isEmpty);
-      assertThat(cache.get("java")).isEqualTo("1");
+  @Test
+  void lettuceFollowsEachKindOfChange() {
+    List<Consumer<String>> changes =
+        List.of(
+            writer::incr,
+            writer::del,
+            key -> writer.pexpire(key, 1),
+            key -> writer.rename(key, "elsewhere"),
+            _ -> writer.flushall());
+    for (int i = 0; i < changes.size(); i++) {
+      String key = "java:" + i;
+      writer.set(key, "0");
+      assertThat(cache.get(key)).isEqualTo("0");
+      assertThat(copies).containsKey(key);
+      changes.get(i).accept(key);
+      patiently().until(copies::isEmpty);
     }
+  }
+
+  /**
+   * Lettuce reads a key right after it has written it, and keeps the copy only after the reply. It
+   * would overlook an invalidation for that write, and hear of no later one.
+   */
+  @Test
+  void lettuceFollowsTheKeysThatItHasLoaded() {
+    Map<String, String> changed = new HashMap<>();
+    for (int i = 0; i < 200; i++) {
+      assertThat(cache.get("loaded:" + i, () -> "old")).isEqualTo("old");
+      changed.put("loaded:" + i, "new");
+    }
+    writer.mset(changed);
+    patiently().untilAsserted(() -> assertThat(copies).isEmpty());
+  }
+
+  /**
+   * Lettuce does not understand the message that says to forget all. It stops a node, so it runs
+   * last.
+   */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void lettuceDropsItsCopiesWhenAGroupIsSilent() throws IOException {
+    writer.set("silence", "0");
+    cache.get("silence");
+    assertThat(copies).containsKey("silence");
+    nodes.removeLast().shutdown(10_000);
+    patiently().untilAsserted(() -> assertThat(copies).isEmpty());
   }
 }

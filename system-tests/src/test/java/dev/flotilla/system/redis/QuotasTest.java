@@ -173,6 +173,31 @@ final class QuotasTest {
   }
 
   @Test
+  void aSubscriberAndATrackingClientHearOfAnEviction() throws IOException {
+    try (RespSocket reader = connect();
+        RespSocket subscriber = connect()) {
+      reader.call("HELLO 3");
+      reader.call("SELECT 3");
+      assertThat(reader.call("CONFIG SET notify-keyspace-events Kge")).isEqualTo("+OK");
+      reader.call("SET page " + "x".repeat(2_000));
+      reader.call("CLIENT TRACKING ON");
+      assertThat(reader.call("STRLEN page")).isEqualTo(":2000");
+      subscriber.call("SUBSCRIBE __keyspace@3__:page");
+
+      flotilla(0, "quota set redis/3/ --bytes 1KiB --evict --yes");
+
+      assertThat(subscriber.read()).endsWith("__keyspace@3__:page $7 evicted");
+      assertThat(subscriber.read()).endsWith("__keyspace@3__:page $3 del");
+      assertThat(reader.read()).isEqualTo(">2 $10 invalidate *1 $4 page");
+    } finally {
+      flotilla(0, "quota remove redis/3/");
+      try (RespSocket operator = connect()) {
+        operator.call("CONFIG SET notify-keyspace-events ");
+      }
+    }
+  }
+
+  @Test
   void theRecipeForACacheBesideAQueuePrintsWhatThePageShows() throws IOException {
     String page = Files.readString(PAGE).replace("port: 6379", "port: " + port);
     String recipe = page.substring(page.indexOf("### A cache beside a queue"));
