@@ -12,6 +12,7 @@ import dev.flotilla.redis.runtime.EngineEvents;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -19,8 +20,11 @@ import org.jspecify.annotations.Nullable;
 public final class ReadPath {
   /** Hears what has become of gathered reads, on their loop. */
   public interface Listener {
-    /** One reply for each command, and the records of their keys. */
-    void answered(List<Reply> replies, Lookup records);
+    /**
+     * @param replies one for each command
+     * @param changeRevisions by the place of a key among those of all commands
+     */
+    void answered(List<Reply> replies, IntToLongFunction changeRevisions);
 
     /** They have had no effect, and must go to a lane. */
     void missed();
@@ -74,7 +78,7 @@ public final class ReadPath {
     return keys;
   }
 
-  private final class Reads extends Lookup {
+  private final class Reads extends Lookup implements IntToLongFunction {
     private final List<Invocation> commands;
     private final int database;
     private final Listener listener;
@@ -97,6 +101,11 @@ public final class ReadPath {
       } else {
         listener.answered(replies, this);
       }
+    }
+
+    @Override
+    public long applyAsLong(int index) {
+      return record(index).changeRevision();
     }
 
     /** The replies, if all commands are GETs of strings, which need no handler. */

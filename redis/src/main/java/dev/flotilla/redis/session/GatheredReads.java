@@ -1,11 +1,11 @@
 package dev.flotilla.redis.session;
 
-import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntToLongFunction;
 
 /** The reads of one connection that wait for the cache together. Later commands wait for them. */
 final class GatheredReads implements ReadPath.Listener {
@@ -33,11 +33,11 @@ final class GatheredReads implements ReadPath.Listener {
   }
 
   @Override
-  public void answered(List<Reply> replies, Lookup records) {
+  public void answered(List<Reply> replies, IntToLongFunction changeRevisions) {
     access.enter();
     try {
       if (slots.getFirst().start != null) {
-        SessionTracking.noteReads(slots, commands, records);
+        SessionTracking.noteReads(slots, commands, changeRevisions);
       }
       answers.answerFromCache(slots, replies);
     } finally {

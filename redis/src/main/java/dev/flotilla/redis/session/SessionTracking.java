@@ -1,7 +1,6 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lane.Invocation;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,12 +105,13 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   /** Call it before the cache's replies to these commands leave. */
-  static void noteReads(List<ReplyQueue.Slot> slots, List<Invocation> commands, Lookup records) {
+  static void noteReads(
+      List<ReplyQueue.Slot> slots, List<Invocation> commands, IntToLongFunction changeRevisions) {
     int index = 0;
     for (int i = 0; i < slots.size(); i++) {
       Start start = Objects.requireNonNull(slots.get(i).start);
       for (ByteString key : commands.get(i).keys()) {
-        start.cached.put(key, records.record(index++).changeRevision());
+        start.cached.put(key, changeRevisions.applyAsLong(index++));
       }
     }
   }
