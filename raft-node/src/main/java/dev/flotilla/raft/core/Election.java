@@ -117,7 +117,8 @@ final class Election {
     }
     leaderLost = true;
     shortTimeoutUntilNanos = replica.nowNanos + replica.options.electionTimeoutMaxNanos();
-    long spread = replica.options.leaderLostElectionNanos();
+    // Candidates that begin within a round trip of each other split the votes.
+    long spread = replica.options.leaderLostElectionNanos() + farthestVoterNanos();
     long wait = randomBetween(0, spread) + (afterOthers ? spread : 0);
     deadlineNanos = Math.min(deadlineNanos, notBeforeLeaseEnd(replica.nowNanos + wait));
   }
@@ -349,10 +350,19 @@ final class Election {
   private long randomRetryTimeout() {
     if (replica.nowNanos < shortTimeoutUntilNanos) {
       long spread = replica.options.leaderLostElectionNanos();
-      long min = Math.max(spread / 2, replica.options.heartbeatNanos());
-      return randomBetween(min, min + spread);
+      long distance = farthestVoterNanos();
+      long min = Math.max(spread / 2, replica.options.heartbeatNanos()) + 2 * distance;
+      return randomBetween(min, min + spread + distance);
     }
     return randomTimeout();
+  }
+
+  private long farthestVoterNanos() {
+    return otherVoters().stream()
+        .filter(voter -> voter != replica.leader)
+        .mapToLong(replica.distances::applyAsLong)
+        .max()
+        .orElse(0);
   }
 
   private long randomBetween(long min, long max) {

@@ -89,6 +89,7 @@ final class HeartbeatRounds {
     round++;
     sentNanos[(int) (round % TRACKED_ROUNDS)] = replica.nowNanos;
     for (Progress progress : followers.all()) {
+      progress.inflights.setDistance(replica.distances.applyAsLong(progress.node));
       replica.out.sendNow(heartbeatTo(progress, quiesce));
     }
   }

@@ -61,11 +61,12 @@ public sealed interface Input {
    *
    * @param transferNanos how long a snapshot of the state may take to arrive. A follower that gets
    *     one has this much more time to catch up
+   * @param hasRoom whether the log may grow for followers in other sites
    */
-  record Compact(long index, long transferNanos) implements Input {
+  record Compact(long index, long transferNanos, boolean hasRoom) implements Input {
     /** For a small state. */
     public Compact(long index) {
-      this(index, 0);
+      this(index, 0, true);
     }
   }
 

@@ -14,6 +14,15 @@ public sealed interface Message {
   long term();
 
   /**
+   * Whether this is a heartbeat without a round, or an answer without one. It only shows that its
+   * sender is alive: it confirms no read and reveals no loss, so it may overtake other messages.
+   */
+  default boolean isPulse() {
+    return (this instanceof Heartbeat heartbeat && heartbeat.round == HeartbeatRounds.NO_ROUND)
+        || (this instanceof HeartbeatReply reply && reply.round == HeartbeatRounds.NO_ROUND);
+  }
+
+  /**
    * Asks whether the receiver would vote for the sender in {@code term}. Changes nothing at the
    * receiver (thesis 9.6).
    */
@@ -115,11 +124,17 @@ public sealed interface Message {
     public Heartbeat(int from, int to, long term, long round, long commitIndex) {
       this(from, to, term, round, commitIndex, 0, false);
     }
+
+    /** A copy that may overtake other messages; see {@link #isPulse}. */
+    public Heartbeat asPulse() {
+      return new Heartbeat(
+          from, to, term, HeartbeatRounds.NO_ROUND, commitIndex, toIncarnation, false);
+    }
   }
 
   /**
-   * @param round the answered round; 0 when the message only tells a leader of an earlier term the
-   *     current one
+   * @param round the answered round; 0 when the message answers a pulse, or only tells a leader of
+   *     an earlier term the current one
    */
   record HeartbeatReply(int from, int to, long term, long round) implements Message {}
 

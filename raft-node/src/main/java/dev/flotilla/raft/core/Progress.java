@@ -1,5 +1,7 @@
 package dev.flotilla.raft.core;
 
+import dev.flotilla.raft.core.flow.CatchUp;
+import dev.flotilla.raft.core.flow.Inflights;
 import java.util.Locale;
 
 /** A leader's replication state for one follower or learner, valid for one term. */

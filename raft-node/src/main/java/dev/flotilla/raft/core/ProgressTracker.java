@@ -60,8 +60,12 @@ final class ProgressTracker {
   }
 
   private Progress fresh(int node, long incarnation) {
-    return new Progress(
-        node, incarnation, replica.log.lastIndex() + 1, replica.options, replica.nowNanos);
+    Progress progress =
+        new Progress(
+            node, incarnation, replica.log.lastIndex() + 1, replica.options, replica.nowNanos);
+    progress.inflights.setDistance(replica.distances.applyAsLong(node));
+    progress.pinnedIndex = replica.log.base().index(); // until it answers, it may lack any entry
+    return progress;
   }
 
   /**

@@ -51,6 +51,9 @@ final class Quiescence {
       }
     } else if (input instanceof Input.Receive(Message message, _)
         && message.from() == replica.leader) {
+      if (message.isPulse()) {
+        return; // it has no place in the order of the leader's messages
+      }
       boolean announced =
           message instanceof Message.Heartbeat heartbeat
               && heartbeat.quiesce()

@@ -64,12 +64,18 @@ public final class RaftCore {
   private boolean stopped;
 
   /**
+   * @param distances see {@link ReplicaState#distances}
    * @throws IllegalStateException when the parts of the recovered state contradict each other: the
    *     replica has lost something that it may have promised, and must neither vote nor serve
    * @throws java.io.UncheckedIOException when the log cannot be read
    */
   public RaftCore(
-      int self, RaftOptions options, RandomGenerator random, Recovered recovered, long nowNanos) {
+      int self,
+      RaftOptions options,
+      RandomGenerator random,
+      IntToLongFunction distances,
+      Recovered recovered,
+      long nowNanos) {
     EntryLog log = new EntryLog(recovered.log(), options.maxCachedBytes());
     MembershipHistory memberships = MembershipHistory.recover(recovered.log(), log);
     if (recovered.applied() > log.lastIndex()) {
@@ -79,10 +85,8 @@ public final class RaftCore {
     }
     if (recovered.hardState().term() < log.lastTerm()) {
       throw new IllegalStateException(
-          "the log ends in term "
-              + log.lastTerm()
-              + " but the last term remembered is "
-              + recovered.hardState().term());
+          "the log ends in term %s but the last term remembered is %s"
+              .formatted(log.lastTerm(), recovered.hardState().term()));
     }
     Commitment commitment = new Commitment(Math.max(log.base().index(), recovered.applied()));
     replica =
@@ -91,6 +95,7 @@ public final class RaftCore {
             recovered.identity(),
             options,
             random,
+            distances,
             new VoteState(recovered.hardState()),
             log,
             memberships,
@@ -168,7 +173,7 @@ public final class RaftCore {
       case Input.HardStateDurable(HardState hardState) -> election.onHardStateDurable(hardState);
       case Input.LogDurable(long index, long term) -> logDurable(index, term);
       case Input.Applied(long index) -> applied(index);
-      case Input.Compact compact -> snapshots.compact(compact.index(), compact.transferNanos());
+      case Input.Compact compact -> snapshots.compact(compact);
       case Input.SnapshotReceived received -> snapshotReceived(received);
       case Input.SnapshotSent sent -> snapshotSent(sent);
       case Input.PeerUnreachable(int peer, boolean defer) -> peerUnreachable(peer, defer);
@@ -526,10 +531,8 @@ public final class RaftCore {
   public List<Entry> entries(long from, long to, long maxBytes) {
     if (to > replica.commitment.announcedIndex()) {
       throw new IllegalStateException(
-          "entries up to "
-              + to
-              + " requested, but the announced index is "
-              + replica.commitment.announcedIndex());
+          "entries up to %s requested, but the announced index is %s"
+              .formatted(to, replica.commitment.announcedIndex()));
     }
     return replica.log.slice(from, to, maxBytes);
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.core;
 
+import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 
 /** State that the parts of one replica share. Each field is changed by one part only. */
@@ -8,6 +9,10 @@ final class ReplicaState {
   final ReplicaIdentity identity;
   final RaftOptions options;
   final RandomGenerator random;
+
+  /** By node: the round trip if it is in another site, and otherwise 0. Safety never needs it. */
+  final IntToLongFunction distances;
+
   final VoteState voteState;
   final EntryLog log;
   final MembershipHistory memberships;
@@ -37,6 +42,7 @@ final class ReplicaState {
       ReplicaIdentity identity,
       RaftOptions options,
       RandomGenerator random,
+      IntToLongFunction distances,
       VoteState voteState,
       EntryLog log,
       MembershipHistory memberships,
@@ -46,6 +52,7 @@ final class ReplicaState {
     this.identity = identity;
     this.options = options;
     this.random = random;
+    this.distances = distances;
     this.voteState = voteState;
     this.log = log;
     this.memberships = memberships;

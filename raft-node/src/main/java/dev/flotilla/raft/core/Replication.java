@@ -2,6 +2,7 @@ package dev.flotilla.raft.core;
 
 import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.core.Message.AppendEntriesReply;
+import dev.flotilla.raft.core.flow.UncommittedBytes;
 import java.util.List;
 import java.util.function.IntToLongFunction;
 
@@ -91,8 +92,8 @@ final class Replication {
   private void sendAppend(Progress progress) {
     long next = progress.nextIndex;
     long last = replica.log.lastIndex();
-    List<Entry> entries =
-        next > last ? List.of() : replica.log.slice(next, last, replica.options.maxAppendBytes());
+    long maxBytes = Math.min(replica.options.maxAppendBytes(), progress.inflights.room());
+    List<Entry> entries = next > last ? List.of() : replica.log.slice(next, last, maxBytes);
     replica.out.sendNow(
         new AppendEntries(
             replica.self,
@@ -112,7 +113,7 @@ final class Replication {
       bytes += entries.get(i).sizeBytes();
     }
     progress.nextIndex = next + entries.size();
-    progress.inflights.sent(progress.nextIndex - 1, bytes, rounds.current());
+    progress.inflights.sent(progress.nextIndex - 1, bytes, rounds.current(), replica.nowNanos);
   }
 
   /** Handles an answer of the current term; the caller has dropped older ones (H18). */
@@ -146,7 +147,7 @@ final class Replication {
           progress.toReplicate(); // installed, or caught up without it
         }
       }
-      case REPLICATE -> progress.inflights.acknowledged(progress.matchIndex);
+      case REPLICATE -> progress.inflights.acknowledged(progress.matchIndex, replica.nowNanos);
     }
   }
 

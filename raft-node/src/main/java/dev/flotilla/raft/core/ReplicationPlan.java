@@ -10,6 +10,9 @@ package dev.flotilla.raft.core;
  * this would never end. So the log keeps these entries until the follower has caught up, but for at
  * most {@link #PIN_NANOS} more than the transfer may take: a slow follower must not fill the
  * leader's disk (H53).
+ *
+ * <p>A snapshot costs far more on a link between sites. So the log keeps all that a distant
+ * follower lacks, however silent or slow it is, until the node says that it has no room.
  */
 final class ReplicationPlan {
   static final long PIN_NANOS = 60_000_000_000L;
@@ -29,6 +32,8 @@ final class ReplicationPlan {
 
   /** As of the last request. */
   private long transferNanos;
+
+  private boolean hasRoom;
 
   ReplicationPlan(ReplicaState replica, ProgressTracker followers) {
     this.replica = replica;
@@ -87,10 +92,19 @@ final class ReplicationPlan {
   }
 
   /** Remembers the index: what cannot be compacted yet is compacted later. */
-  void compact(long index, long transferNanos) {
-    this.transferNanos = transferNanos;
-    wantedIndex = Math.max(wantedIndex, index);
+  void compact(Input.Compact request) {
+    transferNanos = request.transferNanos();
+    hasRoom = request.hasRoom();
+    wantedIndex = Math.max(wantedIndex, request.index());
     compactNow();
+  }
+
+  /**
+   * The follower needs the entries after this index, unless a snapshot must replace them anyway.
+   */
+  private long lacksAfter(Progress progress) {
+    long index = Math.max(progress.matchIndex, progress.pinnedIndex);
+    return index < replica.log.base().index() ? Long.MAX_VALUE : index;
   }
 
   void compactNow() {
@@ -98,6 +112,9 @@ final class ReplicationPlan {
     for (Progress progress : followers.all()) {
       if (replica.nowNanos - transferNanos < progress.pinnedUntilNanos) {
         index = Math.min(index, progress.pinnedIndex);
+      }
+      if (hasRoom && progress.inflights.isDistant()) {
+        index = Math.min(index, lacksAfter(progress));
       }
     }
     if (index <= replica.log.base().index()) {

@@ -28,7 +28,20 @@ public interface Transport extends AutoCloseable {
     return true;
   }
 
+  /**
+   * The round trip to a node in another site, as last measured. It is 0 for a node in the same data
+   * centre, and while it is unknown. Only speed may depend on it. Thread-safe.
+   */
+  default long distanceNanos(int node) {
+    return 0;
+  }
+
   void send(int toNode, MessageBatch batch);
+
+  /** Sends a small batch to a distant node, if possible without waiting behind other batches. */
+  default void sendPulse(int toNode, MessageBatch batch) {
+    send(toNode, batch);
+  }
 
   /**
    * Sends on the stream for snapshots, which has its own connection. Returns false when the message

@@ -83,6 +83,10 @@ final class CompactionPolicy {
     bytes = 0;
   }
 
+  boolean isForced() {
+    return forced;
+  }
+
   /** The entries up to {@code index} must go, whether the agents have them or not. */
   void giveUp(long index) {
     givenUpIndex = index;

@@ -31,6 +31,7 @@ public final class PeerOutbox {
   private final long startedNanos;
   private final Map<Integer, Pending> immediate = new TreeMap<>();
   private final Map<Integer, Pending> afterDurable = new TreeMap<>();
+  private final Map<Integer, MessageBatch.Builder> pulses = new TreeMap<>();
 
   private static final class Pending {
     private MessageBatch.Builder batch = MessageBatch.newBuilder();
@@ -55,7 +56,11 @@ public final class PeerOutbox {
   }
 
   public void addKeepAlive(int node) {
-    immediate.computeIfAbsent(node, peer -> new Pending()).batch.setKeepAlive(true);
+    if (isDistant(node)) {
+      pulsesTo(node).setKeepAlive(true);
+    } else {
+      immediate.computeIfAbsent(node, peer -> new Pending()).batch.setKeepAlive(true);
+    }
   }
 
   boolean isConnected(int node) {
@@ -81,6 +86,19 @@ public final class PeerOutbox {
     }
   }
 
+  boolean isDistant(int node) {
+    return transport.distanceNanos(node) > 0;
+  }
+
+  /** It leaves once all writes so far are durable, as an answer must. */
+  void addPulse(int group, Message pulse, long incarnation) {
+    pulsesTo(pulse.to()).addMessages(MessageCodec.encode(group, pulse, incarnation, 0));
+  }
+
+  private MessageBatch.Builder pulsesTo(int node) {
+    return pulses.computeIfAbsent(node, _ -> MessageBatch.newBuilder());
+  }
+
   public void sendImmediate() {
     immediate.forEach(this::send);
   }
@@ -96,19 +114,25 @@ public final class PeerOutbox {
       }
     }
     sendImmediate();
+    if (!pulses.isEmpty()) {
+      pulses.forEach((peer, batch) -> transport.sendPulse(peer, withReport(batch)));
+      pulses.clear();
+    }
+  }
+
+  private MessageBatch withReport(MessageBatch.Builder batch) {
+    return batch
+        .setWallMillis(clock.wallMillis())
+        .setUptimeMillis(uptimeMillis())
+        .setDiskLow(disk.isLow(clock.nanoTime()))
+        .build();
   }
 
   private void send(int peer, Pending pending) {
     if (pending.batch.getMessagesCount() == 0 && !pending.batch.getKeepAlive()) {
       return;
     }
-    MessageBatch batch =
-        pending
-            .batch
-            .setWallMillis(clock.wallMillis())
-            .setUptimeMillis(uptimeMillis())
-            .setDiskLow(disk.isLow(clock.nanoTime()))
-            .build();
+    MessageBatch batch = withReport(pending.batch);
     pending.batch = MessageBatch.newBuilder();
     pending.bytes = 0;
     transport.send(peer, batch);

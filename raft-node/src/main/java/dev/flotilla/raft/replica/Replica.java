@@ -111,6 +111,7 @@ public final class Replica implements Effects {
             context.options.node(),
             context.options.raft(),
             context.env.random().stream("raft/g" + group),
+            context.env.transport()::distanceNanos,
             new RaftCore.Recovered(stored.hardState(), stored, applied, identity),
             context.nowNanos);
     this.members = new ReplicaMembers(context.addresses, core);
@@ -120,8 +121,7 @@ public final class Replica implements Effects {
             context.clock,
             stateMachine.machine.clockMillis(),
             () -> core.reachedByQuorum(context.wallClocks::millis));
-    this.sender =
-        new ReplicaSender(context.peers, group, identity.incarnation(), leaderClock, metrics);
+    this.sender = new ReplicaSender(context, group, identity.incarnation(), leaderClock, metrics);
     this.presence = new Presence(context, core, identity.incarnation(), leaderClock, stateMachine);
     this.requests = new ClientRequests(context, stateMachine, leaderClock);
     this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
@@ -242,7 +242,7 @@ public final class Replica implements Effects {
    * @param groupMillis the sender's group time; 0 when unknown
    */
   public void receive(Message message, long incarnation, long groupMillis) {
-    if (message instanceof Message.HeartbeatReply) {
+    if (message instanceof Message.HeartbeatReply && !message.isPulse()) {
       metrics.heartbeatsAcked.incrementAndGet();
     }
     if (context.disk.ignores(message, context.nowNanos)) {

@@ -38,8 +38,11 @@ public final class ReplicaCompaction {
     long transferNanos =
         CompactionPolicy.transferNanos(Math.max(replica.stateSize().bytes(), snapshotBytes));
     // A follower gets no room that writes may soon need.
-    boolean waits = transferNanos > 0 && !context.disk.isLow(context.nowNanos);
-    return new Input.Compact(policy.end(index, stored, archived()), waits ? transferNanos : 0);
+    boolean hasSpace = !context.disk.isLow(context.nowNanos);
+    return new Input.Compact(
+        policy.end(index, stored, archived()),
+        hasSpace ? transferNanos : 0,
+        hasSpace && !policy.isForced());
   }
 
   void failed(String reason) {

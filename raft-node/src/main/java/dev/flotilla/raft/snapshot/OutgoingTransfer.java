@@ -8,6 +8,7 @@ import dev.flotilla.proto.raft.v1.SnapshotFile;
 import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.proto.raft.v1.SnapshotOffer;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
+import dev.flotilla.raft.core.flow.DistantWindow;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
@@ -43,6 +44,9 @@ final class OutgoingTransfer implements AutoCloseable {
    */
   private static final long MIN_BYTES_PER_SECOND = 12 << 20;
 
+  /** TCP needs up to so many round trips for a chunk on a connection that has been idle. */
+  private static final int ROUND_TRIPS_PER_ANSWER = 8;
+
   private enum State {
     OFFERING,
     STREAMING,
@@ -50,6 +54,11 @@ final class OutgoingTransfer implements AutoCloseable {
     CHECKING,
     DONE
   }
+
+  /**
+   * @param unanswered chunks in flight when it was sent, itself included
+   */
+  private record SentChunk(Position start, long atNanos, int unanswered) {}
 
   private final TransferContext context;
   private final int group;
@@ -70,8 +79,10 @@ final class OutgoingTransfer implements AutoCloseable {
   private Position acked = Position.START;
   private Position next = Position.START;
 
-  /** Start positions of the chunks in flight, in sending order. */
-  private final ArrayDeque<Position> inFlight = new ArrayDeque<>();
+  /** The chunks in flight, in sending order. */
+  private final ArrayDeque<SentChunk> inFlight = new ArrayDeque<>();
+
+  private final DistantWindow distantWindow = new DistantWindow();
 
   private long retryAtNanos;
   private long retryNanos = FIRST_RETRY_NANOS;
@@ -163,14 +174,18 @@ final class OutgoingTransfer implements AutoCloseable {
       lastAdvanceNanos = nowNanos;
       retryNanos = FIRST_RETRY_NANOS;
     }
-    retryAtNanos = nowNanos + retryNanos;
+    awaitAnswer(nowNanos);
     boolean jump = wanted.compareTo(acked) < 0 || wanted.compareTo(next) > 0;
     if (jump || state == State.OFFERING) {
       inFlight.clear();
       next = wanted;
     }
-    while (!inFlight.isEmpty() && inFlight.getFirst().compareTo(wanted) < 0) {
-      inFlight.removeFirst();
+    while (!inFlight.isEmpty() && inFlight.getFirst().start().compareTo(wanted) < 0) {
+      SentChunk sent = inFlight.removeFirst();
+      if (distanceNanos() > 0) {
+        long bytes = (long) sent.unanswered() * context.options().chunkBytes();
+        distantWindow.answered(bytes, nowNanos - sent.atNanos(), distanceNanos());
+      }
     }
     acked = wanted;
     state = State.STREAMING;
@@ -228,10 +243,29 @@ final class OutgoingTransfer implements AutoCloseable {
         SnapshotOffer.newBuilder().setTransfer(transfer).setManifest(manifest);
     context.transport().sendBulk(peer, envelope().setOffer(offer).build());
     lastSentNanos = nowNanos;
-    retryAtNanos = nowNanos + retryNanos;
+    awaitAnswer(nowNanos);
     // Several attempts must fit into the stall timeout.
     long longest = Math.min(MAX_RETRY_NANOS, context.options().stallNanos() / 8);
     retryNanos = Math.max(FIRST_RETRY_NANOS, Math.min(longest, retryNanos * 2));
+  }
+
+  private long distanceNanos() {
+    return context.transport().distanceNanos(peer);
+  }
+
+  private void awaitAnswer(long nowNanos) {
+    long forDistance =
+        Math.min(ROUND_TRIPS_PER_ANSWER * distanceNanos(), context.options().stallNanos() / 8);
+    retryAtNanos = nowNanos + retryNanos + forDistance;
+  }
+
+  /** To another site it follows the link, up to twice the usual window. */
+  private long windowChunks() {
+    SnapshotExchange.Options options = context.options();
+    return distanceNanos() == 0
+        ? options.windowChunks()
+        : Math.min(
+            Math.ceilDiv(distantWindow.bytes(), options.chunkBytes()), 2L * options.windowChunks());
   }
 
   private BulkMessage.Builder envelope() {
@@ -239,8 +273,7 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   private long sendChunks(long nowNanos) throws IOException {
-    while (inFlight.size() < context.options().windowChunks()
-        && !next.equals(Position.end(manifest))) {
+    while (inFlight.size() < windowChunks() && !next.equals(Position.end(manifest))) {
       long wait = Math.max(context.bucket().waitNanos(nowNanos), restUntilNanos - nowNanos);
       if (wait > 0) {
         if (inFlight.isEmpty()) {
@@ -250,7 +283,7 @@ final class OutgoingTransfer implements AutoCloseable {
         return wait;
       }
       if (inFlight.isEmpty()) {
-        retryAtNanos = nowNanos + retryNanos;
+        awaitAnswer(nowNanos);
       }
       ByteString data = readChunk();
       if (!context.transport().sendBulk(peer, chunk(data))) {
@@ -260,7 +293,7 @@ final class OutgoingTransfer implements AutoCloseable {
       context.bucket().take(data.size());
       long longestNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
       restUntilNanos = nowNanos + Math.min(context.budget().spend(0, data.size()), longestNanos);
-      inFlight.addLast(next);
+      inFlight.addLast(new SentChunk(next, nowNanos, inFlight.size() + 1));
       next = new Position(next.file(), next.offset() + data.size()).skipComplete(manifest);
     }
     return Long.MAX_VALUE;

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * {@link Transport} over gRPC. Each pair of nodes has two streams, for Raft messages and for
- * snapshots, each with its own connection.
+ * snapshots, each with its own connection. Nodes in different sites have a third, for pulses.
  *
  * <p>This node dials the peers given to {@link #connect}. A peer that is no longer among them stays
  * connected for a while, so that it can still learn of its removal. Other nodes may dial this one,
@@ -285,6 +285,22 @@ public final class GrpcTransport implements Transport {
     if (bytes > 0) {
       link.send(part.build());
     }
+  }
+
+  @Override
+  public void sendPulse(int toNode, MessageBatch batch) {
+    Peer peer = peers.get(toNode);
+    if (peer == null) {
+      stats.dropped(batch.getMessagesCount());
+    } else {
+      peer.sendPulse(batch);
+    }
+  }
+
+  @Override
+  public long distanceNanos(int node) {
+    Peer peer = peers.get(node);
+    return peer == null ? 0 : peer.distanceNanos();
   }
 
   @Override

@@ -50,6 +50,7 @@ final class MethodAccess implements ServerInterceptor {
       Map.ofEntries(
           row(PeerGrpc.getMessagesMethod(), NODE),
           row(PeerGrpc.getBulkMethod(), NODE),
+          row(PeerGrpc.getPulsesMethod(), NODE),
           // Leaders write the members of their groups to the group meta.
           row(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
           row(ControlGrpc.getExchangeMethod(), NODE),

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Another node: the two streams to it and, while this node needs them, their dialers. Only the
- * links are thread-safe.
+ * Another node: the streams to it and, while this node needs them, their dialers. Only the links
+ * are thread-safe.
  */
 final class Peer {
   private static final Logger log = LoggerFactory.getLogger(Peer.class);
@@ -24,6 +24,11 @@ final class Peer {
   private final RandomGenerator random;
   private final PeerLink<MessageBatch> messages;
   private final PeerLink<BulkMessage> bulk;
+
+  /** Dialed only while the peer is distant. */
+  private final PeerLink<MessageBatch> pulses;
+
+  private final PeerDistance distance;
   private final Receiver receiver;
 
   /** One for each link, or none. */
@@ -41,6 +46,7 @@ final class Peer {
     this.network = network;
     this.random = random;
     this.receiver = shared.receiver();
+    this.distance = new PeerDistance(network, this::sendPulse);
     this.messages =
         new PeerLink<>(
             node,
@@ -48,7 +54,8 @@ final class Peer {
             options.messageBufferBytes(),
             shared,
             this::messagesUp,
-            this::messagesDown);
+            this::messagesDown,
+            this::onPingOrPong);
     this.bulk =
         new PeerLink<>(
             node,
@@ -56,7 +63,17 @@ final class Peer {
             options.bulkBufferBytes(),
             shared,
             () -> {},
-            this::bulkDown);
+            this::bulkDown,
+            _ -> {});
+    this.pulses =
+        new PeerLink<>(
+            node,
+            new StreamType.Pulses(),
+            Network.BATCH_BYTES,
+            shared,
+            distance::ping,
+            this::pulsesDown,
+            this::onPingOrPong);
   }
 
   PeerLink<MessageBatch> messages() {
@@ -67,6 +84,34 @@ final class Peer {
     return bulk;
   }
 
+  PeerLink<MessageBatch> pulses() {
+    return pulses;
+  }
+
+  long distanceNanos() {
+    return distance.nanos();
+  }
+
+  /** A pulse must not keep a leader whose entries have no connection. */
+  void sendPulse(MessageBatch batch) {
+    (pulses.isUp() && messages.isUp() ? pulses : messages).send(batch);
+  }
+
+  private void onPingOrPong(MessageBatch batch) {
+    if (batch.getPing() != 0) {
+      sendPulse(MessageBatch.newBuilder().setPong(batch.getPing()).build());
+    } else if (batch.getPong() != 0) {
+      distance.onPong(batch.getPong());
+      if (isDistant() && !pulses.isUp()) {
+        dialers.forEach(dialer -> dialer.linkDown(pulses));
+      }
+    }
+  }
+
+  private boolean isDistant() {
+    return distance.nanos() > 0;
+  }
+
   /** Starts dialing, or changes the address. */
   void dial(NodeAddress address) {
     if (isDialing()) {
@@ -75,11 +120,16 @@ final class Peer {
     }
     messages.allowDials();
     bulk.allowDials();
+    pulses.allowDials();
     boolean dialsFirst = self < node;
     dialers =
         List.of(
-            new PeerDialer<MessageBatch>(messages, dialsFirst, address, network, cluster, random),
-            new PeerDialer<BulkMessage>(bulk, dialsFirst, address, network, cluster, random));
+            new PeerDialer<MessageBatch>(
+                messages, () -> true, dialsFirst, address, network, cluster, random),
+            new PeerDialer<BulkMessage>(
+                bulk, () -> true, dialsFirst, address, network, cluster, random),
+            new PeerDialer<MessageBatch>(
+                pulses, this::isDistant, dialsFirst, address, network, cluster, random));
     dialers.forEach(PeerDialer::start);
   }
 
@@ -89,6 +139,7 @@ final class Peer {
     dialers = List.of();
     messages.endDialed();
     bulk.endDialed();
+    pulses.endDialed();
     stopped.forEach(PeerDialer::close);
   }
 
@@ -98,13 +149,14 @@ final class Peer {
 
   /** Whether there is no stream to the peer and no dialer. */
   boolean isUnused() {
-    return !isDialing() && messages.isUnused() && bulk.isUnused();
+    return !isDialing() && messages.isUnused() && bulk.isUnused() && pulses.isUnused();
   }
 
   /** Closes all streams; returns the dialers whose connections are still closing. */
   List<PeerDialer<?>> close() {
     messages.close();
     bulk.close();
+    pulses.close();
     dialers.forEach(PeerDialer::close);
     return dialers;
   }
@@ -112,11 +164,17 @@ final class Peer {
   private void messagesUp() {
     log.debug("node {}: connected to node {}", self, node);
     receiver.onPeerConnected(node);
+    distance.measureAnew();
   }
 
   private void messagesDown() {
     receiver.onPeerDisconnected(node);
     dialers.forEach(dialer -> dialer.linkDown(messages));
+  }
+
+  private void pulsesDown() {
+    distance.ping();
+    dialers.forEach(dialer -> dialer.linkDown(pulses));
   }
 
   /** The receiver is not notified, because snapshot transfers resume by themselves. */

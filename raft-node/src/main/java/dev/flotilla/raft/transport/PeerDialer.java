@@ -11,6 +11,7 @@ import io.grpc.stub.ClientResponseObserver;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,7 @@ final class PeerDialer<M extends MessageLite> {
   private static final long MAX_YIELD_NANOS = 1_000_000_000L;
 
   private final PeerLink<M> link;
+  private final BooleanSupplier wanted;
   private final boolean dialsFirst;
   private final Network network;
   private final ServerIdentity server;
@@ -50,12 +52,14 @@ final class PeerDialer<M extends MessageLite> {
 
   PeerDialer(
       PeerLink<M> link,
+      BooleanSupplier wanted,
       boolean dialsFirst,
       NodeAddress address,
       Network network,
       String cluster,
       RandomGenerator random) {
     this.link = link;
+    this.wanted = wanted;
     this.server = new ServerIdentity(cluster, link.peer());
     this.dialsFirst = dialsFirst;
     this.address = address;
@@ -75,7 +79,7 @@ final class PeerDialer<M extends MessageLite> {
     address = newAddress;
   }
 
-  /** Called when a stream to the peer has ended, whichever node dialed it. */
+  /** Called when a stream to the peer has ended, whichever node dialed it, or has become wanted. */
   void linkDown(PeerLink<?> ended) {
     if (ended == link) {
       execute(this::dialIfIdle);
@@ -83,7 +87,7 @@ final class PeerDialer<M extends MessageLite> {
   }
 
   private void dialIfIdle() {
-    if (closed || busy) {
+    if (closed || busy || !wanted.getAsBoolean()) {
       return;
     }
     busy = true;
@@ -103,8 +107,8 @@ final class PeerDialer<M extends MessageLite> {
     if (closed) {
       return;
     }
-    if (link.isUp()) {
-      // The other node has connected. A call of linkDown reports the end of its stream.
+    if (link.isUp() || !wanted.getAsBoolean()) {
+      // A call of linkDown reports when that changes.
       busy = false;
       return;
     }

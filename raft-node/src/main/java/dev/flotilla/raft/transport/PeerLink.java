@@ -9,6 +9,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoop;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +47,10 @@ final class PeerLink<M extends MessageLite> {
   // Called under the lock; exactly one up precedes each down.
   private final Runnable onUp;
   private final Runnable onDown;
+
+  /** Gets what has nothing for the receiver. Never called under the lock. */
+  private final Consumer<M> onEmpty;
+
   private volatile @Nullable PeerStream<M> current;
 
   // Guarded by this.
@@ -62,13 +67,15 @@ final class PeerLink<M extends MessageLite> {
       long bufferBytes,
       Shared shared,
       Runnable onUp,
-      Runnable onDown) {
+      Runnable onDown,
+      Consumer<M> onEmpty) {
     this.peer = peer;
     this.type = type;
     this.bufferBytes = bufferBytes;
     this.shared = shared;
     this.onUp = onUp;
     this.onDown = onDown;
+    this.onEmpty = onEmpty;
   }
 
   int peer() {
@@ -294,6 +301,8 @@ final class PeerLink<M extends MessageLite> {
         refuse(shared.handshake.otherGeneration(greeting));
       } else if (current == stream && type.count(message) > 0) {
         type.deliver(shared.receiver, peer, message);
+      } else if (current == stream) {
+        onEmpty.accept(message);
       }
     }
 

@@ -32,6 +32,11 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   @Override
+  public StreamObserver<MessageBatch> pulses(StreamObserver<MessageBatch> outgoing) {
+    return new UnidentifiedStream<>(new StreamType.Pulses(), Peer::pulses, outgoing);
+  }
+
+  @Override
   public StreamObserver<BulkMessage> bulk(StreamObserver<BulkMessage> outgoing) {
     return new UnidentifiedStream<>(new StreamType.Bulk(), Peer::bulk, outgoing);
   }

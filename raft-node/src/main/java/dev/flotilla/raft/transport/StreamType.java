@@ -11,8 +11,8 @@ import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 
 /**
- * The differences between the two kinds of stream between nodes. Each has its own connection, so
- * that a snapshot never delays a heartbeat (H26).
+ * The differences between the kinds of stream between nodes. Each has its own connection, so that a
+ * snapshot never delays a heartbeat, and entries never delay a pulse (H26).
  */
 sealed interface StreamType<M extends MessageLite> {
 
@@ -29,7 +29,31 @@ sealed interface StreamType<M extends MessageLite> {
 
   void deliver(Receiver receiver, int from, M message);
 
-  record Messages() implements StreamType<MessageBatch> {
+  /** The streams that carry batches of Raft's messages. */
+  sealed interface Batches extends StreamType<MessageBatch> {
+
+    @Override
+    default MessageBatch greeting(Hello hello) {
+      return MessageBatch.newBuilder().setHello(hello).build();
+    }
+
+    @Override
+    default Optional<Hello> greetingIn(MessageBatch message) {
+      return message.hasHello() ? Optional.of(message.getHello()) : Optional.empty();
+    }
+
+    @Override
+    default int count(MessageBatch message) {
+      return message.getMessagesCount() + (message.getKeepAlive() ? 1 : 0);
+    }
+
+    @Override
+    default void deliver(Receiver receiver, int from, MessageBatch message) {
+      receiver.onMessages(from, message);
+    }
+  }
+
+  record Messages() implements Batches {
     // Bytes that gRPC buffers before it reports that it is not ready.
     private static final int READY_BYTES = 256 << 10;
 
@@ -39,29 +63,22 @@ sealed interface StreamType<M extends MessageLite> {
     }
 
     @Override
-    public MessageBatch greeting(Hello hello) {
-      return MessageBatch.newBuilder().setHello(hello).build();
+    public StreamObserver<MessageBatch> open(
+        Channel channel, StreamObserver<MessageBatch> inbound) {
+      return PeerGrpc.newStub(channel).withOnReadyThreshold(READY_BYTES).messages(inbound);
     }
+  }
 
+  record Pulses() implements Batches {
     @Override
-    public Optional<Hello> greetingIn(MessageBatch message) {
-      return message.hasHello() ? Optional.of(message.getHello()) : Optional.empty();
-    }
-
-    @Override
-    public int count(MessageBatch message) {
-      return message.getMessagesCount() + (message.getKeepAlive() ? 1 : 0);
+    public String name() {
+      return "pulses";
     }
 
     @Override
     public StreamObserver<MessageBatch> open(
         Channel channel, StreamObserver<MessageBatch> inbound) {
-      return PeerGrpc.newStub(channel).withOnReadyThreshold(READY_BYTES).messages(inbound);
-    }
-
-    @Override
-    public void deliver(Receiver receiver, int from, MessageBatch message) {
-      receiver.onMessages(from, message);
+      return PeerGrpc.newStub(channel).pulses(inbound);
     }
   }
 

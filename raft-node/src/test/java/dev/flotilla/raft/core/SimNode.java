@@ -153,6 +153,7 @@ final class SimNode {
             id,
             cluster.options,
             random,
+            _ -> 0,
             new RaftCore.Recovered(disk.hardState, disk, state.applied(), identity),
             cluster.now());
     core = started;

@@ -99,6 +99,7 @@ final class TestReplica {
         self,
         options,
         new SplittableRandom(seed),
+        _ -> 0,
         new RaftCore.Recovered(disk.hardState, disk, applied, identity),
         now);
   }

@@ -53,6 +53,7 @@ final class Transcript {
           id,
           RaftOptions.DEFAULT,
           new SplittableRandom(id),
+          _ -> 0,
           new RaftCore.Recovered(disk.hardState, disk, applied, identity),
           nowNanos);
     }

@@ -7,6 +7,8 @@ import dev.flotilla.proto.raft.v1.RaftMessage;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.Transport;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
@@ -40,6 +42,7 @@ public final class MemoryNetwork {
   private final Set<Link> cut = new HashSet<>();
   private final Set<Integer> missing = new HashSet<>();
   private final Map<Integer, Long> sent = new TreeMap<>();
+  private final Map<Link, WideLink> wide = new LinkedHashMap<>();
   private long delayNanos = 200_000;
   private double loss;
   private double repetition;
@@ -69,6 +72,18 @@ public final class MemoryNetwork {
     delayNanos = delay;
   }
 
+  /** Puts two nodes into different sites. */
+  void span(int one, int other, long roundTripMillis, int megabits) {
+    for (Link link : List.of(new Link(one, other), new Link(other, one))) {
+      wide.put(link, new WideLink(roundTripMillis * 1_000_000, megabits, clock.nanoTime()));
+    }
+  }
+
+  /** Messages between sites that a full queue has refused. */
+  long overflows() {
+    return wide.values().stream().mapToLong(WideLink::overflows).sum();
+  }
+
   /** Nobody has a connection to this node, ever. */
   void miss(int node) {
     missing.add(node);
@@ -95,6 +110,19 @@ public final class MemoryNetwork {
 
   /** Delivers what is due. */
   void deliver() {
+    wide.forEach((link, way) ->
+        way.carry(
+            clock.nanoTime(),
+            (stream, bytes) ->
+                packets.add(
+                    new Packet(
+                        clock.nanoTime() + way.roundTripNanos / 2,
+                        sequence++,
+                        link.from(),
+                        link.to(),
+                        0,
+                        stream == WideLink.Stream.BULK,
+                        bytes))));
     while (!packets.isEmpty() && packets.peek().atNanos() <= clock.nanoTime()) {
       Packet packet = packets.remove();
       Port port = ports.get(packet.to());
@@ -116,6 +144,15 @@ public final class MemoryNetwork {
   /** How many batches a node has sent, to anyone. */
   long sentBy(int node) {
     return sent.getOrDefault(node, 0L);
+  }
+
+  private boolean send(int from, int to, WideLink.Stream stream, byte[] bytes) {
+    WideLink way = wide.get(new Link(from, to));
+    if (way != null) {
+      return way.offer(stream, bytes);
+    }
+    send(from, to, stream == WideLink.Stream.BULK, bytes);
+    return true;
   }
 
   private void send(int from, int to, boolean bulk, byte[] bytes) {
@@ -162,13 +199,23 @@ public final class MemoryNetwork {
     @Override
     public void send(int toNode, MessageBatch batch) {
       batch.getMessagesList().forEach(message -> beforeSending.accept(node, message));
-      MemoryNetwork.this.send(node, toNode, false, batch.toByteArray());
+      MemoryNetwork.this.send(node, toNode, WideLink.Stream.MESSAGES, batch.toByteArray());
+    }
+
+    @Override
+    public void sendPulse(int toNode, MessageBatch batch) {
+      MemoryNetwork.this.send(node, toNode, WideLink.Stream.PULSES, batch.toByteArray());
+    }
+
+    @Override
+    public long distanceNanos(int other) {
+      WideLink way = wide.get(new Link(node, other));
+      return way == null ? 0 : way.roundTripNanos;
     }
 
     @Override
     public boolean sendBulk(int toNode, BulkMessage message) {
-      MemoryNetwork.this.send(node, toNode, true, message.toByteArray());
-      return true;
+      return MemoryNetwork.this.send(node, toNode, WideLink.Stream.BULK, message.toByteArray());
     }
 
     @Override

@@ -49,8 +49,6 @@ final class RuntimeCluster implements AutoCloseable {
   static final int GROUP = 1;
 
   /** Small limits, so that rare paths are common. */
-  private static final int MAX_COMMAND_BYTES = 64 << 10;
-
   static final NodeOptions.Limits LIMITS =
       new NodeOptions.Limits(
           1 << 20, 1_000, 8 << 20, 16 << 10, 32 << 10, 200, 4 << 10, 1 << 20, 2_000, 0);
@@ -102,6 +100,8 @@ final class RuntimeCluster implements AutoCloseable {
   NodeOptions.Limits limits = LIMITS;
   WalOptions walOptions = new WalOptions(16 << 10);
   RaftOptions raft = RaftOptions.DEFAULT;
+  SnapshotExchange.Options snapshots = new SnapshotExchange.Options(1 << 10, 4, 0, 2_000_000_000L);
+  int maxCommandBytes = 64 << 10;
   boolean genesis;
 
   /** How long each fsync of a loop takes, for nodes that start from now on. */
@@ -200,7 +200,7 @@ final class RuntimeCluster implements AutoCloseable {
         "g" + group,
         founders,
         isNew,
-        MAX_COMMAND_BYTES,
+        maxCommandBytes,
         directory -> {
           RegisterMachine machine = new RegisterMachine(node.disk, directory, genesis);
           node.machines.put(group, machine);
@@ -213,15 +213,7 @@ final class RuntimeCluster implements AutoCloseable {
     List<ReplicaSpec> specs =
         groups.stream().map(group -> spec(id, group, node.founders, node.isNew)).toList();
     NodeOptions options =
-        new NodeOptions(
-            id,
-            "n" + id,
-            "test",
-            addresses,
-            raft,
-            walOptions,
-            new SnapshotExchange.Options(1 << 10, 4, 0, 2_000_000_000L),
-            limits);
+        new NodeOptions(id, "n" + id, "test", addresses, raft, walOptions, snapshots, limits);
     NodeEnvironment env =
         new NodeEnvironment(
             clockOf(node),

@@ -24,7 +24,8 @@ final class PeerLinkTest {
           1 << 20,
           new PeerLink.Shared(handshake, new RecordingReceiver(), new TransportStats(), _ -> {}),
           () -> events.add("up"),
-          () -> events.add("down"));
+          () -> events.add("down"),
+          _ -> {});
 
   @Test
   void aDialThatConnectsLateLeavesTheWorkingStreamAlone() {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -11,9 +12,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class StallingProxy implements AutoCloseable {
   private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+  private final Duration delay;
   private volatile boolean hasStalled;
 
   StallingProxy(int targetPort, long maxBytes) throws IOException {
+    this(targetPort, maxBytes, Duration.ZERO);
+  }
+
+  /**
+   * @param delay of each piece that it forwards
+   */
+  StallingProxy(int targetPort, long maxBytes, Duration delay) throws IOException {
+    this.delay = delay;
     Thread.ofVirtual()
         .start(() -> {
           try {
@@ -39,11 +49,12 @@ final class StallingProxy implements AutoCloseable {
           to.close();
           return;
         }
+        Thread.sleep(delay);
         to.getOutputStream().write(buffer, 0, count);
         total += count;
       }
       hasStalled = true;
-    } catch (IOException e) {
+    } catch (IOException | InterruptedException e) {
       // closed
     }
   }

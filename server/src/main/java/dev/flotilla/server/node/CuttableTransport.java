@@ -56,6 +56,18 @@ public final class CuttableTransport implements Transport {
   }
 
   @Override
+  public void sendPulse(int toNode, MessageBatch batch) {
+    if (!isCut.test(toNode)) {
+      network.sendPulse(toNode, batch);
+    }
+  }
+
+  @Override
+  public long distanceNanos(int node) {
+    return network.distanceNanos(node);
+  }
+
+  @Override
   public boolean sendBulk(int toNode, BulkMessage message) {
     return !isCut.test(toNode) && network.sendBulk(toNode, message);
   }

@@ -68,6 +68,17 @@ class CuttableTransportTest {
   }
 
   @Test
+  void pulsesAreCutLikeMessagesAndTheDistanceShows() {
+    transport.cutOff(Set.of(3));
+
+    transport.sendPulse(2, MessageBatch.getDefaultInstance());
+    transport.sendPulse(3, MessageBatch.getDefaultInstance());
+
+    assertThat(line.sent).containsExactly("pulse 2");
+    assertThat(transport.distanceNanos(3)).isEqualTo(3);
+  }
+
+  @Test
   void cutOffFromEverybodyItIsAloneUntilItIsHealed() {
     transport.cutOff();
     everythingPassesOnce();
@@ -92,6 +103,16 @@ class CuttableTransportTest {
     @Override
     public void send(int toNode, MessageBatch batch) {
       sent.add("messages " + toNode);
+    }
+
+    @Override
+    public void sendPulse(int toNode, MessageBatch batch) {
+      sent.add("pulse " + toNode);
+    }
+
+    @Override
+    public long distanceNanos(int node) {
+      return node;
     }
 
     @Override

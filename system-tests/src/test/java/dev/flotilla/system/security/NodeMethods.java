@@ -30,19 +30,25 @@ import java.util.concurrent.TimeUnit;
 final class NodeMethods {
   /** Which roles reach which method of a node; all others are denied. */
   private static final Map<MethodDescriptor<?, ?>, Set<Role>> EXPECTED =
-      Map.of(
-          PeerGrpc.getMessagesMethod(), Set.of(Role.NODE),
-          PeerGrpc.getBulkMethod(), Set.of(Role.NODE),
-          ControlGrpc.getExchangeMethod(), Set.of(Role.NODE),
-          ClientGrpc.getExchangeMethod(), Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT),
-          ClientGrpc.getLayoutMethod(),
-              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR, Role.BACKUP),
-          AdminGrpc.getStatusMethod(),
-              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR, Role.BACKUP),
-          AdminGrpc.getTransferLeadershipMethod(), Set.of(Role.BALANCER, Role.ADMIN),
-          AdminGrpc.getChangeMembersMethod(), Set.of(Role.NODE, Role.BALANCER, Role.ADMIN),
-          AdminGrpc.getRaiseFormatMethod(), Set.of(Role.BALANCER, Role.ADMIN),
-          AdminGrpc.getBootstrapMethod(), Set.of(Role.BALANCER, Role.ADMIN));
+      Map.ofEntries(
+          Map.entry(PeerGrpc.getMessagesMethod(), Set.of(Role.NODE)),
+          Map.entry(PeerGrpc.getBulkMethod(), Set.of(Role.NODE)),
+          Map.entry(PeerGrpc.getPulsesMethod(), Set.of(Role.NODE)),
+          Map.entry(ControlGrpc.getExchangeMethod(), Set.of(Role.NODE)),
+          Map.entry(
+              ClientGrpc.getExchangeMethod(),
+              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT)),
+          Map.entry(
+              ClientGrpc.getLayoutMethod(),
+              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR, Role.BACKUP)),
+          Map.entry(
+              AdminGrpc.getStatusMethod(),
+              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT, Role.MONITOR, Role.BACKUP)),
+          Map.entry(AdminGrpc.getTransferLeadershipMethod(), Set.of(Role.BALANCER, Role.ADMIN)),
+          Map.entry(
+              AdminGrpc.getChangeMembersMethod(), Set.of(Role.NODE, Role.BALANCER, Role.ADMIN)),
+          Map.entry(AdminGrpc.getRaiseFormatMethod(), Set.of(Role.BALANCER, Role.ADMIN)),
+          Map.entry(AdminGrpc.getBootstrapMethod(), Set.of(Role.BALANCER, Role.ADMIN)));
 
   private static final Map<MethodDescriptor<?, ?>, Set<Role>> EXPECTED_FOR_BACKUPS =
       Map.of(

@@ -37,6 +37,7 @@ final class DrivenCore implements Effects {
             1,
             RaftOptions.DEFAULT,
             new SplittableRandom(7),
+            _ -> 0,
             new RaftCore.Recovered(
                 hardState, new UnreadLog(), 0, ReplicaIdentity.of(Replicas.incarnation(1))),
             nowNanos);

@@ -1,21 +1,21 @@
-package dev.flotilla.raft.core;
+package dev.flotilla.raft.core.flow;
 
 /**
  * Decides whether a learner has caught up (thesis 4.2.1). A round ends when the learner has the log
  * as it was when the round began. Once a round takes no longer than an election timeout, the
  * learner lacks so little that, as a voter, it delays the group for no longer than that.
  */
-final class CatchUp {
+public final class CatchUp {
   private long targetIndex;
   private long startedNanos;
   private boolean lastRoundShort;
 
-  CatchUp(long lastIndex, long nowNanos) {
+  public CatchUp(long lastIndex, long nowNanos) {
     targetIndex = lastIndex;
     startedNanos = nowNanos;
   }
 
-  void observe(long matchIndex, long lastIndex, long nowNanos, long electionTimeoutNanos) {
+  public void observe(long matchIndex, long lastIndex, long nowNanos, long electionTimeoutNanos) {
     if (matchIndex < targetIndex) {
       if (nowNanos - startedNanos > electionTimeoutNanos) {
         lastRoundShort = false; // it has fallen behind again
@@ -27,7 +27,7 @@ final class CatchUp {
     startedNanos = nowNanos;
   }
 
-  boolean isDone() {
+  public boolean isDone() {
     return lastRoundShort;
   }
 }

@@ -1,4 +1,4 @@
-package dev.flotilla.raft.core;
+package dev.flotilla.raft.core.flow;
 
 /**
  * Bytes of the entries that a leader has appended and not yet seen committed. Without a quorum they
@@ -8,25 +8,25 @@ package dev.flotilla.raft.core;
  * <p>Invariant: {@code sizes} holds the entries {@code first .. first + count - 1}, {@code total}
  * is their sum.
  */
-final class UncommittedBytes {
+public final class UncommittedBytes {
   private int[] sizes = new int[64];
   private int head;
   private int count;
   private long first;
   private long total;
 
-  void reset(long nextIndex) {
+  public void reset(long nextIndex) {
     head = 0;
     count = 0;
     first = nextIndex;
     total = 0;
   }
 
-  long total() {
+  public long total() {
     return total;
   }
 
-  void appended(int bytes) {
+  public void appended(int bytes) {
     if (count == sizes.length) {
       int[] bigger = new int[2 * count];
       for (int i = 0; i < count; i++) {
@@ -40,7 +40,7 @@ final class UncommittedBytes {
     total += bytes;
   }
 
-  void committed(long index) {
+  public void committed(long index) {
     while (count > 0 && first <= index) {
       total -= sizes[head];
       head = (head + 1) & (sizes.length - 1);

@@ -1,0 +1,92 @@
+package dev.flotilla.raft.transport;
+
+import dev.flotilla.net.Network;
+import dev.flotilla.net.RoundTrip;
+import dev.flotilla.proto.raft.v1.MessageBatch;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Finds out whether a peer is in another site, by pings that its event loop answers. One quick
+ * answer proves that it is not, and ends the pings until the next connection. So neither a busy
+ * machine nor a jammed link makes a near peer distant later. A release that answers no ping counts
+ * as near. Thread-safe.
+ */
+final class PeerDistance {
+  /** So many slow answers in a row make a peer distant. The first of a cold JVM are always slow. */
+  private static final int PROOFS = 8;
+
+  private static final long PAUSE_MILLIS = 1_000;
+
+  private final Network network;
+  private final Consumer<MessageBatch> sender;
+  private volatile long nanos;
+
+  // Guarded by this.
+  private RoundTrip roundTrip = new RoundTrip();
+  private int answers;
+
+  /** When the ping was sent whose answer counts; 0 for none. */
+  private long awaited;
+
+  /**
+   * @param sender must not block
+   */
+  PeerDistance(Network network, Consumer<MessageBatch> sender) {
+    this.network = network;
+    this.sender = sender;
+  }
+
+  /** The round trip to a distant peer, also while it is silent; otherwise 0. */
+  long nanos() {
+    return nanos;
+  }
+
+  /** There is a new connection, maybe to another place. */
+  synchronized void measureAnew() {
+    roundTrip = new RoundTrip();
+    answers = 0;
+    ping();
+  }
+
+  /** Also replaces a ping that a broken connection has lost. */
+  synchronized void ping() {
+    awaited = System.nanoTime() | 1;
+    sender.accept(MessageBatch.newBuilder().setPing(awaited).build());
+  }
+
+  synchronized void onPong(long sentNanos) {
+    if (sentNanos != awaited) {
+      return;
+    }
+    awaited = 0;
+    long now = System.nanoTime();
+    roundTrip.add(now, now - sentNanos);
+    if (roundTrip.distanceNanos() == 0) {
+      nanos = 0;
+    } else if (++answers < PROOFS) {
+      ping();
+    } else {
+      nanos = roundTrip.distanceNanos();
+      pingLater(answers);
+    }
+  }
+
+  private void pingLater(int answersSoFar) {
+    try {
+      var _ =
+          network
+              .nextLoop()
+              .schedule(() -> resume(answersSoFar), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException networkClosed) {
+      // Nobody needs the figure any more.
+    }
+  }
+
+  private synchronized void resume(int answersSoFar) {
+    if (awaited == 0 && answers == answersSoFar) {
+      ping();
+    }
+  }
+}
