@@ -78,7 +78,6 @@ final class ClientRuntime implements AutoCloseable {
     this.credentials = load(settings.files());
     this.network = new Network(1).with(credentials);
     this.timer = new ThreadTimer("flotilla-client-timer");
-    this.transactionRuns = new AttemptQueue(timer);
     TaskLoop loop =
         new TaskLoop(
             this::onLoop, new RouterEnvironment(System::nanoTime, timer, new SecureRandom()));
@@ -103,6 +102,7 @@ final class ClientRuntime implements AutoCloseable {
       stopThreads();
       throw e;
     }
+    this.transactionRuns = new AttemptQueue(timer, path.keys()::distanceNanos);
   }
 
   /** The network has one loop, so tasks run one after another. */

@@ -102,7 +102,8 @@ final class DirectPath implements ClusterPath {
   /** With sources of its own, so that no HTTP client and its threads stay in between. */
   private CompletableFuture<Layout> discoverAgain(
       LayoutSources sources, RouterEnvironment environment) {
-    return Discovery.askOnce(sources.all(), router.layout().clusterId(), environment)
+    return Discovery.askOnce(
+            sources.all(), router.layout().clusterId(), environment, router.distanceNanos())
         .whenComplete((layout, failure) -> sources.close());
   }
 

@@ -14,4 +14,12 @@ public interface GroupCalls {
 
   /** Runs a linearizable query. */
   CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos);
+
+  /**
+   * The round trip to the farthest node; 0 within a data centre. A call takes about two at most.
+   * Any thread may ask.
+   */
+  default long distanceNanos() {
+    return 0;
+  }
 }

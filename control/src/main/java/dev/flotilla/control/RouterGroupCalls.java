@@ -29,6 +29,11 @@ public final class RouterGroupCalls implements GroupCalls {
     return send(new RawRequest.Query(group, query, Consistency.LINEARIZABLE, true), timeoutNanos);
   }
 
+  @Override
+  public long distanceNanos() {
+    return router.distanceNanos();
+  }
+
   private CompletableFuture<ByteString> send(RawRequest request, long timeoutNanos) {
     return router
         .execute(request, new CallOptions(timeoutNanos, null))

@@ -204,6 +204,7 @@ public final class BalancerServer implements AutoCloseable {
     watch.showQuotas(quotas::last);
     QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::last);
     SiteMetrics.register(registry.getPrometheusRegistry(), watch::sites);
+    SiteMetrics.registerRoundTrips(registry.getPrometheusRegistry(), watch::roundTrips);
     Consumer<MetaCopy> learn = watch::learn;
     meta.map(store -> store.follow(StateKeys.PREFIX, learn.andThen(quotas::learn)))
         .ifPresent(follower -> closers.push(follower::close));
@@ -239,7 +240,7 @@ public final class BalancerServer implements AutoCloseable {
             options.http().isInsecure(),
             options.redis() == null || options.redis().stale() == null
                 ? null
-                : RedisOptions.STALE_MILLIS);
+                : () -> RedisOptions.staleMillis(router.distanceNanos()));
     ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("web").factory());
     closers.push(threads::shutdownNow); // interrupts requests that still wait

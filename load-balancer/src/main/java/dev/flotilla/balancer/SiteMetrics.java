@@ -1,6 +1,7 @@
 package dev.flotilla.balancer;
 
 import dev.flotilla.control.operations.Site;
+import dev.flotilla.control.operations.SiteRoundTrip;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.List;
@@ -30,6 +31,16 @@ final class SiteMetrics {
     all.gauge("leaders", "Groups that are led from a site.", Site::leaders);
     all.gauge(
         "listed", "Whether the setting sites has a zone of nodes.", site -> site.listed() ? 1 : 0);
+  }
+
+  static void registerRoundTrips(PrometheusRegistry registry, Supplier<List<SiteRoundTrip>> trips) {
+    GaugeWithCallback.builder()
+        .name("flotilla_site_round_trip_seconds")
+        .help("The shortest round trip between the nodes of two zones in the last 30 seconds.")
+        .labelNames("from", "to")
+        .callback(
+            row -> trips.get().forEach(it -> row.call(it.millis() / 1_000, it.from(), it.to())))
+        .register(registry);
   }
 
   private void gauge(String name, String help, ToDoubleFunction<Site> value) {

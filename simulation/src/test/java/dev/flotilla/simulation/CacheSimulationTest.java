@@ -54,8 +54,9 @@ class CacheSimulationTest {
                     CachedRuns.restores(seed),
                     CachedRuns.redis(seed)))
             .toList();
-    assertThat(run(scenarios).hits().keySet())
-        .containsAll(Stream.of(Mark.values()).filter(Mark::isOfCaches).toList());
+    assertThat(Stream.of(Mark.values()).filter(Mark::isOfCaches))
+        .as("the paths of caches")
+        .isSubsetOf(run(scenarios).hits().keySet().stream().filter(Mark::isOfCaches).toList());
   }
 
   @Tag("slow")

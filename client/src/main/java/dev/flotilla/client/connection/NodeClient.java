@@ -12,6 +12,7 @@ import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.link.RoundTrip;
 import dev.flotilla.proto.operation.TxnLimits;
 import io.grpc.Status;
 import io.netty.channel.EventLoop;
@@ -143,6 +144,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private final AtomicInteger outstanding = new AtomicInteger();
   private volatile boolean closed;
   private volatile boolean connected;
+  private final Pings pings = new Pings(System.nanoTime());
+  private volatile boolean wantsPing;
 
   // Used by the event loop only.
   private final ArrayDeque<PendingRequest> unsent = new ArrayDeque<>();
@@ -188,6 +191,20 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   /** Whether the node has answered on the current stream. The next request may still fail. */
   public boolean isConnected() {
     return connected;
+  }
+
+  /** A far node's figure is kept fresh while somebody asks, also without requests to that node. */
+  @Override
+  public long roundTripNanos() {
+    long nanos = pings.roundTripNanos();
+    if (nanos >= RoundTrip.NEAR_NANOS
+        && connected
+        && !wantsPing
+        && pings.isDue(System.nanoTime())) {
+      wantsPing = true;
+      wake();
+    }
+    return nanos;
   }
 
   boolean isIdle() {
@@ -269,6 +286,18 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     }
     tickLater();
     pump();
+    if (wantsPing) {
+      pingAlone();
+      wantsPing = false;
+    }
+  }
+
+  private void pingAlone() {
+    long now = System.nanoTime();
+    if (connected && stream != null && stream.isReady() && pings.isDue(now)) {
+      pings.sent(now);
+      stream.send(RequestBatch.newBuilder().setPing(true).build());
+    }
   }
 
   private void pump() {
@@ -300,6 +329,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       return false;
     }
     clusterIdSent = false;
+    pings.lost();
     ExchangeStream dialed = new ExchangeStream(network, address, loop, streamListener);
     stream = dialed;
     dialed.start(options.control);
@@ -325,6 +355,10 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       bytes += next.costBytes();
       batch.addRequests(next.toWire(++lastId, now));
       sent.put(lastId, next);
+    }
+    if (batch.getRequestsCount() > 0 && pings.isDue(now)) {
+      pings.sent(now);
+      batch.setPing(true);
     }
     return batch.build();
   }
@@ -427,6 +461,11 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         PendingRequest request = sent.remove(reply.getId());
         if (request != null) {
           finish(request, reply);
+        } else if (reply.getId() == 0) {
+          pings.answered(System.nanoTime());
+          if (pings.isUnsettled()) {
+            pingAlone();
+          }
         }
       }
       if (!unsent.isEmpty()) {

@@ -16,6 +16,7 @@ import java.util.Queue;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,7 @@ public final class AttemptQueue {
   private static final Comparator<Turn> OLDEST_FIRST = Comparator.comparingLong(turn -> turn.age);
 
   private final RouterEnvironment.Timer timer;
+  private final LongSupplier distanceNanos;
 
   // Guarded by this, like the fields of lines and turns.
   private final Map<ByteString, Line> lines = new HashMap<>();
@@ -43,7 +45,15 @@ public final class AttemptQueue {
   private boolean starting;
 
   public AttemptQueue(RouterEnvironment.Timer timer) {
+    this(timer, () -> 0);
+  }
+
+  /**
+   * @param distanceNanos the round trip by which a turn grows
+   */
+  public AttemptQueue(RouterEnvironment.Timer timer, LongSupplier distanceNanos) {
     this.timer = timer;
+    this.distanceNanos = distanceNanos;
   }
 
   /** The turns that have or want one key. */
@@ -235,7 +245,8 @@ public final class AttemptQueue {
   }
 
   private void start(Turn turn) {
-    Cancellable alarm = timer.after(MAX_TURN_NANOS, turn::end);
+    long turnNanos = MAX_TURN_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * distanceNanos.getAsLong();
+    Cancellable alarm = timer.after(turnNanos, turn::end);
     synchronized (this) {
       turn.alarm = alarm;
     }

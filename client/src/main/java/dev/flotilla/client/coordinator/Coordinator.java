@@ -22,6 +22,9 @@ public final class Coordinator implements TxnService {
   /** For a Resolve or a Forget. By then the resolver has taken over. */
   static final long CLEAN_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** Three steps take at most so many, each to a leader and from there to a majority. */
+  static final int ATTEMPT_ROUND_TRIPS = 6;
+
   static final String CLOSED = "the client or balancer is closing";
 
   /** Above the limits of one group, so that a group without a leader cannot use them up. */
@@ -50,7 +53,7 @@ public final class Coordinator implements TxnService {
     this.router = router;
     this.random = router.random();
     this.ballots = new Ballots(router::now);
-    this.queue = new AttemptQueue(router.timer());
+    this.queue = new AttemptQueue(router.timer(), router::distanceNanos);
     this.steps = new RoutedLockSteps(router);
     this.decisions = new ForgetQueue(steps, router.timer());
     this.maxOpen = (long) OPEN_PER_IN_FLIGHT * router.maxInFlightPerGroup();

@@ -118,7 +118,9 @@ final class SnapshotCall {
     RetryReason obstacle = answer.obstacle();
     if (obstacle != null) {
       deadline.meet(answer.group(), obstacle);
-      if (obstacle == RetryReason.KEY_LOCKED && router.now() - startNanos >= MAX_LOCK_WAIT_NANOS) {
+      long maxNanos =
+          MAX_LOCK_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.distanceNanos();
+      if (obstacle == RetryReason.KEY_LOCKED && router.now() - startNanos >= maxNanos) {
         return needsLocks();
       }
       return deadline

@@ -280,7 +280,8 @@ final class TxnAttempt {
     CommandResult result = refused.result();
     boolean isOlder = id.getBallot() < result.getLocked().getAttempt().getBallot();
     return (result.hasLocked() ? isOlder : result.getStatus() != Status.STATUS_TOO_MANY_LOCKS)
-        && router.now() - startNanos < MAX_WAIT_NANOS;
+        && router.now() - startNanos
+            < MAX_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.distanceNanos();
   }
 
   private CompletableFuture<Ending> waitOrGiveUp(

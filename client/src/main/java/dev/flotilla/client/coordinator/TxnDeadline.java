@@ -93,7 +93,7 @@ final class TxnDeadline {
   /** How long it may still wait for a key. */
   long patienceNanos() {
     // A try just before the deadline would only turn a certain outcome into an unknown one.
-    long reserveNanos = Math.min(timeoutNanos / 8, MAX_RESERVE_NANOS);
+    long reserveNanos = Math.min(timeoutNanos / 8, MAX_RESERVE_NANOS) + 2 * router.distanceNanos();
     return Math.max(0, deadlineNanos - reserveNanos - router.now());
   }
 

@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Discovery {
   private static final long ASK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Each question opens a connection: TCP, TLS and HTTP/2 come before it. */
+  private static final int ASK_ROUND_TRIPS = 4;
+
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final List<LayoutSource> sources;
@@ -30,6 +34,11 @@ public final class Discovery {
 
   /** Per source: why it gave no layout. */
   private final AtomicReferenceArray<String> failures;
+
+  /** It doubles while all sources are silent, because they may just be far. */
+  private volatile long askTimeoutNanos = ASK_TIMEOUT_NANOS;
+
+  private volatile boolean allWereSilent;
 
   private Discovery(
       List<LayoutSource> sources,
@@ -63,8 +72,20 @@ public final class Discovery {
   /** Like {@link #find}, but asks each source once. */
   public static CompletableFuture<Layout> askOnce(
       List<LayoutSource> sources, String clusterId, RouterEnvironment environment) {
-    Discovery discovery =
-        new Discovery(sources, clusterId, Duration.ofNanos(ASK_TIMEOUT_NANOS), environment);
+    return askOnce(sources, clusterId, environment, 0);
+  }
+
+  /**
+   * @param distanceNanos the round trip to the sources, as far as it is known
+   */
+  public static CompletableFuture<Layout> askOnce(
+      List<LayoutSource> sources,
+      String clusterId,
+      RouterEnvironment environment,
+      long distanceNanos) {
+    long nanos = ASK_TIMEOUT_NANOS + ASK_ROUND_TRIPS * distanceNanos;
+    Discovery discovery = new Discovery(sources, clusterId, Duration.ofNanos(nanos), environment);
+    discovery.askTimeoutNanos = nanos;
     var unused = discovery.askEach().thenRun(discovery::fail);
     return discovery.found;
   }
@@ -75,6 +96,7 @@ public final class Discovery {
 
   private CompletableFuture<Void> askEach() {
     long leftNanos = Math.max(1, deadlineNanos - environment.ticker().nanoTime());
+    allWereSilent = true;
     CompletableFuture<?>[] queries = new CompletableFuture<?>[sources.size()];
     Arrays.setAll(queries, i -> query(i, leftNanos));
     return CompletableFuture.allOf(queries);
@@ -83,7 +105,7 @@ public final class Discovery {
   private CompletableFuture<Void> query(int i, long leftNanos) {
     LayoutSource source = sources.get(i);
     return source
-        .ask(Duration.ofNanos(Math.min(leftNanos, ASK_TIMEOUT_NANOS)))
+        .ask(Duration.ofNanos(Math.min(leftNanos, askTimeoutNanos)))
         .thenAccept(layout -> onLayout(source, layout))
         .exceptionally(failure -> {
           Throwable cause = failure.getCause() == null ? failure : failure.getCause();
@@ -92,6 +114,9 @@ public final class Discovery {
           boolean cutShort =
               DiscoveryException.NO_ANSWER.equals(cause.getMessage())
                   || environment.ticker().nanoTime() - deadlineNanos >= 0;
+          if (!cutShort) {
+            allWereSilent = false;
+          }
           if (failures.get(i) == null || !cutShort) {
             failures.set(i, source + ": " + cause.getMessage());
           }
@@ -118,6 +143,8 @@ public final class Discovery {
     if (environment.ticker().nanoTime() + PAUSE_NANOS >= deadlineNanos) {
       fail();
     } else {
+      askTimeoutNanos =
+          allWereSilent ? Math.min(2 * askTimeoutNanos, 4 * ASK_TIMEOUT_NANOS) : ASK_TIMEOUT_NANOS;
       environment.timer().after(PAUSE_NANOS, this::queryAll);
     }
   }

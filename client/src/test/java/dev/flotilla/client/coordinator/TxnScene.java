@@ -74,6 +74,7 @@ abstract class TxnScene {
   final List<Step> received = new ArrayList<>();
 
   final List<String> events = new ArrayList<>();
+  long roundTripMillis;
   Router router = router(RouterOptions.defaults(), Levels.V0_4);
 
   /** A request that waits for its answer. */
@@ -177,6 +178,11 @@ abstract class TxnScene {
       } catch (InvalidProtocolBufferException e) {
         throw new AssertionError(e);
       }
+    }
+
+    @Override
+    public long roundTripNanos() {
+      return Duration.ofMillis(roundTripMillis).toNanos();
     }
 
     @Override

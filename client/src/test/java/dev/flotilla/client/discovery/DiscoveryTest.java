@@ -7,10 +7,12 @@ import dev.flotilla.client.ring.Tables;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.ManualTime;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
@@ -120,5 +122,34 @@ class DiscoveryTest {
     ClusterLayout half = LAYOUT.toProto().toBuilder().clearSlotOwners().build();
     assertThatThrownBy(() -> find(null, source(half)).join())
         .hasMessageContaining("it: a table of 0 slots");
+  }
+
+  /** Its answer takes so long, with the connection. */
+  private LayoutSource far(Duration takes, List<Duration> timeouts) {
+    return timeout -> {
+      timeouts.add(timeout);
+      return timeout.compareTo(takes) < 0
+          ? CompletableFuture.failedFuture(new DiscoveryException(DiscoveryException.NO_ANSWER))
+          : CompletableFuture.completedFuture(LAYOUT.toProto());
+    };
+  }
+
+  @Test
+  void aDistantClusterIsGivenMoreTimeButASilentNodeBesideOthersIsNot() {
+    ManualTime time = new ManualTime();
+    RouterEnvironment environment = new RouterEnvironment(time, time, new Random(1));
+    Duration fourRoundTrips = Duration.ofMillis(4 * 280);
+    Duration timeout = Duration.ofSeconds(10);
+    List<LayoutSource> alone = List.of(far(fourRoundTrips, new ArrayList<>()));
+    CompletableFuture<Layout> found = Discovery.find(alone, null, timeout, environment);
+    List<Duration> timeouts = new ArrayList<>();
+    var unused =
+        Discovery.find(
+            List.of(far(timeout, timeouts), source("nobody")), null, timeout, environment);
+    time.pass(Duration.ofSeconds(1));
+
+    assertThat(found).isCompleted();
+    assertThat(timeouts).hasSizeGreaterThan(2).containsOnly(Duration.ofSeconds(1));
+    assertThat(Discovery.askOnce(alone, "c1", environment, 280_000_000)).isCompleted();
   }
 }

@@ -7,6 +7,7 @@ import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.Site;
+import dev.flotilla.control.operations.SiteRoundTrip;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.BackupStatus;
@@ -175,6 +176,11 @@ public record ClusterView(
   /** Empty without an {@link #overview}, and without the setting {@code sites}. */
   public List<Site> sites() {
     return overview == null ? List.of() : overview.sites();
+  }
+
+  /** Between the zones; empty without an {@link #overview}. */
+  public List<SiteRoundTrip> roundTrips() {
+    return overview == null ? List.of() : overview.roundTrips();
   }
 
   /** The cluster's problems and their remedies. */

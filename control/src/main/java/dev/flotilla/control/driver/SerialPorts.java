@@ -74,6 +74,11 @@ final class SerialPorts {
   GroupCalls wrap(GroupCalls groups) {
     return new GroupCalls() {
       @Override
+      public long distanceNanos() {
+        return groups.distanceNanos();
+      }
+
+      @Override
       public CompletableFuture<ByteString> command(
           int group, ByteString command, long timeoutNanos) {
         return hop(groups.command(group, command, timeoutNanos));

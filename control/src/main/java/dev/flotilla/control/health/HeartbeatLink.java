@@ -3,6 +3,7 @@ package dev.flotilla.control.health;
 import dev.flotilla.client.routing.RouterEnvironment.Ticker;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import dev.flotilla.proto.health.v1.LinkReport;
+import dev.flotilla.proto.link.RoundTrip;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -24,11 +25,16 @@ final class HeartbeatLink {
   private final HealthSettings settings;
   private final long[] totals = new long[3];
   private final RecentCounts recent;
+  private final RoundTrip trip = new RoundTrip();
 
   private @Nullable CompletableFuture<Answer> pending;
   private long sentNanos;
   private long fastestNanos = Long.MAX_VALUE;
   private boolean connected;
+
+  // Of the heartbeats since the last one that was in time.
+  private long fastestLateNanos = Long.MAX_VALUE;
+  private long lateSinceNanos;
 
   // These two leave out the time in which the sender did not run.
   private long silentNanos;
@@ -79,12 +85,31 @@ final class HeartbeatLink {
     fastestNanos = Math.min(fastestNanos, roundTrip);
     // The first one has waited for the connection.
     if (connected) {
+      trip.add(answer.atNanos(), roundTrip);
       boolean isLate = roundTrip - fastestNanos > settings.intervalNanos() / 5;
+      followRoute(answer.atNanos(), roundTrip, isLate);
       totals[ANSWERED]++;
       totals[LATE] += isLate ? 1 : 0;
       totals[LOST] += isLate && answer.resent() ? 1 : 0;
     }
     connected = true;
+  }
+
+  /**
+   * A route between sites may grow for good, which must be learned before it degrades a node.
+   * Within a data centre, a lasting delay is a fault.
+   */
+  private void followRoute(long nowNanos, long roundTrip, boolean isLate) {
+    if (fastestLateNanos == Long.MAX_VALUE) {
+      lateSinceNanos = nowNanos;
+    }
+    fastestLateNanos = isLate ? Math.min(fastestLateNanos, roundTrip) : Long.MAX_VALUE;
+    if (isLate
+        && fastestNanos >= RoundTrip.NEAR_NANOS
+        && nowNanos - lateSinceNanos >= settings.window().toNanos()) {
+      fastestNanos = fastestLateNanos;
+      fastestLateNanos = Long.MAX_VALUE;
+    }
   }
 
   void send(LinkHeartbeat heartbeat) {
@@ -109,6 +134,7 @@ final class HeartbeatLink {
         .setLate((int) growth[LATE])
         .setLost((int) growth[LOST])
         .setSilent(isSilent())
+        .setRoundTripMicros((int) Math.min(Math.ceilDiv(trip.nanos(), 1_000), Integer.MAX_VALUE))
         .build();
   }
 

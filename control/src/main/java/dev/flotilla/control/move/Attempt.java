@@ -120,7 +120,11 @@ final class Attempt {
           if (committed && beganNanos.isPresent()) {
             context
                 .pace()
-                .ended(decided, beganNanos.getAsLong(), context.throttle().isLoaded(decided));
+                .ended(
+                    decided,
+                    beganNanos.getAsLong(),
+                    context.throttle().isLoaded(decided),
+                    context.steps().distanceNanos());
           }
           return records.end(
               decided, pauseNanos, committed ? context.pace().measured() : Optional.empty());

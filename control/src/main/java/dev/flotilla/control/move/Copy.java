@@ -30,6 +30,14 @@ final class Copy {
   /** Slots may grow by so many pages during their scan before that counts as growth. */
   private static final int SLACK_PAGES = 16;
 
+  /** Freeze, the last export and its import, each to a leader and from there to a majority. */
+  private static final int SEAL_ROUND_TRIPS = 6;
+
+  /** One page travels in a round trip, so pages grow by their size for each such distance. */
+  private static final long NANOS_PER_PAGE = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private static final int MAX_GROWTH = 4;
+
   private final MoveContext context;
   private final GroupSteps steps;
   private final Move move;
@@ -80,7 +88,7 @@ final class Copy {
   }
 
   private CompletableFuture<Boolean> copyPage() {
-    int pageBytes = context.settings().pageBytes();
+    int pageBytes = forDistance(context.settings().pageBytes());
     Export.Builder export =
         Export.newBuilder()
             .addAllSlots(move.getSlotsList())
@@ -93,6 +101,10 @@ final class Copy {
             sealed.isDone()
                 ? completedFuture(true)
                 : exported(steps.require(move.getSource(), result)));
+  }
+
+  private int forDistance(int bytes) {
+    return bytes * (int) Math.min(1 + steps.distanceNanos() / NANOS_PER_PAGE, MAX_GROWTH);
   }
 
   /** Catching up is never throttled, and neither is the scan of slots that grow quickly. */
@@ -135,7 +147,7 @@ final class Copy {
       }
     }
     long backlog = result.getBacklogBytes();
-    if (scanned && backlog <= context.settings().backlogBytes()) {
+    if (scanned && backlog <= forDistance(context.settings().backlogBytes())) {
       return freeze(imported, limits.freezeNanos());
     }
     stalls = backlog < smallestBacklog ? 0 : stalls + 1;
@@ -149,7 +161,8 @@ final class Copy {
     return freeze(imported, Math.max(limits.freezeNanos(), AttemptLimits.MAX_FREEZE_NANOS));
   }
 
-  private CompletableFuture<?> freeze(CompletableFuture<?> imported, long limitNanos) {
+  private CompletableFuture<?> freeze(CompletableFuture<?> imported, long workNanos) {
+    long limitNanos = workNanos + SEAL_ROUND_TRIPS * steps.distanceNanos();
     return imported
         .thenCompose(_ -> context.records().confirm(move))
         .thenCompose(undecided -> {

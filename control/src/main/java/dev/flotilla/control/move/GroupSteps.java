@@ -36,7 +36,7 @@ final class GroupSteps {
     long sentNanos = timers.nanoTime();
     return parsed(group, calls.command(group, bytes, TIMEOUT_NANOS))
         .thenApply(result -> {
-          throttle.charge(group, timers.nanoTime() - sentNanos);
+          throttle.charge(group, timers.nanoTime() - sentNanos, distanceNanos());
           return result;
         });
   }
@@ -51,7 +51,7 @@ final class GroupSteps {
           if (empty) {
             throttle.noteRoundTrip(group, timers.nanoTime() - sentNanos);
           } else {
-            throttle.charge(group, timers.nanoTime() - sentNanos);
+            throttle.charge(group, timers.nanoTime() - sentNanos, distanceNanos());
           }
           return result;
         });
@@ -88,6 +88,11 @@ final class GroupSteps {
     throw result.getStatus() == MoveStatus.MOVE_STATUS_OVERRUN
         ? MoveFailure.tooBusy(reason)
         : new MoveFailure(reason);
+  }
+
+  /** See {@link GroupCalls#distanceNanos}. */
+  long distanceNanos() {
+    return calls.distanceNanos();
   }
 
   String name(int group) {

@@ -15,6 +15,9 @@ import java.util.function.LongSupplier;
 final class MovePace {
   private static final long MOVE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** A move has some twenty steps however small it is, which must not take most of its time. */
+  private static final int MOVE_ROUND_TRIPS = 80;
+
   /** The first moves are small, so their fixed costs would distort an earlier estimate. */
   private static final long MIN_SPAN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -52,10 +55,11 @@ final class MovePace {
   }
 
   /** Notes a move that this driver has taken from its beginning to its end. */
-  void ended(Move move, long beganNanos, boolean loaded) {
+  void ended(Move move, long beganNanos, boolean loaded, long distanceNanos) {
     long now = nanoTime.getAsLong();
     if (loaded) {
-      loadedBytes = (long) ((double) move.getBytes() * MOVE_NANOS / Math.max(1, now - beganNanos));
+      long wantedNanos = MOVE_NANOS + MOVE_ROUND_TRIPS * distanceNanos;
+      loadedBytes = (long) ((double) move.getBytes() * wantedNanos / Math.max(1, now - beganNanos));
     }
     if (!marks.isEmpty() && beganNanos - marks.getLast().nanos() >= WINDOW_NANOS) {
       marks.clear(); // an outage says nothing about the moves that follow it

@@ -57,12 +57,15 @@ final class Throttle {
    * Charges a step that the group has answered after this time. A round trip is deducted: waiting
    * behind the clients takes nothing from them, and would stall the moves of an overloaded cluster.
    */
-  void charge(int group, long nanos) {
+  void charge(int group, long nanos, long distanceNanos) {
     RoundTrips trips = roundTrips.get(group);
     long waitedNanos = trips == null ? 0 : Math.min(trips.last(), trips.previous());
     // The replicas of an idle target often share their machines with those of a busy source.
     double busiest = rates.keySet().stream().mapToDouble(id -> rateOf(id, 0)).max().orElse(0);
-    budget.spend(Math.max(nanos - waitedNanos, nanos / MIN_COST_DIVISOR), busiest);
+    // The way to the leader, and from there to a majority, is certainly no work.
+    long travelNanos = Math.min(waitedNanos, 2 * distanceNanos);
+    long leastNanos = Math.max(0, nanos - travelNanos) / MIN_COST_DIVISOR;
+    budget.spend(Math.max(nanos - waitedNanos, leastNanos), busiest);
   }
 
   private double rateOf(int group, double unknown) {

@@ -32,11 +32,13 @@ public record Overview(
     List<Group> groups,
     List<Node> nodes,
     Progress progress,
-    List<Site> sites) {
+    List<Site> sites,
+    List<SiteRoundTrip> roundTrips) {
 
   /** The answer of a balancer of an earlier release has no sites. */
   public Overview {
     sites = Objects.requireNonNullElse(sites, List.of());
+    roundTrips = Objects.requireNonNullElse(roundTrips, List.of());
   }
 
   /**
@@ -119,7 +121,8 @@ public record Overview(
             .map(node -> node(state, reports, health, node))
             .toList(),
         progress(state, reports, health, nowMillis),
-        SiteSurvey.of(state, reports));
+        SiteSurvey.of(state, reports),
+        SiteRoundTrip.of(state, reports));
   }
 
   /** The names of the nodes that have no replica. */

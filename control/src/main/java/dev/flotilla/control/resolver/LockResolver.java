@@ -46,6 +46,9 @@ public final class LockResolver implements AutoCloseable {
   /** A coordinator that lives has finished long before. */
   static final long PATIENCE_MILLIS = 2_000;
 
+  /** Its steps take so many more, if the nodes are far apart. */
+  private static final int PATIENCE_ROUND_TRIPS = 6;
+
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** The node that the resolver runs on. */
@@ -64,6 +67,7 @@ public final class LockResolver implements AutoCloseable {
   private record Job(int group, Attempt attempt, boolean isDecision) {}
 
   private final Node node;
+  private final GroupCalls groups;
   private final Supplier<Layout> layout;
   private final RouterEnvironment environment;
   private final Executor serial;
@@ -84,6 +88,7 @@ public final class LockResolver implements AutoCloseable {
       RouterEnvironment environment,
       Executor serial) {
     this.node = node;
+    this.groups = groups;
     this.layout = layout;
     this.environment = environment;
     this.serial = task -> serial.execute(() -> unlessClosed(task));
@@ -116,9 +121,9 @@ public final class LockResolver implements AutoCloseable {
   }
 
   private CompletableFuture<?> round() {
-    Set<Integer> groups = node.unfinishedGroups();
-    if (!groups.isEmpty() && !asking) {
-      CompletableFuture<NodeStatus> answer = node.statusOf(groups);
+    Set<Integer> unfinished = node.unfinishedGroups();
+    if (!unfinished.isEmpty() && !asking) {
+      CompletableFuture<NodeStatus> answer = node.statusOf(unfinished);
       asking = true;
       var _ =
           answer.whenComplete((status, failure) ->
@@ -135,9 +140,14 @@ public final class LockResolver implements AutoCloseable {
         .orElseGet(() -> CompletableFuture.completedFuture(true));
   }
 
+  private long patienceMillis() {
+    return PATIENCE_MILLIS
+        + TimeUnit.NANOSECONDS.toMillis(PATIENCE_ROUND_TRIPS * groups.distanceNanos());
+  }
+
   private void examine(ReplicaStatus replica) {
     boolean mayHaveWork =
-        replica.getDecisions() > 0 || replica.getOldestLockMillis() >= PATIENCE_MILLIS;
+        replica.getDecisions() > 0 || replica.getOldestLockMillis() >= patienceMillis();
     if (replica.getRole() == Role.ROLE_LEADER && mayHaveWork && listing.add(replica.getGroup())) {
       list(replica.getGroup(), ByteString.EMPTY);
     }
@@ -149,7 +159,7 @@ public final class LockResolver implements AutoCloseable {
         ListUnfinished.newBuilder()
             .setFrom(from)
             .setLimit(TxnLimits.MAX_ATTEMPTS)
-            .setMinAgeMillis(PATIENCE_MILLIS),
+            .setMinAgeMillis(patienceMillis()),
         answer -> {
           UnfinishedPage page = answer.orElse(UnfinishedPage.getDefaultInstance());
           if (page.getNext().isEmpty()) {

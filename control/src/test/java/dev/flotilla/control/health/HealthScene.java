@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongUnaryOperator;
 import java.util.function.ToDoubleBiFunction;
+import java.util.function.ToLongBiFunction;
 
 /**
  * The reporters of all nodes, two balancers and a driver's monitor on manual time, with a network
@@ -43,6 +44,9 @@ final class HealthScene {
   /** The chance that a heartbeat from one process to another is lost; 1 = the link is cut. */
   ToDoubleBiFunction<Integer, Integer> loss;
 
+  /** The round trip of a heartbeat from one process to another, in milliseconds. */
+  ToLongBiFunction<Integer, Integer> delay;
+
   /** Nodes that run, but do not answer the driver. */
   final Set<Integer> hidden = new TreeSet<>();
 
@@ -60,6 +64,16 @@ final class HealthScene {
 
   /** Twelve seconds after all have started. */
   HealthScene(int groups, int nodes, long seed, ToDoubleBiFunction<Integer, Integer> firstLoss) {
+    this(groups, nodes, seed, firstLoss, (_, _) -> 1);
+  }
+
+  HealthScene(
+      int groups,
+      int nodes,
+      long seed,
+      ToDoubleBiFunction<Integer, Integer> firstLoss,
+      ToLongBiFunction<Integer, Integer> firstDelay) {
+    delay = firstDelay;
     loss = firstLoss;
     cluster = new FakeCluster(groups, nodes);
     random = new Random(seed);
@@ -139,10 +153,10 @@ final class HealthScene {
   private RouterEnvironment environment(int process, BooleanSupplier lives) {
     return new RouterEnvironment(
         time.ticker(),
-        (delay, task) ->
+        (nanos, task) ->
             after(
                 process,
-                delay,
+                nanos,
                 () -> {
                   if (lives.getAsBoolean()) {
                     task.run();
@@ -180,7 +194,7 @@ final class HealthScene {
         if (chance < 1 && !cluster.down.contains(to) && !cluster.down.contains(from)) {
           after(
               to,
-              lost ? 205 * MILLIS : MILLIS,
+              (delay.applyAsLong(from, to) + (lost ? 204 : 0)) * MILLIS,
               () -> {
                 if (heartbeat.hasBalancer()) {
                   reporters.get(to).heard(from, heartbeat.getBalancer());

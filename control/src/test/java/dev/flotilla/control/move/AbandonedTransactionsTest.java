@@ -321,4 +321,17 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     scene.cluster.apply(new StateChange(scene.cluster.state).put(level));
     scene.drive();
   }
+
+  @Test
+  void aDistantCoordinatorThatWaitsForAKeyKeepsItsLocks() {
+    scene.distanceMillis = 150;
+    startResolver();
+    pass(450);
+    Txn txn = prepared(1, 2);
+
+    // It may wait for 1.9 s, and its steps before and after that take 300 ms each.
+    pass(2_800);
+
+    assertThat(txn.commit()).isEqualTo(Status.STATUS_OK);
+  }
 }

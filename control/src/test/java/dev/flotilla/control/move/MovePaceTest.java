@@ -14,7 +14,7 @@ class MovePaceTest {
   private void moveOneSlotIn(Duration time) {
     long beganNanos = nanos;
     nanos += time.toNanos();
-    pace.ended(Move.newBuilder().addSlots(1).build(), beganNanos, false);
+    pace.ended(Move.newBuilder().addSlots(1).build(), beganNanos, false, 0);
   }
 
   private long millisPerSlot() {

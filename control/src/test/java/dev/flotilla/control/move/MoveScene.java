@@ -82,6 +82,9 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   /** Changes answers to queries on their way. */
   UnaryOperator<byte[]> tamper = answer -> answer;
 
+  /** To the leaders. Each call takes two such round trips, with the leader's to its majority. */
+  int distanceMillis;
+
   boolean metaDown;
   int calls;
 
@@ -165,7 +168,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   }
 
   long latencyMicros() {
-    return 200 + random.nextInt(2_000);
+    return 200 + random.nextInt(2_000) + distanceMillis * 1_000L;
   }
 
   void runUntil(BooleanSupplier condition) {
@@ -261,6 +264,11 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
         () ->
             ByteString.copyFrom(
                 tamper.apply(group.leader.queryOwn(query.toByteArray(), group.nowMillis()))));
+  }
+
+  @Override
+  public long distanceNanos() {
+    return Duration.ofMillis(distanceMillis).toNanos();
   }
 
   @Override

@@ -12,6 +12,7 @@ import dev.flotilla.control.cluster.Finding;
 import dev.flotilla.control.cluster.GroupLocks;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.control.operations.SiteRoundTrip;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
@@ -116,13 +117,18 @@ public final class ClusterTable {
                     BackupTarget.in(backup),
                     backup.hasRestorableAgeMillis() ? backup.getRestorableAgeMillis() : null)));
     if (config.balancer().redisStale() != null) {
-      lines.add(staleReadsLine(RedisOptions.STALE_MILLIS));
+      lines.add(staleReadsLine(staleReadsMillis(view)));
     }
     lines.addAll(lockLines(GroupLocks.in(view)));
     lines.addAll(QuotaTable.summary(view.quotas()));
     HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
+  }
+
+  /** For a balancer in any of the nodes' sites. */
+  private static long staleReadsMillis(ClusterView view) {
+    return RedisOptions.staleMillis(SiteRoundTrip.longestNanos(view.roundTrips()));
   }
 
   public static String staleReadsLine(long millis) {
@@ -233,13 +239,14 @@ public final class ClusterTable {
       document.put("progress", overview.progress());
       document.put("spareNodes", view.spareNodes());
       document.put("sites", overview.sites());
+      document.put("roundTrips", overview.roundTrips());
     }
     view.backup().ifPresent(backup -> document.put("backupTargets", BackupTarget.in(backup)));
     view.backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
     if (config.balancer().redisStale() != null) {
-      document.put("staleReadsMillis", RedisOptions.STALE_MILLIS);
+      document.put("staleReadsMillis", staleReadsMillis(view));
     }
     document.put("hotSlots", HotSlot.in(view));
     document.put("locks", GroupLocks.in(view));

@@ -42,6 +42,7 @@ class ChangeDisplayTest {
         List.of(),
         new Overview.Progress(
             slotsLeft == 0, 4_096, slotsLeft, 48L << 20, 9, List.of(), List.of(), 0),
+        List.of(),
         List.of());
   }
 

@@ -71,6 +71,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
       json.set("progress", JsonBody.of(overview.progress()));
       json.set("spareNodes", JsonBody.of(cluster.spareNodes()));
       json.set("sites", JsonBody.of(overview.sites()));
+      json.set("roundTrips", JsonBody.of(overview.roundTrips()));
     }
   }
 

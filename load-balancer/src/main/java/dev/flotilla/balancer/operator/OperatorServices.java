@@ -7,6 +7,7 @@ import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.quota.QuotaSurvey;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param localNodes nodes for fault injection; null = none
  * @param grafana URL of the Grafana dashboards; null = none
  * @param insecure whether the balancer accepts remote connections without TLS
- * @param staleReadsMillis how old reads may be at its second Redis port; null = it has none
+ * @param staleReadsMillis gives how old reads may be at its second Redis port; null = it has none
  */
 public record OperatorServices(
     ClusterAdmin admin,
@@ -31,4 +32,4 @@ public record OperatorServices(
     String version,
     @Nullable String grafana,
     boolean insecure,
-    @Nullable Long staleReadsMillis) {}
+    @Nullable LongSupplier staleReadsMillis) {}

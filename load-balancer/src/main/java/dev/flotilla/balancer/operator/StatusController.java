@@ -65,7 +65,7 @@ public final class StatusController {
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> json.put("restorableAgeMillis", backup.getRestorableAgeMillis()));
     if (operator.staleReadsMillis() != null) {
-      json.put("staleReadsMillis", operator.staleReadsMillis());
+      json.put("staleReadsMillis", operator.staleReadsMillis().getAsLong());
     }
     json.set("findings", DashboardJson.findings(cluster.diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();

@@ -18,11 +18,16 @@ public record RedisOptions(
     @Nullable HttpOptions listen, @Nullable HttpOptions stale, int maxConnections) {
   public static final int DEFAULT_CONNECTIONS = 10_000;
 
-  /** How old the reads of the second port may be. */
-  public static final long STALE_MILLIS = RollCalls.STALE_BOUND.toMillis();
+  /** How old the reads of the second port may be within a data centre. */
+  public static final long STALE_MILLIS = staleMillis(0);
 
   /** The same for people. */
   public static final String STALE_READS = "reads may be " + STALE_MILLIS + " ms old";
+
+  /** How old the reads of the second port may be, with this round trip to the farthest node. */
+  public static long staleMillis(long roundTripNanos) {
+    return Math.ceilDiv(RollCalls.staleBoundNanos(roundTripNanos), 1_000_000);
+  }
 
   /** For what the ports have in common. */
   HttpOptions either() {

@@ -194,7 +194,9 @@ final class ServerInfo {
         .add("uptime_in_seconds", uptime.toSeconds())
         .add("uptime_in_days", uptime.toDays())
         .add("flotilla_event_loops", clients.loops().size())
-        .add("flotilla_stale_reads_ms", client.readsStale ? RedisOptions.STALE_MILLIS : 0);
+        .add(
+            "flotilla_stale_reads_ms",
+            client.readsStale ? RedisOptions.staleMillis(host.router().distanceNanos()) : 0);
   }
 
   private void clients(Lines out) {

@@ -13,6 +13,7 @@ import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.operations.Site;
+import dev.flotilla.control.operations.SiteRoundTrip;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
@@ -157,6 +158,11 @@ public final class ClusterWatch implements AutoCloseable {
   /** The sites at the last poll. */
   public synchronized List<Site> sites() {
     return last == null ? List.of() : last.cluster().sites();
+  }
+
+  /** Between the zones, at the last poll. */
+  public synchronized List<SiteRoundTrip> roundTrips() {
+    return last == null ? List.of() : last.cluster().roundTrips();
   }
 
   /** The diagnosis from the last poll; empty before the first. */

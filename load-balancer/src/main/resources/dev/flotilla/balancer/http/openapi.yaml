@@ -620,6 +620,7 @@ paths:
                   progress: {$ref: "#/components/schemas/Progress"}
                   spareNodes: {type: array, items: {type: string}, description: "Nodes that answer and have no replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
                   sites: {$ref: "#/components/schemas/Sites"}
+                  roundTrips: {$ref: "#/components/schemas/RoundTrips"}
                   restorableAgeMillis: {type: integer, format: int64, description: Of the newest point that the worst backup target can restore; absent without one.}
                   staleReadsMillis: {type: integer, format: int64, description: How old a read may be at this balancer's port `balancer.redis-stale`; absent if that is closed.}
                   backupTargets:
@@ -1847,6 +1848,17 @@ components:
               diskFreeBytes: {type: integer, format: int64}
         progress: {$ref: "#/components/schemas/Progress"}
         sites: {$ref: "#/components/schemas/Sites"}
+        roundTrips: {$ref: "#/components/schemas/RoundTrips"}
+    RoundTrips:
+      type: array
+      description: "One for each pair of zones between whose nodes heartbeats are answered."
+      items:
+        title: RoundTrip
+        type: object
+        properties:
+          from: {type: string, description: The first of the two zones by name.}
+          to: {type: string}
+          millis: {type: number, description: The shortest of the last 30 seconds.}
     Sites:
       type: array
       description: "Those of the setting `sites` in its order, then other zones that have nodes. Empty without that setting."

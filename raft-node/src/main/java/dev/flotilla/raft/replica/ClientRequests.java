@@ -61,6 +61,9 @@ final class ClientRequests {
   private boolean leading;
   private long term;
 
+  /** Added to the answers of stale reads, so that clients can avoid a replica that is cut off. */
+  private Reply hearsLeader = Reply.getDefaultInstance();
+
   /** The latest time used by an answered read. */
   private long confirmedMillis;
 
@@ -83,6 +86,7 @@ final class ClientRequests {
     leading = leads;
     term = currentTerm;
     leader = hint;
+    hearsLeader = Reply.newBuilder().setLeader(hint.toBuilder().clearAddress()).build();
   }
 
   void diskSpaceChanged(boolean now) {
@@ -123,6 +127,9 @@ final class ClientRequests {
       // It waits for a restore or a leader. Its empty state would say that every key is absent.
       refuse(call, ErrorCode.ERROR_CODE_UNAVAILABLE, "this replica has no data yet");
       return;
+    }
+    if (kind == ClientCall.Kind.STALE_QUERY && leader.getNode() != 0 && call.minIndex() == 0) {
+      call.prepare(hearsLeader);
     }
     if (kind == ClientCall.Kind.COMMAND && lacksSpaceFor(call.body())) {
       refuse(call, ErrorCode.ERROR_CODE_DISK_FULL, "the leader's disk is nearly full");

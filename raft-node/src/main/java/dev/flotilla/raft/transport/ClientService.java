@@ -148,6 +148,10 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       if (level < 0 && !admit(batch)) {
         return;
       }
+      if (batch.getPing()) {
+        stream.reply(Reply.getDefaultInstance());
+        stream.flush();
+      }
       if (isDirect) {
         health.heardDirectly(batch);
       }

@@ -86,6 +86,34 @@ final class ServingTest {
   }
 
   @Test
+  void aStaleReadNamesTheLeaderOnlyWhileTheReplicaHearsIt() throws IOException {
+    try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
+      cluster.write("set a 1");
+      int leader = cluster.awaitLeader(RuntimeCluster.GROUP);
+      int follower = cluster.followerOf(leader);
+      assertThat(readStale(cluster, leader).getLeader().getNode()).isEqualTo(leader);
+      assertThat(readStale(cluster, follower).getLeader().getNode()).isEqualTo(leader);
+
+      cluster.network.isolate(follower);
+      cluster.run(5_000);
+
+      Reply alone = readStale(cluster, follower);
+      assertThat(alone.getOutcome()).isEqualTo(Outcome.OUTCOME_APPLIED);
+      assertThat(alone.hasLeader()).isFalse();
+    }
+  }
+
+  private static Reply readStale(RuntimeCluster cluster, int node) {
+    return cluster.awaitReply(
+        cluster.client.query(
+            cluster.nodes.get(node).assembly()::submit,
+            RuntimeCluster.GROUP,
+            "get a",
+            ReadConsistency.READ_CONSISTENCY_STALE,
+            0));
+  }
+
+  @Test
   void aStaleReadWaitsForTheIndexItNames() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       Reply written = cluster.write("set a 1");

@@ -105,6 +105,19 @@ final class NodeServerTest {
   }
 
   @Test
+  void aClientLearnsItsRoundTripWithItsFirstRequest() throws Exception {
+    WorkerNode node = new WorkerNode();
+    opened.add(node);
+    NodeClient client = client(serve(node));
+    assertThat(client.roundTripNanos()).isZero();
+
+    client.command(1, ByteString.EMPTY, LONG_MILLIS).get(10, SECONDS);
+
+    await().until(() -> client.roundTripNanos() > 0);
+    assertThat(node.submitted).hasValue(1);
+  }
+
+  @Test
   void aClientOfAnotherClusterIsRefusedAndNothingIsTaken() throws Exception {
     WorkerNode node = new WorkerNode();
     opened.add(node);

@@ -48,7 +48,7 @@ final class BatchClaims {
   void end() {
     if (!groups.isEmpty()) {
       KvRequest.Txn request = KvRequest.Txn.endClaims(List.copyOf(groups.values()), claim);
-      var unused = router.execute(request, Patience.CALL);
+      var unused = router.execute(request, Patience.call(router));
       groups.clear();
     }
   }

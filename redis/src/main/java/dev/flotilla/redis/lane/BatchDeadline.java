@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.runtime.Patience;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -29,23 +30,29 @@ final class BatchDeadline {
   private volatile long startNanos;
   private volatile boolean refused;
 
+  private final KvService router;
   private boolean excused;
   private long deadlineNanos;
   private int pauses;
 
-  BatchDeadline(long nowNanos) {
-    this(nowNanos, nowNanos + Patience.NANOS);
+  BatchDeadline(KvService router, long nowNanos) {
+    this(router, nowNanos, nowNanos + Patience.nanos(router));
   }
 
-  private BatchDeadline(long startNanos, long deadlineNanos) {
+  private BatchDeadline(KvService router, long startNanos, long deadlineNanos) {
+    this.router = router;
     this.startNanos = startNanos;
     this.deadlineNanos = deadlineNanos;
   }
 
   BatchDeadline forPiece(long nowNanos) {
-    BatchDeadline piece = new BatchDeadline(startNanos, nowNanos + PIECE_NANOS);
+    BatchDeadline piece = new BatchDeadline(router, startNanos, nowNanos + pieceNanos());
     piece.refused = refused;
     return piece;
+  }
+
+  private long pieceNanos() {
+    return PIECE_NANOS + Patience.forDistance(router);
   }
 
   void noteRefusal() {
@@ -83,12 +90,12 @@ final class BatchDeadline {
     if (!setback.isContention() || ageNanos(nowNanos) >= CONTENTION_NANOS) {
       return false;
     }
-    deadlineNanos = nowNanos + Patience.NANOS;
+    deadlineNanos = nowNanos + Patience.nanos(router);
     return true;
   }
 
   long readTimeoutNanos(long nowNanos) {
-    return Math.max(PIECE_NANOS, deadlineNanos - nowNanos);
+    return Math.max(pieceNanos(), deadlineNanos - nowNanos);
   }
 
   long nextPauseNanos(Setback setback, RandomGenerator random) {

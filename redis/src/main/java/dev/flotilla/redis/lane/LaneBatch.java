@@ -82,7 +82,8 @@ final class LaneBatch {
   }
 
   private LaneBatch(LaneContext context, BatchJobs jobs, long now) {
-    this(context, jobs, new BatchDeadline(now), new PartTimer(TimePart.QUEUED, now));
+    this(
+        context, jobs, new BatchDeadline(context.router, now), new PartTimer(TimePart.QUEUED, now));
   }
 
   private LaneBatch(LaneContext context, BatchJobs jobs, BatchDeadline deadline, PartTimer timer) {
@@ -217,7 +218,7 @@ final class LaneBatch {
   }
 
   CallOptions callOptions() {
-    return new BatchPersistence(List.of(this)).within(Patience.NANOS);
+    return new BatchPersistence(List.of(this)).within(Patience.nanos(context.router));
   }
 
   // ---- running ----

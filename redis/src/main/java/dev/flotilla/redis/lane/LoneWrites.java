@@ -143,7 +143,7 @@ final class LoneWrites {
       writes.add(each.write);
     }
     List<CompletableFuture<KvAnswer>> answers =
-        router.executeAll(writes, new BatchPersistence(batches).within(Patience.NANOS));
+        router.executeAll(writes, new BatchPersistence(batches).within(Patience.nanos(router)));
     for (int i = 0; i < sent.size(); i++) {
       sent.get(i).batch.await(answers.get(i), sent.get(i).next);
     }

@@ -124,7 +124,7 @@ final class SharedCommits {
     CompletableFuture<KvAnswer> answer =
         router.execute(
             KvRequest.Txn.ordered(commit.ops, first.request.claim()),
-            new CallOptions(Patience.NANOS, null, persistence));
+            new CallOptions(Patience.nanos(router), null, persistence));
     for (Member member : commit.members) {
       member.batch.await(answer, shared -> member.next.accept(forMember(shared)));
     }

@@ -126,12 +126,14 @@ public final class DatabaseListing {
     }
   }
 
+  private final KvService router;
   private final MergingScan scan;
   private final RangeDelete deletes;
   private final ScanCursors cursors;
   private final Executor loop;
 
   public DatabaseListing(KvService router, RouterEnvironment environment, Executor loop) {
+    this.router = router;
     this.scan = new MergingScan(router, environment.ticker(), environment.timer());
     this.deletes = new RangeDelete(router, scan);
     this.cursors = new ScanCursors(router, environment);
@@ -194,7 +196,7 @@ public final class DatabaseListing {
               ? KvRequest.Scan.names(rest, keys)
               : new KvRequest.Scan(rest, keys, false);
       then(
-          scan.page(request, Patience.CALL),
+          scan.page(request, Patience.call(router)),
           done,
           answer -> {
             if (answer instanceof KvAnswer.Keys page) {
@@ -272,7 +274,7 @@ public final class DatabaseListing {
       done.complete(EngineErrors.of(failure));
     } else if (progress.rest() != null) {
       then(
-          deletes.step(progress, RangeDelete.MAX_STEP_KEYS, Patience.NANOS),
+          deletes.step(progress, RangeDelete.MAX_STEP_KEYS, Patience.nanos(router)),
           done,
           next -> delete(next, ranges, done));
     } else if (ranges.hasNext()) {

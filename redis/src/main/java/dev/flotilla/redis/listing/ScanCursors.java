@@ -74,7 +74,7 @@ final class ScanCursors {
     return router.execute(
         KvRequest.Read.ofValue(
             name(number).toByteArray(), KvRequest.INLINE_BYTES, KvRequest.Consistency.LINEARIZABLE),
-        Patience.CALL);
+        Patience.call(router));
   }
 
   /** Notes that the call with this cursor has listed the last key. */
@@ -101,7 +101,7 @@ final class ScanCursors {
   }
 
   private CompletableFuture<KvAnswer> write(Command.Builder command) {
-    return router.execute(new KvRequest.Write(command), Patience.CALL);
+    return router.execute(new KvRequest.Write(command), Patience.call(router));
   }
 
   private boolean hasExpired(long issuedNanos) {

@@ -1,14 +1,29 @@
 package dev.flotilla.redis.runtime;
 
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvService;
 import java.util.concurrent.TimeUnit;
 
 /** How long the engine waits for the cluster. */
 public final class Patience {
-  /** How long a command waits for a leader, or for other connections' keys in its batch. */
-  public static final long NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  public static final CallOptions CALL = new CallOptions(NANOS, null);
+  /** A failover, and after it the steps of a transaction over several groups. */
+  private static final int ROUND_TRIPS = 10;
 
   private Patience() {}
+
+  /** How long a command waits for a leader, or for other connections' keys in its batch. */
+  public static long nanos(KvService router) {
+    return NANOS + forDistance(router);
+  }
+
+  /** The part of that which distant nodes add. */
+  public static long forDistance(KvService router) {
+    return ROUND_TRIPS * router.distanceNanos();
+  }
+
+  public static CallOptions call(KvService router) {
+    return new CallOptions(nanos(router), null);
+  }
 }

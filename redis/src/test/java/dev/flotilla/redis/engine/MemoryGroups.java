@@ -45,6 +45,7 @@ import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -87,6 +88,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   /** The size of all answers so far. */
   public long answeredBytes;
+
+  /** To the leaders. Each request takes two of them, with the leader's own to its majority. */
+  public Duration roundTrip = Duration.ZERO;
 
   /** A watch's query, which waits for a log entry. */
   private record Poll(int group, long minIndex, Runnable answer) {}
@@ -264,14 +268,28 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   }
 
   @Override
+  public long roundTripNanos() {
+    return roundTrip.toNanos();
+  }
+
+  /** Half of a request's time. */
+  private void travel(Runnable arrival) {
+    if (roundTrip.isZero()) {
+      loop.execute(arrival);
+    } else {
+      loop.after(roundTrip.toNanos(), arrival);
+    }
+  }
+
+  @Override
   public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
-    loop.execute(() -> {
+    travel(() -> {
       Reply reply = execute(group, command.toByteArray());
       if (troubles[group] == Trouble.ANSWERS_LOST) {
         Reply lost = failure(Outcome.OUTCOME_UNKNOWN, ErrorCode.ERROR_CODE_TIMEOUT);
         loop.after(TimeUnit.MILLISECONDS.toNanos(timeoutMillis), () -> onReply.accept(lost));
       } else {
-        loop.execute(() -> onReply.accept(reply));
+        travel(() -> onReply.accept(reply));
       }
     });
   }
@@ -312,10 +330,10 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
               consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL
                   ? callRoll(group, query.toByteArray())
                   : answer(group, query.toByteArray());
-          loop.execute(() -> onReply.accept(reply));
+          travel(() -> onReply.accept(reply));
         };
     if (minIndex == 0) {
-      loop.execute(answer);
+      travel(answer);
       return;
     }
     Poll poll = new Poll(group, minIndex, answer);

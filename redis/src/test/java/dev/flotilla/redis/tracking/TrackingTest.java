@@ -279,4 +279,16 @@ class TrackingTest {
     }
     assertThat(received(client)).startsWith("[invalidate, [oldest]]").hasSizeLessThan(100);
   }
+
+  @Test
+  void distanceAloneMakesNobodyForgetEverything() {
+    redis.groups.roundTrip = Duration.ofMillis(150);
+    RedisFixture.Client client = tracker();
+    client.run("GET k");
+    redis.advance(Duration.ofSeconds(20));
+    redis.run("SET k 1");
+    redis.advance(Duration.ofSeconds(5));
+
+    assertThat(received(client)).containsExactly("[invalidate, [k]]");
+  }
 }

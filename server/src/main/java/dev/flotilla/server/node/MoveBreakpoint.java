@@ -58,6 +58,11 @@ final class MoveBreakpoint {
   GroupCalls wrap(GroupCalls groups) {
     return new GroupCalls() {
       @Override
+      public long distanceNanos() {
+        return groups.distanceNanos();
+      }
+
+      @Override
       public CompletableFuture<ByteString> command(
           int group, ByteString command, long timeoutNanos) {
         String reached = stepOf(command);

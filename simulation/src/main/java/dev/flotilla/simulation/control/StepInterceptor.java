@@ -95,6 +95,11 @@ public final class StepInterceptor {
   GroupCalls wrap(GroupCalls calls, RouterProcess process) {
     return new GroupCalls() {
       @Override
+      public long distanceNanos() {
+        return calls.distanceNanos();
+      }
+
+      @Override
       public CompletableFuture<ByteString> command(
           int group, ByteString command, long timeoutNanos) {
         MoveCommand step = Protobufs.parse(MoveCommand.parser(), command);

@@ -24,6 +24,9 @@ final class CacheReader extends SequentialClient {
   private static final int MAX_KEYS = 3;
   private static final long BOUND_NANOS = 100_000_000;
 
+  /** A longer round trip is added to the bound. */
+  private static final long FAR_NANOS = 25_000_000;
+
   private final KeyHistory history;
   private final SlotOwnership owners;
   private final List<ByteString> favourites = new ArrayList<>();
@@ -87,7 +90,8 @@ final class CacheReader extends SequentialClient {
   }
 
   private boolean readStale(RouterProcess process, List<ByteString> keys) {
-    long oldest = world.timeline().nowNanos() - BOUND_NANOS;
+    long distance = process.router().distanceNanos();
+    long oldest = world.timeline().nowNanos() - BOUND_NANOS - (distance < FAR_NANOS ? 0 : distance);
     CheckedLookup lookup = new CheckedLookup(world, process, keys, _ -> {});
     if (!process.openCache().readStale(lookup, oldest - 10 * BOUND_NANOS)) {
       return false;

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.world;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.GroupView;
@@ -12,8 +13,10 @@ import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.RetryReason;
+import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.link.RoundTrip;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -58,6 +61,42 @@ public final class RouterProcess implements Executor {
     public void emptied() {
       world.marks().hit(Mark.CACHE_EMPTIED);
     }
+  }
+
+  /**
+   * Tells a cache of a distance that is not there, so that its rounds overlap. It is too short to
+   * change the bound of stale reads.
+   */
+  private record SeemingDistance(NodeConnections real) implements NodeConnections {
+    @Override
+    public NodeChannel to(int node) {
+      NodeChannel channel = real.to(node);
+      return new NodeChannel() {
+        @Override
+        public void command(int group, ByteString body, int millis, Consumer<Reply> onReply) {
+          channel.command(group, body, millis, onReply);
+        }
+
+        @Override
+        public void query(
+            int group,
+            ByteString body,
+            ReadConsistency consistency,
+            long minIndex,
+            int millis,
+            Consumer<Reply> onReply) {
+          channel.query(group, body, consistency, minIndex, millis, onReply);
+        }
+
+        @Override
+        public long roundTripNanos() {
+          return Math.max(channel.roundTripNanos(), RoundTrip.NEAR_NANOS);
+        }
+      };
+    }
+
+    @Override
+    public void close() {}
   }
 
   private final class Links implements NodeConnections {
@@ -141,8 +180,9 @@ public final class RouterProcess implements Executor {
     if (cache == null) {
       IntFunction<GroupView.@Nullable Leader> leaders =
           world.hasCaches() ? new LeaderGuesses(world, router, random.split()) : router::leaderOf;
+      NodeConnections nodes = world.overlapsRollCalls() ? new SeemingDistance(links) : links;
       RollCalls opened =
-          new RollCalls(router, leaders, links, environment, CACHE_BYTES, new CacheMarks());
+          new RollCalls(router, leaders, nodes, environment, CACHE_BYTES, new CacheMarks());
       router.readThrough(task -> execute(() -> task.accept(opened)));
       cache = opened;
     }

@@ -52,12 +52,14 @@ public final class World {
   private RequestFilter filter = RequestFilter.NONE;
   private final RunObserver observer;
   private final Marks marks = new Marks();
+  private final boolean overlapsRollCalls;
   private boolean hasCaches;
   private @Nullable Violation violation;
 
   public World(
       long seed, ClusterPlan plan, MachineFactory machines, Function<World, RunObserver> observer) {
     this.random = new DeterministicRandom(seed);
+    this.overlapsRollCalls = seed % 3 == 0;
     this.plan = plan;
     this.network = new SimulatedNetwork(timeline, random, marks);
     Topology topology = plan.topology();
@@ -205,6 +207,11 @@ public final class World {
 
   public boolean hasCaches() {
     return hasCaches;
+  }
+
+  /** Whether its caches take all nodes for distant ones. */
+  boolean overlapsRollCalls() {
+    return hasCaches && overlapsRollCalls;
   }
 
   public void setFilter(RequestFilter other) {

@@ -27,12 +27,17 @@ final class CacheMutants {
                 "boolean add(Lookup lookup) {",
                 """
                 boolean add(Lookup lookup) {
-                  if (round != null && !round.silent && lookup.rounds == 0) {
+                  Round round = rounds.peekLast();
+                  if (round != null && !round.silent && !round.leaderHasAnswered
+                      && lookup.rounds == 0) {
                     return !round.lookups.contains(lookup) && round.lookups.add(lookup);
                   }
                 """),
         of("voters-asked-earlier", Focus.BUSY_CACHES, "a voter's answer counts for the next round")
-            .edit("GroupRoll", "round = begun;", "round = begun; begun.asked.addAll(earlier);")
+            .edit(
+                "GroupRoll",
+                "rounds.add(begun);",
+                "rounds.add(begun); begun.asked.addAll(earlier);")
             .edit(
                 "GroupRoll",
                 "private void confirm(Round confirmed) {",
@@ -138,14 +143,16 @@ final class CacheMutants {
         of("late-answer-fills", Focus.DEPOSED_CACHES, "an abandoned round's records are kept")
             .edit(
                 "GroupRoll",
-                "if (answered != round) {",
+                "if (!rounds.contains(answered)) {",
                 """
-                if (answered != round) {
+                if (!rounds.contains(answered)) {
                   JournalPage late = pageOf(reply);
                   for (int i = 0; late != null && i < late.getRecordsCount(); i++) {
                     view.fill(answered.wanted.get(i), late.getRecords(i), calls.nextStamp());
                   }
                 """),
+        of("overtaken-answer-fills", Focus.BUSY_CACHES, "a round's records undo a later change")
+            .edit("GroupRoll", "if (fit != GroupCache.Fit.OVERTAKEN) {", "if (true) {"),
         of("ordinary-read-fills", Focus.DEPOSED_CACHES, "the result of an ordinary read is cached")
             .edit("RollCalls", REMEMBER, REMEMBER_AS_FILLED)
             .edit(
@@ -223,7 +230,7 @@ final class CacheMutants {
                 confirmedNanos = answered.sentNanos;
                 """),
         of("stale-from-another-leader", Focus.DEPOSED_CACHES, "a confirmation outlives its journal")
-            .edit("GroupRoll", "isConfirmed &= view.advance(", "view.advance("),
+            .edit("GroupRoll", "isConfirmed &= fit != GroupCache.Fit.BEGINS_ANEW;", ""),
         of(
                 "stale-misses-own-write",
                 Focus.CACHED_REDIS,

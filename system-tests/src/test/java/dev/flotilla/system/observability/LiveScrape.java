@@ -84,7 +84,10 @@ public record LiveScrape(List<Target> targets) {
     Awaitility.await("the metrics of sites")
         .atMost(Duration.ofSeconds(60))
         .ignoreExceptionsInstanceOf(IOException.class)
-        .until(() -> of(config).names().contains("flotilla_site_listed"));
+        .until(() ->
+            of(config)
+                .names()
+                .containsAll(List.of("flotilla_site_listed", "flotilla_site_round_trip_seconds")));
   }
 
   private static Target target(HttpClient http, String job, String instance)

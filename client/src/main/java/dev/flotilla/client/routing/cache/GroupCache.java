@@ -15,6 +15,19 @@ import org.jspecify.annotations.Nullable;
  * One group's records in the cache, and the position of its leader's journal at which they hold.
  */
 final class GroupCache {
+  record Cursor(long journalStamp, long position) {}
+
+  /** What an answer is to the cache, which other rounds may have advanced since it was asked. */
+  enum Fit {
+    CONTINUES,
+    /** Its cursor was unknown, so all records are dropped. */
+    BEGINS_ANEW,
+    /** The cache is further in the same journal. The answer's records may have changed since. */
+    OVERTAKEN,
+    /** It cannot be told whether it is older than the cache, so it counts for nothing. */
+    OUTDATED
+  }
+
   final ServedSlots servedSlots;
 
   private final int group;
@@ -78,20 +91,33 @@ final class GroupCache {
         askedNanos);
   }
 
+  /** The place that {@link #cursor} names now. */
+  Cursor place() {
+    return new Cursor(minStamp, position);
+  }
+
+  /** It changes whenever the records are dropped for an unknown cursor. */
+  long journalStamp() {
+    return minStamp;
+  }
+
   /**
-   * Takes the answer to a request with the present cursor.
+   * Takes the answer to a request that was sent at this place.
    *
    * @param stamp higher than that of any record
-   * @return whether it continues the cursor
    */
-  boolean advance(Reply reply, JournalPage page, long stamp, long sentNanos) {
+  Fit advance(Cursor asked, Reply reply, JournalPage page, long stamp, long sentNanos) {
     boolean continues =
         page.getContinues()
             && leadership != null
             && leadership.getNumber() == reply.getLeadership().getNumber();
+    if (asked.journalStamp != minStamp || (!continues && asked.position != position)) {
+      return Fit.OUTDATED;
+    }
     if (continues) {
-      for (int i = 0; i < page.getChangedHashesCount(); i++) {
-        dropChanged(page.getChangedHashes(i), page.getChangedRevisions(i));
+      // Each position has one change, and other rounds have brought the first ones.
+      for (long i = position - asked.position; i < page.getChangedHashesCount(); i++) {
+        dropChanged(page.getChangedHashes((int) i), page.getChangedRevisions((int) i));
       }
     } else {
       minStamp = stamp;
@@ -99,14 +125,19 @@ final class GroupCache {
         events.emptied();
       }
     }
-    leadership = reply.getLeadership();
-    term = reply.getTerm();
+    if (!continues || sentNanos - askedNanos >= 0) {
+      leadership = reply.getLeadership();
+      term = reply.getTerm();
+      groupMillis = reply.getGroupMillis();
+      askedNanos = sentNanos;
+      hasClaims = page.getHasClaims();
+    }
+    if (continues && page.getPosition() < position) {
+      return Fit.OVERTAKEN;
+    }
     journal = page.getJournal();
     position = page.getPosition();
-    groupMillis = reply.getGroupMillis();
-    askedNanos = sentNanos;
-    hasClaims = page.getHasClaims();
-    return continues;
+    return continues ? Fit.CONTINUES : Fit.BEGINS_ANEW;
   }
 
   /** A guess outlasts the commit that has made it, and earlier ones. */

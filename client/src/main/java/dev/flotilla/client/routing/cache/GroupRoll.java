@@ -9,14 +9,20 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Voter;
 import dev.flotilla.proto.kv.v1.JournalPage;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Calls the roll of one group, one round at a time, and answers the reads that wait for it. */
+/**
+ * Calls the roll of one group, and answers the reads that wait for it. Within a data centre it has
+ * one round at a time. Rounds that ask a distant node overlap, or each read would wait for two.
+ */
 final class GroupRoll {
   private static final int TIMEOUT_MILLIS = 1_000;
 
@@ -27,6 +33,12 @@ final class GroupRoll {
   private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final int ROUND_TRIPS = 3;
+
+  /**
+   * Overlapping answers repeat the changes of a round trip, so a distant leader has only so many
+   * rounds on their way. With a near one they begin at each check, until they are silent.
+   */
+  private static final int LEADER_ROUNDS = 8;
 
   /** After a refusal, reads do not pay for two paths. */
   private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -41,7 +53,10 @@ final class GroupRoll {
   private final RollCalls calls;
   private final RecordCache cache;
   private List<Lookup> waiting = new ArrayList<>();
-  private @Nullable Round round;
+
+  /** The oldest first. All ask the same leader, and a silent one is alone. */
+  private final Deque<Round> rounds = new ArrayDeque<>();
+
   private long restsUntilNanos;
   private long usualNanos;
 
@@ -49,6 +64,11 @@ final class GroupRoll {
 
   /** When the last round began. */
   long calledNanos;
+
+  /** The round trip to the leader that it has asked. */
+  long leaderDistanceNanos;
+
+  long staleBoundNanos = RollCalls.staleBoundNanos(0);
 
   /** Until when the roll is called without being asked, and with which pauses. */
   long warmUntilNanos;
@@ -74,11 +94,14 @@ final class GroupRoll {
   }
 
   boolean takesReads(long nowNanos) {
-    Round current = round;
-    if (current != null && current.silent && !current.leader.equals(calls.leaders.apply(id))) {
-      round = null;
+    if (isSilent() && !rounds.getFirst().leader.equals(calls.leaders.apply(id))) {
+      rounds.clear();
     }
-    return nowNanos - restsUntilNanos >= 0 && (round == null || !round.silent);
+    return nowNanos - restsUntilNanos >= 0 && !isSilent();
+  }
+
+  private boolean isSilent() {
+    return !rounds.isEmpty() && rounds.getFirst().silent;
   }
 
   /** Whether a round that began after this time has confirmed the records. */
@@ -96,13 +119,19 @@ final class GroupRoll {
     return !waiting.isEmpty();
   }
 
-  boolean isInRound() {
-    return round != null;
+  boolean mayCall(long nowNanos) {
+    Round last = rounds.peekLast();
+    return last == null
+        || (last.distanceNanos > 0
+            && !last.silent
+            && nowNanos - calledNanos
+                >= Math.max(RollCalls.CHECK_NANOS, leaderDistanceNanos / LEADER_ROUNDS)
+            && last.leader.equals(calls.leaders.apply(id)));
   }
 
   // ---- calling ----
 
-  /** Begins a round; false if it knows no leader. */
+  /** Begins a round, if it knows a leader. True if other groups should wait for its end. */
   boolean call(long nowNanos) {
     calledNanos = nowNanos;
     List<Lookup> lookups = waiting;
@@ -113,13 +142,42 @@ final class GroupRoll {
       lookups.forEach(calls::passOn);
       return false;
     }
-    Round begun = new Round(leader, nowNanos, lookups, wanted(lookups));
-    round = begun;
+    Round begun = new Round(leader, nowNanos, view.place(), lookups, wanted(lookups));
+    rounds.add(begun);
+    leaderDistanceNanos = calls.voters.distanceNanos(leader.node());
+    begun.distanceNanos = leaderDistanceNanos;
     ByteString request =
         served.addTo(view.cursor(), nowNanos).addAllKeys(begun.wanted).build().toByteString();
     calls.send(leader.node(), id, request, TIMEOUT_MILLIS, reply -> onLeader(begun, reply));
     askVoters(begun);
-    return true;
+    if (begun.distanceNanos > 0) {
+      trySilentVoters(begun);
+    }
+    begun.holdsOthers = begun.distanceNanos == 0;
+    return begun.holdsOthers;
+  }
+
+  /** Otherwise a near voter that was slow once would lose its place to a far one for good. */
+  private void trySilentVoters(Round begun) {
+    Leadership leadership = view.leadership();
+    for (Voter voter : leadership == null ? List.<Voter>of() : leadership.getVotersList()) {
+      int node = voter.getNode();
+      if (!begun.hasAsked(node) && calls.voters.triesAgain(node, begun.sentNanos)) {
+        askForTerm(node, reply -> {});
+      }
+    }
+  }
+
+  private void askForTerm(int node, Consumer<Reply> onReply) {
+    calls.send(
+        node,
+        id,
+        ByteString.EMPTY,
+        TIMEOUT_MILLIS,
+        reply -> {
+          calls.voters.noteAnswer(node, reply, calls.now());
+          onReply.accept(reply);
+        });
   }
 
   private List<ByteString> wanted(List<Lookup> lookups) {
@@ -157,7 +215,7 @@ final class GroupRoll {
    * left.
    */
   private boolean askVoters(Round current) {
-    Leadership leadership = view.leadership();
+    Leadership leadership = current.leaderHasAnswered ? current.leadership : view.leadership();
     return leadership == null
         || (askVoters(current, leadership.getVotersList())
             && askVoters(current, leadership.getOutgoingVotersList()));
@@ -165,15 +223,15 @@ final class GroupRoll {
 
   private boolean askVoters(Round current, List<Voter> voters) {
     long term =
-        current.leaderHasAnswered ? view.term() : Math.max(view.term(), current.leader.term());
+        current.leaderHasAnswered ? current.term : Math.max(view.term(), current.leader.term());
     while (current.hedged || current.lacking(voters, term, true) > 0) {
-      int node = calls.quickest(voters, current);
+      int node = calls.voters.next(voters, current);
       if (node == 0) {
         break;
       }
       Round.Asked voter = current.ask(node);
-      calls.send(
-          node, id, ByteString.EMPTY, TIMEOUT_MILLIS, reply -> onVoter(current, voter, reply));
+      current.distanceNanos = Math.max(current.distanceNanos, calls.voters.distanceNanos(node));
+      askForTerm(node, reply -> onVoter(current, voter, reply));
     }
     return current.lacking(voters, term, true) <= 0;
   }
@@ -181,25 +239,62 @@ final class GroupRoll {
   // ---- answers ----
 
   private void onLeader(Round answered, Reply reply) {
-    if (answered != round) {
-      return; // its cursor may no longer be the present one
+    if (!rounds.contains(answered)) {
+      return; // it was given up, and the cache may have gone on to another leader
     }
     JournalPage page = pageOf(reply);
     if (page == null) {
       fail(answered);
       return;
     }
-    served.setWanted(page.getWantsUses(), answered.sentNanos);
     long stamp = calls.nextStamp();
-    isConfirmed &= view.advance(reply, page, stamp, answered.sentNanos);
+    GroupCache.Fit fit = view.advance(answered.cursor, reply, page, stamp, answered.sentNanos);
+    if (fit == GroupCache.Fit.OUTDATED) {
+      end(answered);
+      answered.lookups.forEach(calls::passOn);
+      return;
+    }
+    served.setWanted(page.getWantsUses(), answered.sentNanos);
+    isConfirmed &= fit != GroupCache.Fit.BEGINS_ANEW;
+    if (fit != GroupCache.Fit.OVERTAKEN) {
+      fill(answered, page, stamp);
+    }
+    answered.leadership = view.leadership();
+    answered.term = view.term();
+    answered.journalStamp = view.journalStamp();
+    answered.leaderHasAnswered = true;
+    takeRecords(answered);
+    proceed(answered);
+  }
+
+  private void fill(Round answered, JournalPage page, long stamp) {
     for (int i = 0; i < page.getRecordsCount() && i < answered.wanted.size(); i++) {
       if (!view.fill(answered.wanted.get(i), page.getRecords(i), stamp)) {
         answered.leftOut = answered.leftOut.isEmpty() ? new LinkedHashSet<>() : answered.leftOut;
         answered.leftOut.add(answered.wanted.get(i));
       }
     }
-    answered.leaderHasAnswered = true;
-    proceed(answered);
+  }
+
+  /**
+   * The reads take their records now, because later rounds may drop them while distant voters
+   * answer. A read that lacks one has no use for those answers.
+   */
+  private void takeRecords(Round answered) {
+    List<Lookup> lookups = answered.lookups;
+    answered.lookups = new ArrayList<>(lookups.size());
+    for (Lookup lookup : lookups) {
+      if (lookup.ended) {
+        continue;
+      }
+      if (!take(lookup, answered)) {
+        calls.passOn(lookup);
+      } else if (lookup.lacksRecord) {
+        calls.groupIsRead(lookup);
+      } else {
+        answered.lookups.add(lookup);
+      }
+    }
   }
 
   private static @Nullable JournalPage pageOf(Reply reply) {
@@ -222,17 +317,14 @@ final class GroupRoll {
 
   private void onVoter(Round answered, Round.Asked voter, Reply reply) {
     voter.answered(reply);
-    if (reply.getOutcome() != Outcome.OUTCOME_APPLIED) {
-      calls.noteSlow(voter.node);
-    }
-    if (answered == round) {
+    if (rounds.contains(answered)) {
       proceed(answered);
     }
   }
 
   private void proceed(Round current) {
-    Leadership leadership = view.leadership();
-    if (leadership != null && current.confirms(leadership, view.term())) {
+    Leadership leadership = current.leadership;
+    if (leadership != null && current.confirms(leadership, current.term)) {
       confirm(current);
     } else if (!askVoters(current) && current.leaderHasAnswered) {
       fail(current);
@@ -242,24 +334,22 @@ final class GroupRoll {
   private void confirm(Round confirmed) {
     long tookNanos = calls.now() - confirmed.sentNanos;
     usualNanos += (tookNanos - usualNanos) / 8;
-    isConfirmed = true;
-    confirmedNanos = confirmed.sentNanos;
+    if (confirmed.journalStamp == view.journalStamp() && !isConfirmedAfter(confirmed.sentNanos)) {
+      isConfirmed = true;
+      confirmedNanos = confirmed.sentNanos;
+      staleBoundNanos = RollCalls.staleBoundNanos(confirmed.distanceNanos);
+    }
     end(confirmed);
     calls.events.confirmed(confirmed.lookups.size());
     for (Lookup lookup : confirmed.lookups) {
-      if (lookup.ended) {
-        continue;
-      }
-      if (take(lookup, confirmed)) {
+      if (!lookup.ended) {
         calls.groupIsRead(lookup);
-      } else {
-        calls.passOn(lookup);
       }
     }
   }
 
   /** Gives the read this group's records. False if it needs the ordinary path. */
-  private boolean take(Lookup lookup, Round confirmed) {
+  private boolean take(Lookup lookup, Round answered) {
     lookup.groupMillis = Math.max(lookup.groupMillis, view.groupMillis());
     for (int i = 0; i < lookup.groups.length; i++) {
       if (lookup.groups[i] != this || !lookup.needsRecord(i)) {
@@ -267,7 +357,7 @@ final class GroupRoll {
       }
       ByteString key = lookup.keys.get(i);
       long address = view.findFilled(lookup.hashes[i], key);
-      if (address == RecordCache.NONE && confirmed.leftOut.contains(key)) {
+      if (address == RecordCache.NONE && answered.leftOut.contains(key)) {
         return false;
       }
       if (address == RecordCache.NONE
@@ -291,47 +381,66 @@ final class GroupRoll {
 
   /** Called every few milliseconds while a round is under way. */
   void check(long nowNanos) {
-    Round current = round;
-    if (current == null || current.silent) {
-      return;
+    for (Round current : rounds) {
+      long waitedNanos = nowNanos - current.sentNanos;
+      if (current.silent || waitedNanos < RollCalls.CHECK_NANOS / 2) {
+        break;
+      }
+      release(current);
+      long distance = current.distanceNanos;
+      if (waitedNanos >= Math.max(SILENCE_NANOS + 2 * distance, ROUND_TRIPS * usualNanos)) {
+        fallSilent(current);
+        return;
+      }
+      if (waitedNanos >= Math.max(HEDGE_NANOS + distance * 5 / 4, ROUND_TRIPS * usualNanos / 2)
+          && current.leaderHasAnswered
+          && !current.hedged) {
+        current.asked.stream()
+            .filter(Round.Asked::isAwaited)
+            .forEach(voter -> calls.voters.noteSlow(voter.node, nowNanos));
+        current.hedged = true;
+        askVoters(current);
+      }
     }
-    release(current);
-    long waitedNanos = nowNanos - current.sentNanos;
-    if (waitedNanos >= Math.max(SILENCE_NANOS, ROUND_TRIPS * usualNanos)) {
-      current.silent = true;
-      passOnAll(current);
-    } else if (waitedNanos >= Math.max(HEDGE_NANOS, ROUND_TRIPS * usualNanos / 2)
-        && current.leaderHasAnswered
-        && !current.hedged) {
-      current.asked.stream()
-          .filter(Round.Asked::isAwaited)
-          .forEach(voter -> calls.noteSlow(voter.node));
-      current.hedged = true;
-      askVoters(current);
+    if (hasWaiting() && mayCall(nowNanos)) {
+      calls.callSoon();
     }
   }
 
   /** Whether {@link #check} has anything left to do. */
   boolean needsChecks() {
-    return round != null && !round.silent;
+    return !rounds.isEmpty() && !isSilent();
+  }
+
+  private void fallSilent(Round current) {
+    List<Round> all = List.copyOf(rounds);
+    all.forEach(this::release);
+    current.silent = true;
+    rounds.clear();
+    rounds.add(current);
+    passOnAll(all);
   }
 
   private void fail(Round failed) {
     restsUntilNanos = calls.now() + REST_NANOS;
     end(failed);
-    passOnAll(failed);
+    passOnAll(List.of(failed));
   }
 
-  private void passOnAll(Round current) {
-    List<Lookup> all = new ArrayList<>(current.lookups);
+  /** The reads of these rounds, and those that wait for the next. */
+  private void passOnAll(List<Round> givenUp) {
+    List<Lookup> all = new ArrayList<>();
+    for (Round round : givenUp) {
+      all.addAll(round.lookups);
+      round.lookups = List.of();
+    }
     all.addAll(waiting);
-    current.lookups = List.of();
     waiting = new ArrayList<>();
     all.forEach(calls::passOn);
   }
 
   private void end(Round ended) {
-    round = null;
+    rounds.remove(ended);
     release(ended);
     calls.callSoon();
   }

@@ -8,15 +8,14 @@ import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
-import dev.flotilla.proto.client.v1.Voter;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.link.RoundTrip;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.slot.KeyHash;
 import dev.flotilla.slot.Slots;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,16 +28,19 @@ import org.jspecify.annotations.Nullable;
  * The cache of one event loop, and the roll calls that keep it true. Only that loop may use it.
  *
  * <p>The rounds of all groups begin together, so that each node gets one message for all of them. A
- * group that is slow holds the others up only until the next check.
+ * group that is slow holds the others up only until the next check, and a distant one not at all.
  */
 public final class RollCalls {
-  /** How old the records of {@link #readStale} may be. */
+  /** How old the records of {@link #readStale} may be, unless the nodes are far. */
   public static final Duration STALE_BOUND = Duration.ofMillis(100);
+
+  /** That bound has room for shorter round trips. */
+  private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   /** Then a read that still lacks a record takes the ordinary path. */
   private static final int MAX_ROUNDS = 3;
 
-  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /** The pauses between rounds that no read waits for. Guesses must learn of others' writes. */
   private static final long GUESS_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -52,6 +54,7 @@ public final class RollCalls {
 
   final RecordCache cache;
   final CacheEvents events;
+  final VoterChoice voters;
   final IntFunction<GroupView.@Nullable Leader> leaders;
 
   private final LiveLayout layouts;
@@ -63,9 +66,6 @@ public final class RollCalls {
   /** Those with reads or a round, and those whose roll is called without being asked. */
   private final List<GroupRoll> active = new ArrayList<>();
 
-  /** For each node that has been slow, how many such events there had been by then. */
-  private final Map<Integer, Long> slowness = new HashMap<>();
-
   /** The group of each slot, as far as it was needed in this layout. */
   private final @Nullable GroupRoll[] owners = new GroupRoll[Slots.COUNT];
 
@@ -73,7 +73,6 @@ public final class RollCalls {
   private final byte[] keyBytes = new byte[RecordCache.MAX_KEY_BYTES];
 
   private @Nullable Layout ownersLayout;
-  private long slowEvents;
   private long stamp;
   private long reportedBytes;
 
@@ -104,6 +103,13 @@ public final class RollCalls {
     this.callbacks = loop.task("cached-reads");
     this.cache = new RecordCache(maxBytes);
     this.events = events;
+    this.voters = new VoterChoice(nodes);
+  }
+
+  /** How old the records of {@link #readStale} may be, with this round trip to the nodes. */
+  public static long staleBoundNanos(long roundTripNanos) {
+    return STALE_BOUND.toNanos()
+        + (roundTripNanos < FAR_NANOS ? 0 : RoundTrip.distance(roundTripNanos));
   }
 
   // ---- reads ----
@@ -119,8 +125,8 @@ public final class RollCalls {
   }
 
   /**
-   * Fills in the records at once, if their groups were confirmed within {@link #STALE_BOUND}. They
-   * may be of different instants. This alone trusts the clock. After false, {@link #read} may
+   * Fills in the records at once, if their groups were confirmed within {@link #staleBoundNanos}.
+   * They may be of different instants. This alone trusts the clock. After false, {@link #read} may
    * follow.
    *
    * @param notBeforeNanos only rounds that began after this time count
@@ -130,13 +136,13 @@ public final class RollCalls {
       return false;
     }
     long now = now();
-    long oldest = now - STALE_BOUND.toNanos();
-    long after = notBeforeNanos - oldest > 0 ? notBeforeNanos : oldest;
     int valueBytes = 0;
     long millis = 0;
     for (int i = 0; i < lookup.groups.length; i++) {
       GroupRoll group = lookup.groups[i];
       keepWarm(group, STALE_PAUSE_NANOS, now);
+      long oldest = now - group.staleBoundNanos;
+      long after = notBeforeNanos - oldest > 0 ? notBeforeNanos : oldest;
       ByteString key = lookup.keys.get(i);
       long address = group.view.findFilled(lookup.hashes[i], key);
       if (address == RecordCache.NONE || !group.isConfirmedAfter(after)) {
@@ -321,7 +327,8 @@ public final class RollCalls {
     GroupRoll group = ownerOf(key, layout);
     long now = now();
     keepWarm(group, GUESS_PAUSE_NANOS, now);
-    return !group.view.hasClaims() && group.view.wasAskedAfter(now - 5 * GUESS_PAUSE_NANOS);
+    long oldest = now - 5 * GUESS_PAUSE_NANOS - group.leaderDistanceNanos;
+    return !group.view.hasClaims() && group.view.wasAskedAfter(oldest);
   }
 
   /** Keeps what an own commit has left of a key as a guess. */
@@ -372,7 +379,7 @@ public final class RollCalls {
       boolean isWarm = group.warmUntilNanos - now > 0;
       boolean isDue =
           group.hasWaiting() || (isWarm && now - group.calledNanos >= group.warmEveryNanos);
-      if (isDue && (group.hasWaiting() || group.takesReads(now)) && !group.isInRound()) {
+      if (isDue && (group.hasWaiting() || group.takesReads(now)) && group.mayCall(now)) {
         holding += group.call(now) ? 1 : 0;
       } else if (!isDue && !isWarm && !group.needsChecks()) {
         active.remove(group);
@@ -399,9 +406,7 @@ public final class RollCalls {
     checkIsDue = false;
     long now = now();
     for (GroupRoll group : List.copyOf(active)) {
-      if (now - group.calledNanos >= CHECK_NANOS / 2) {
-        group.check(now);
-      }
+      group.check(now);
     }
     checkSoon();
   }
@@ -443,27 +448,6 @@ public final class RollCalls {
             0,
             timeoutMillis,
             reply -> loop.timer().after(0, () -> onReply.accept(reply)));
-  }
-
-  /**
-   * The voter that the round has not asked, and that has not been slow for longest; 0 if none is
-   * left. All groups choose alike, so that they share messages.
-   */
-  int quickest(List<Voter> voters, Round round) {
-    int quickest = 0;
-    long least = Long.MAX_VALUE;
-    for (Voter voter : voters) {
-      long slow = slowness.getOrDefault(voter.getNode(), 0L);
-      if (slow < least && !round.hasAsked(voter.getNode())) {
-        quickest = voter.getNode();
-        least = slow;
-      }
-    }
-    return quickest;
-  }
-
-  void noteSlow(int node) {
-    slowness.put(node, ++slowEvents);
   }
 
   /** For an answer of a leader. */

@@ -54,29 +54,47 @@ final class Round {
 
   final GroupView.Leader leader;
   final long sentNanos;
+  final GroupCache.Cursor cursor;
   final List<ByteString> wanted;
   final List<Asked> asked = new ArrayList<>(2);
 
-  /** Empty once they have been left to ordinary reads. */
+  /**
+   * Once the leader has answered, those that have their records. Empty once they have been left to
+   * ordinary reads.
+   */
   List<Lookup> lookups;
 
   /** The wanted keys that the leader has left out. */
   Set<ByteString> leftOut = Set.of();
 
+  /** The longest round trip to a node that it has asked; 0 within a data centre. */
+  long distanceNanos;
+
   boolean leaderHasAnswered;
+
+  // As the leader has answered. Later rounds may change the cache before this one is confirmed.
+  @Nullable Leadership leadership;
+  long term;
+  long journalStamp;
 
   /** Whether it has asked all voters, because one was slow. */
   boolean hedged;
 
   /** Whether the reads of other groups wait for its end. */
-  boolean holdsOthers = true;
+  boolean holdsOthers;
 
   /** Whether it has taken so long that reads no longer wait for this group. */
   boolean silent;
 
-  Round(GroupView.Leader leader, long sentNanos, List<Lookup> lookups, List<ByteString> wanted) {
+  Round(
+      GroupView.Leader leader,
+      long sentNanos,
+      GroupCache.Cursor cursor,
+      List<Lookup> lookups,
+      List<ByteString> wanted) {
     this.leader = leader;
     this.sentNanos = sentNanos;
+    this.cursor = cursor;
     this.lookups = lookups;
     this.wanted = wanted;
   }

@@ -16,6 +16,10 @@
  *       then.
  * </ol>
  *
+ * <p>Rounds that ask a distant node overlap. A read then holds the records of its leader's answer
+ * until the voters have answered too. An answer whose cursor is no longer the present one counts
+ * only within the same journal, and fills the cache only if no other has gone further.
+ *
  * <p>Each group is confirmed at an instant of its own. So a read of several groups uses only
  * records that were cached before it began to wait, which all held at that instant.
  *

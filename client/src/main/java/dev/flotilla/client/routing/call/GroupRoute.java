@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.leader.Distance;
 import dev.flotilla.client.routing.leader.GroupBreaker;
 import dev.flotilla.client.routing.leader.GroupMembership;
 import dev.flotilla.client.routing.leader.LeaderCache;
@@ -34,7 +35,9 @@ final class GroupRoute {
   final GroupBreaker breaker;
   final RetryPolicy retries;
   final RetryPolicy largeRetries;
+  final Distance distance;
   final LeaderFinder finder;
+  final NearReplica near;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong inFlightBytes = new AtomicLong();
   private final AtomicInteger staleTurn = new AtomicInteger();
@@ -58,8 +61,15 @@ final class GroupRoute {
     retries = new RetryPolicy(options, environment);
     largeRetries =
         new RetryPolicy(options.withRetries(LARGE_ATTEMPTS, options.retryReserve()), environment);
-    finder = new LeaderFinder(id, members, leaders, nodes, environment, onUnreachable);
+    distance = new Distance(members::members, nodes);
+    finder = new LeaderFinder(id, members, distance, leaders, nodes, environment, onUnreachable);
+    near = new NearReplica(members, distance, nodes, finder, environment.ticker().nanoTime());
     maxInFlight = options.maxInFlightPerGroup();
+  }
+
+  /** See {@link NearReplica#choose}. Those who follow the control plane stay with its leader. */
+  int nearReplica(GroupView.@Nullable Leader leader, long nowNanos) {
+    return GroupView.isMeta(name, kind) ? NearReplica.NONE : near.choose(leader, nowNanos);
   }
 
   /** A replica, and the log index at which it has answered a stale read. */

@@ -15,10 +15,7 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
-import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -43,15 +40,6 @@ import org.jspecify.annotations.Nullable;
  * never held during calls to other objects.
  */
 final class RouteCall<A extends GroupAnswer> {
-  /** A request without an answer for this long triggers a search for a newer leader. */
-  private static final Duration SUSPECT_AFTER = Duration.ofMillis(250);
-
-  /** Interval of further searches for this request. */
-  private static final Duration SUSPECT_EVERY = Duration.ofMillis(50);
-
-  /** Replaces both intervals above for a long poll, which is expected to wait. */
-  private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
-
   private final Router router;
   private final GroupRequest<A> request;
 
@@ -69,6 +57,9 @@ final class RouteCall<A extends GroupAnswer> {
 
   /** The group that counts this request. Written under the monitor, and never once it is done. */
   private volatile GroupRoute group;
+
+  /** Whether the first attempt, which is step 1, has gone to a near replica. */
+  private volatile boolean beganNear;
 
   // Guarded by this.
   private int step;
@@ -109,7 +100,7 @@ final class RouteCall<A extends GroupAnswer> {
    */
   CompletableFuture<A> start() {
     retries().deposit();
-    armTimer(checkDelayNanos(SUSPECT_AFTER));
+    armTimer(Waiting.untilCheckNanos(request.op(), false, group.distance.nanos(startNanos)));
     proceed(0, true);
     return answer;
   }
@@ -173,7 +164,11 @@ final class RouteCall<A extends GroupAnswer> {
     }
     GroupRoute group = this.group;
     Leader leader = router.leaders.get(group.id);
-    if (leader != null && group.members.has(leader.node())) {
+    int near = first && request.prefersNearReplica() ? group.nearReplica(leader, startNanos) : 0;
+    if (near != NearReplica.NONE) {
+      beganNear = true;
+      send(atStep, group, new Leader(near, 0));
+    } else if (leader != null && group.members.has(leader.node())) {
       if (first) {
         router.events.leaderCacheHit(group.id);
       }
@@ -244,24 +239,31 @@ final class RouteCall<A extends GroupAnswer> {
     if (request.command()) {
       channel.command(group.id, body, timeoutMillis, onReply);
     } else {
-      channel.query(group.id, body, consistency(), request.minIndex(), timeoutMillis, onReply);
+      channel.query(
+          group.id, body, request.wireConsistency(), request.minIndex(), timeoutMillis, onReply);
     }
   }
 
-  private ReadConsistency consistency() {
-    return switch (request.consistency()) {
-      case LINEARIZABLE -> ReadConsistency.READ_CONSISTENCY_LINEARIZABLE;
-      case LEASE -> ReadConsistency.READ_CONSISTENCY_LEASE;
-      case STALE -> ReadConsistency.READ_CONSISTENCY_STALE;
-    };
-  }
-
   private void onReply(int sent, GroupRoute group, Leader from, Reply reply) {
+    if (beganNear && sent == 1 && !NearReplica.isCurrent(reply) && leavesNear(group, from)) {
+      return;
+    }
     switch (reply.getOutcome()) {
       case OUTCOME_APPLIED -> onApplied(sent, group, from, reply);
       case OUTCOME_NOT_APPLIED -> onRefused(sent, group, from, reply);
       default -> onUnknown(sent, group, from, reply);
     }
+  }
+
+  /** Shuns the near replica, and turns to the leader. False if it knows no other node as that. */
+  private boolean leavesNear(GroupRoute group, Leader near) {
+    Leader leader = router.leaders.get(group.id);
+    group.near.shun(near.node(), router.now());
+    if (leader == null || leader.node() == near.node()) {
+      return false;
+    }
+    retry(1, false, RetryReason.REPLICA_UNFIT, "the nearest replica hears no leader");
+    return true;
   }
 
   private void onApplied(int sent, GroupRoute group, Leader from, Reply reply) {
@@ -270,7 +272,7 @@ final class RouteCall<A extends GroupAnswer> {
     } else if (reply.getTerm() > from.term()) {
       router.leaders.learn(group.id, new Leader(from.node(), reply.getTerm()));
     }
-    A result = decode(group, reply);
+    A result = request.answerIn(group.id, reply);
     RetryReason toWait = Waiting.reasonIn(result);
     if (toWait == RetryReason.WRONG_SHARD) {
       router.events.redirected(group.id);
@@ -284,17 +286,6 @@ final class RouteCall<A extends GroupAnswer> {
       fail(sent, FailureCode.OVERLOADED, "too many newer commands overtook this one");
     } else {
       answer(result);
-    }
-  }
-
-  private A decode(GroupRoute group, Reply reply) {
-    try {
-      return request.decode(group.id, reply);
-    } catch (IOException e) {
-      String message = "the group's answer could not be read";
-      return request.failed(
-          KvAnswer.Failed.unanswered(
-              group.id, reply.getTerm(), FailureCode.INTERNAL, request.command(), message));
     }
   }
 
@@ -369,7 +360,7 @@ final class RouteCall<A extends GroupAnswer> {
     if (hasMoved()) {
       proceed(now, false);
     } else {
-      Waiting.pause(router, startNanos, deadlineNanos, () -> proceed(now, false));
+      Waiting.pause(router, group, startNanos, deadlineNanos, () -> proceed(now, false));
     }
   }
 
@@ -409,11 +400,6 @@ final class RouteCall<A extends GroupAnswer> {
 
   // ---- timer ----
 
-  /** The time without an answer until the leader is checked. */
-  private long checkDelayNanos(Duration usual) {
-    return (request.op() == Op.MVCC_WATCH ? CHECK_EVERY : usual).toNanos();
-  }
-
   private void armTimer(long delayNanos) {
     long untilDeadline = deadlineNanos - router.now();
     RouterEnvironment.Cancellable armed =
@@ -433,21 +419,23 @@ final class RouteCall<A extends GroupAnswer> {
       return;
     }
     int suspected;
-    boolean unanswered;
-    boolean suspicious;
+    Leader asked;
     synchronized (this) {
       if (done) {
         return;
       }
       suspected = step;
-      unanswered = inFlight;
-      suspicious = inFlight && target != null && target.term() > 0;
+      asked = inFlight ? target : null;
     }
+    boolean suspicious = asked != null && asked.term() > 0;
     // Armed first, so that the deadline holds even if the search for a leader fails.
-    armTimer(checkDelayNanos(suspicious ? SUSPECT_EVERY : SUSPECT_AFTER));
-    if (unanswered && hasMoved()) {
+    armTimer(Waiting.untilCheckNanos(request.op(), suspicious, group.distance.nanos(router.now())));
+    if (asked != null && hasMoved()) {
       // The group may be gone, and then no leader of a newer term would ever end this attempt.
       retry(suspected, true, RetryReason.WRONG_SHARD, "");
+    } else if (asked != null && beganNear && suspected == 1) {
+      group.near.shun(asked.node(), router.now());
+      retry(suspected, false, RetryReason.NODE_LOST, "the nearest replica does not answer");
     } else if (suspicious) {
       // The leader may be frozen, or partitioned from its group but not from this client. The
       // attempt is abandoned only if there is a leader of a newer term: a slow disk is no reason to

@@ -75,6 +75,11 @@ final class RouteTable implements LiveLayout {
     return state.layout;
   }
 
+  /** Those of all groups. */
+  List<Member> members() {
+    return layout().groups().stream().flatMap(group -> group.members().stream()).toList();
+  }
+
   Collection<GroupRoute> routes() {
     return state.routes.values();
   }

@@ -10,6 +10,7 @@ import dev.flotilla.client.routing.LiveLayout;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.leader.Distance;
 import dev.flotilla.client.routing.leader.LeaderCache;
 import dev.flotilla.client.routing.request.BytesRequest;
 import dev.flotilla.client.routing.request.GroupAnswer;
@@ -49,6 +50,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   final RouterEnvironment.Timer timer;
   final RouterEvents events;
   private final RouterEnvironment.Ticker ticker;
+  private final Distance distance;
   private final long defaultTimeoutNanos;
   private final TxnService transactions;
   private volatile Runnable onUnreachable = () -> {};
@@ -81,6 +83,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
             (group, members) ->
                 new GroupRoute(
                     group, members, leaders, nodes, environment, options, this::unreachable));
+    this.distance = new Distance(table::members, nodes);
     this.transactions =
         coordinator.apply(
             new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
@@ -128,6 +131,11 @@ public final class Router implements KvService, MvccService, LiveLayout {
   /** From now on, linearizable reads of one key try these caches first. */
   public void readThrough(ReadCaches readCaches) {
     caches = readCaches;
+  }
+
+  @Override
+  public long distanceNanos() {
+    return distance.nanos(now());
   }
 
   /** Null if it is not known. */

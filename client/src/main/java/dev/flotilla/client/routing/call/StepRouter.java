@@ -59,6 +59,11 @@ public final class StepRouter {
     return maxInFlightPerGroup;
   }
 
+  /** See {@link Router#distanceNanos}. */
+  public long distanceNanos() {
+    return router.distanceNanos();
+  }
+
   public long now() {
     return router.now();
   }

@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.call;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.request.RetryReason;
 import io.github.resilience4j.retry.Retry;
 import java.util.EnumSet;
@@ -33,6 +34,17 @@ final class Waiting {
   private static final long MIN_HANDOVER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_HANDOVER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /** A request without an answer for this long triggers a search for a newer leader. */
+  private static final long SUSPECT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private static final int SUSPECT_AFTER_ROUND_TRIPS = 3;
+
+  /** Interval of further searches for this request. */
+  private static final long SUSPECT_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** Replaces both intervals above for a long poll, which is expected to wait. */
+  private static final long POLL_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final @Nullable RetryReason reason;
   private final String detail;
 
@@ -60,6 +72,16 @@ final class Waiting {
     return null;
   }
 
+  /** The time without an answer until a request checks its leader, for the first time or again. */
+  static long untilCheckNanos(Op op, boolean again, long distanceNanos) {
+    if (op == Op.MVCC_WATCH) {
+      return POLL_CHECK_NANOS;
+    }
+    return again
+        ? SUSPECT_EVERY_NANOS
+        : SUSPECT_AFTER_NANOS + SUSPECT_AFTER_ROUND_TRIPS * distanceNanos;
+  }
+
   Waiting forHandover(RetryReason next) {
     return new Waiting(next, "", faults);
   }
@@ -82,12 +104,13 @@ final class Waiting {
    * Resumes the request after a pause for a handover, or leaves it to its deadline. The pause grows
    * with the wait so far: a short handover adds little, and a stuck one causes little load.
    */
-  static void pause(Router router, long startNanos, long deadlineNanos, Runnable resume) {
+  static void pause(
+      Router router, GroupRoute group, long startNanos, long deadlineNanos, Runnable resume) {
     long pauseNanos =
         Math.clamp(
             (router.now() - startNanos) / 8, MIN_HANDOVER_PAUSE_NANOS, MAX_HANDOVER_PAUSE_NANOS);
     // An attempt just before the deadline would only turn a certain outcome into an unknown one.
-    if (deadlineNanos - router.now() > 2 * pauseNanos) {
+    if (deadlineNanos - router.now() > 2 * pauseNanos + 2 * group.distance.nanos(router.now())) {
       router.timer.after(pauseNanos, resume);
     }
   }

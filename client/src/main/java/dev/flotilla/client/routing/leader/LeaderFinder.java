@@ -37,11 +37,15 @@ public final class LeaderFinder {
   private static final long ROUND_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int REPLY_TIMEOUT_MILLIS = 1_000;
 
-  /** After this many rounds without a leader, the group counts as unreachable. */
+  /**
+   * After this many rounds without a leader, the group counts as unreachable. A distant group gets
+   * more rounds instead of longer ones, which would find the successor of a silent leader later.
+   */
   private static final int UNREACHABLE_ROUNDS = 4;
 
   private final int group;
   private final GroupMembership members;
+  private final Distance distance;
   private final LeaderCache leaders;
   private final NodeConnections nodes;
   private final RouterEnvironment environment;
@@ -60,12 +64,14 @@ public final class LeaderFinder {
   public LeaderFinder(
       int group,
       GroupMembership members,
+      Distance distance,
       LeaderCache leaders,
       NodeConnections nodes,
       RouterEnvironment environment,
       Runnable onUnreachable) {
     this.group = group;
     this.members = members;
+    this.distance = distance;
     this.leaders = leaders;
     this.nodes = nodes;
     this.environment = environment;
@@ -158,7 +164,7 @@ public final class LeaderFinder {
         members.admit(member.node(), member.address());
         leaders.learn(group, leader);
         if (leader.equals(leaders.get(group))) {
-          end(true);
+          found();
           return;
         }
       } else {
@@ -179,7 +185,21 @@ public final class LeaderFinder {
       }
     }
 
+    /** From afar, the proof comes after its own round, and then ends a later one. */
+    private void found() {
+      Round current = this;
+      if (distance.nanos(environment.ticker().nanoTime()) > 0) {
+        synchronized (LeaderFinder.this) {
+          current = round == null ? this : round;
+          failedRounds = 0;
+        }
+      }
+      current.end(true);
+    }
+
     private void end(boolean found) {
+      long roundsOnTheWay =
+          2 * distance.nanos(environment.ticker().nanoTime()) / ROUND_TIMEOUT_NANOS;
       boolean unreachable;
       synchronized (LeaderFinder.this) {
         if (round != this) {
@@ -187,7 +207,7 @@ public final class LeaderFinder {
         }
         round = null;
         failedRounds = found ? 0 : failedRounds + 1;
-        unreachable = failedRounds >= UNREACHABLE_ROUNDS;
+        unreachable = failedRounds >= UNREACHABLE_ROUNDS + roundsOnTheWay;
       }
       if (unreachable) {
         onUnreachable.run();

@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.request;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +36,22 @@ public interface GroupRequest<A extends GroupAnswer> {
 
   KvRequest.Consistency consistency();
 
+  default ReadConsistency wireConsistency() {
+    return switch (consistency()) {
+      case LINEARIZABLE -> ReadConsistency.READ_CONSISTENCY_LINEARIZABLE;
+      case LEASE -> ReadConsistency.READ_CONSISTENCY_LEASE;
+      case STALE -> ReadConsistency.READ_CONSISTENCY_STALE;
+    };
+  }
+
   /** The log index that a replica must have applied before it answers a stale query. */
   default long minIndex() {
     return 0;
+  }
+
+  /** Whether it is a stale read that a replica should answer in place of a distant leader. */
+  default boolean prefersNearReplica() {
+    return false;
   }
 
   /** Whether it waits for a slot that moves, even if it has certainly had no effect so far. */
@@ -61,6 +75,18 @@ public interface GroupRequest<A extends GroupAnswer> {
 
   /** Reads a reply whose outcome is APPLIED. */
   A decode(int group, Reply reply) throws IOException;
+
+  /** The same, with a failure in place of the exception. */
+  default A answerIn(int group, Reply reply) {
+    try {
+      return decode(group, reply);
+    } catch (IOException e) {
+      String message = "the group's answer could not be read";
+      return failed(
+          KvAnswer.Failed.unanswered(
+              group, reply.getTerm(), KvAnswer.FailureCode.INTERNAL, command(), message));
+    }
+  }
 
   /** The answer to report when an earlier copy of the command may still take effect. */
   default A afterDoubt(A answer) {

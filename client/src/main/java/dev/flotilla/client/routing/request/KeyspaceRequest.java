@@ -57,6 +57,15 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
     return request instanceof MvccRequest.Read read ? read.minIndex() : 0;
   }
 
+  /** Not the reads of watches, which should learn of a change as soon as the leader has it. */
+  @Override
+  public boolean prefersNearReplica() {
+    return request instanceof MvccRequest.Read read
+        && read.consistency() == Consistency.STALE
+        && read.minIndex() == 0
+        && (read.query().hasRange() || read.query().hasTxn());
+  }
+
   @Override
   public ByteString encode(@Nullable CallerIdentity identity) {
     return switch (request) {

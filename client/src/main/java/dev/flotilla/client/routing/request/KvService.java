@@ -50,6 +50,14 @@ public interface KvService {
     return CompletableFuture.allOf();
   }
 
+  /**
+   * The round trip to the farthest node, by which waits grow that only serve speed. It is 0 within
+   * a data centre.
+   */
+  default long distanceNanos() {
+    return 0;
+  }
+
   /** The groups of the layout, with their leaders as far as they are known. */
   List<GroupView> groups();
 

@@ -63,6 +63,11 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   @Override
+  public boolean prefersNearReplica() {
+    return consistency() == Consistency.STALE;
+  }
+
+  @Override
   public ByteString encode(@Nullable CallerIdentity identity) {
     return switch (request) {
       case KvRequest.Write write -> numbered(write.message().toBuilder(), identity);

@@ -27,9 +27,11 @@ import dev.flotilla.slot.Slots;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
@@ -78,6 +80,16 @@ final class RollScene implements LiveLayout, NodeConnections {
   final ManualTime time = new ManualTime();
   final List<Call> open = new ArrayList<>();
   final Map<String, JournalRecord> records = new HashMap<>();
+
+  /** The round trips that the connections report. */
+  final Map<Integer, Duration> roundTrips = new HashMap<>();
+
+  /** The nodes that answer by themselves, after their round trip. */
+  final Set<Integer> answering = new HashSet<>();
+
+  /** How often each node was asked. */
+  final Map<Integer, Integer> counts = new HashMap<>();
+
   GroupView.Leader leader = new GroupView.Leader(1, TERM);
   Leadership leadership = Leadership.newBuilder().addAllVoters(voters(1, 2, 3)).build();
   long journal = 1;
@@ -178,6 +190,11 @@ final class RollScene implements LiveLayout, NodeConnections {
     deliver(call, replyTo(call));
   }
 
+  private void answerAfter(Call call, long nanos) {
+    Reply reply = replyTo(call).build();
+    time.after(nanos, () -> call.onReply.accept(reply));
+  }
+
   void answerAll() {
     while (!open.isEmpty()) {
       answer(open.get(0).node);
@@ -250,7 +267,18 @@ final class RollScene implements LiveLayout, NodeConnections {
           int timeoutMillis,
           Consumer<Reply> onReply) {
         assertThat(consistency).isEqualTo(ReadConsistency.READ_CONSISTENCY_ROLL_CALL);
-        open.add(new Call(node, group, query, onReply));
+        Call call = new Call(node, group, query, onReply);
+        counts.merge(node, 1, Integer::sum);
+        if (answering.contains(node)) {
+          time.after(roundTripNanos() / 2, () -> answerAfter(call, roundTripNanos() / 2));
+        } else {
+          open.add(call);
+        }
+      }
+
+      @Override
+      public long roundTripNanos() {
+        return roundTrips.getOrDefault(node, Duration.ZERO).toNanos();
       }
     };
   }

@@ -49,6 +49,15 @@ public final class FakeNodes implements NodeConnections {
   final List<Long> probesAt = new ArrayList<>();
   int effects;
   Map<Integer, String> wanted = new HashMap<>();
+
+  /** The nodes that hear no leader. */
+  final Set<Integer> cutOff = new HashSet<>();
+
+  /** The nodes whose round trip is unknown until they are asked something. */
+  final Set<Integer> unmeasured = new HashSet<>();
+
+  private final Map<Integer, Duration> distances = new HashMap<>();
+  private Duration toMajority = Duration.ZERO;
   private boolean silent;
   private Duration roundTrip = Duration.ofNanos(500_000);
 
@@ -66,6 +75,14 @@ public final class FakeNodes implements NodeConnections {
 
   void answerAfter(Duration delay) {
     roundTrip = delay;
+  }
+
+  /** Gives the nodes 1, 2, ... round trips. A leader also needs the shortest to another site. */
+  void place(Duration toMajority, int... millis) {
+    this.toMajority = toMajority;
+    for (int i = 0; i < millis.length; i++) {
+      distances.put(i + 1, Duration.ofMillis(millis[i]));
+    }
   }
 
   /** What a node that does not lead says about who does. */
@@ -120,6 +137,13 @@ public final class FakeNodes implements NodeConnections {
   @Override
   public NodeChannel to(int node) {
     return new NodeChannel() {
+      @Override
+      public long roundTripNanos() {
+        return unmeasured.contains(node)
+            ? 0
+            : distances.getOrDefault(node, Duration.ZERO).toNanos();
+      }
+
       @Override
       public void command(
           int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
@@ -184,7 +208,11 @@ public final class FakeNodes implements NodeConnections {
     if (silent && isCommand) {
       return;
     }
-    time.after(roundTrip.toNanos(), () -> once.accept(reply));
+    unmeasured.remove(node);
+    boolean asksMajority = kind != Kind.STALE_READ && reply.getOutcome() == Outcome.OUTCOME_APPLIED;
+    Duration delay =
+        distances.getOrDefault(node, roundTrip).plus(asksMajority ? toMajority : Duration.ZERO);
+    time.after(delay.toNanos(), () -> once.accept(reply));
   }
 
   private void note(int node, ByteString body, boolean command, boolean probe) {
@@ -211,7 +239,11 @@ public final class FakeNodes implements NodeConnections {
       return refused(ErrorCode.ERROR_CODE_NOT_LEADER, believed.get(node));
     }
     long term = leader == null ? 0 : leader.term();
-    return Reply.newBuilder()
+    Reply.Builder reply = Reply.newBuilder();
+    if (kind == Kind.STALE_READ && leader != null && !cutOff.contains(node)) {
+      reply.getLeaderBuilder().setNode(leader.node()).setTerm(term);
+    }
+    return reply
         .setOutcome(Outcome.OUTCOME_APPLIED)
         .setTerm(term)
         .setIndex(applied.getOrDefault(node, 0L))

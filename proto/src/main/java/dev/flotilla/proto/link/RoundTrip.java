@@ -1,4 +1,4 @@
-package dev.flotilla.net;
+package dev.flotilla.proto.link;
 
 import java.util.concurrent.TimeUnit;
 
@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
 public final class RoundTrip {
   /** Shorter round trips are those of one data centre, for which all fixed waits allow. */
   public static final long NEAR_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  /** Smaller differences between two nodes are no reason to prefer one. */
+  public static final long NEARER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** No link on earth is longer, so anything above is a fault that must not prolong waits. */
   public static final long MAX_DISTANCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

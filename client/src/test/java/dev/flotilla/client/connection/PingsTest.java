@@ -1,0 +1,67 @@
+package dev.flotilla.client.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class PingsTest {
+  private static final long MILLIS = 1_000_000;
+
+  private final Pings pings = new Pings(0);
+  private long now;
+
+  /** Waits until one is due, and returns for how many milliseconds. */
+  private long ping(long tookMillis) {
+    long start = now;
+    while (!pings.isDue(now)) {
+      now += MILLIS;
+      assertThat(now - start).isLessThanOrEqualTo(5_000 * MILLIS);
+    }
+    long waited = (now - start) / MILLIS;
+    pings.sent(now);
+    now += tookMillis * MILLIS;
+    assertThat(pings.isDue(now)).isFalse();
+    pings.answered(now);
+    return waited;
+  }
+
+  @Test
+  void aNearNodeIsKnownAtOnceAndAskedSeldom() {
+    ping(1);
+
+    assertThat(pings.roundTripNanos()).isEqualTo(MILLIS);
+    assertThat(pings.isUnsettled()).isFalse();
+    assertThat(ping(1)).isEqualTo(5_000);
+  }
+
+  @Test
+  void aSlowStartIsNoDistance() {
+    for (int millis : new int[] {300, 80, 20}) {
+      assertThat(ping(millis)).isZero();
+      assertThat(pings.roundTripNanos()).isZero();
+      assertThat(pings.isUnsettled()).isTrue();
+    }
+    ping(1);
+
+    assertThat(pings.roundTripNanos()).isEqualTo(MILLIS);
+  }
+
+  @Test
+  void aFarNodeIsAskedEverMoreSeldom() {
+    assertThat(LongStream.range(0, 12).map(unused -> ping(150)))
+        .containsExactly(0L, 0L, 0L, 0L, 100L, 200L, 400L, 800L, 1_600L, 3_200L, 5_000L, 5_000L);
+    assertThat(pings.roundTripNanos()).isEqualTo(150 * MILLIS);
+  }
+
+  @Test
+  void aNodeOfAnEarlierReleaseIsAskedOnceOnEachStream() {
+    pings.sent(0);
+    assertThat(pings.isDue(60_000 * MILLIS)).isFalse();
+
+    pings.lost();
+    pings.answered(60_000 * MILLIS);
+    assertThat(pings.isDue(60_000 * MILLIS)).isTrue();
+    assertThat(pings.roundTripNanos()).isZero();
+  }
+}
