@@ -206,7 +206,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * A transaction: up to 1,000 operations on any keys, with 4 MiB of keys and values. They run in
+   * A transaction: up to 1,000 operations on any keys, with 4.5 MiB of keys and values. They run in
    * order at one instant, and each sees the writes before it. If one fails, none has an effect, and
    * {@link Outcome.NotApplied#failedOperation} names it. Put the most contended key first.
    *

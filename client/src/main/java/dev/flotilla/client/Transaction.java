@@ -51,7 +51,7 @@ public final class Transaction {
    * }
    *
    * @return in the order of the keys
-   * @throws NotAppliedException when there was no answer in time, or the values exceed 4 MiB
+   * @throws NotAppliedException when there was no answer in time, or the values exceed 4.5 MiB
    */
   public List<Optional<StoredValue>> getAll(String... keys) {
     return getAll(List.of(keys));

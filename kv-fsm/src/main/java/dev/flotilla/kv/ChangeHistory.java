@@ -15,6 +15,7 @@ import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -43,8 +44,12 @@ final class ChangeHistory {
   /** A note follows it. */
   private static final int NOTED = 0x10;
 
+  /** Of a change with a value, which no expiry has: that is a number of {@link LargeValues}. */
+  private static final int LARGE = EXPIRED;
+
   private final ChangeBuffer changes = new ChangeBuffer();
   private final int maxBytes;
+  private final LargeValues largeValues;
 
   /** The entry being applied, or the last one. */
   private long index;
@@ -58,7 +63,8 @@ final class ChangeHistory {
   /** Of the last change, for the note that may follow it. */
   private long lastRevision;
 
-  ChangeHistory(int maxBytes) {
+  ChangeHistory(int maxBytes, LargeValues largeValues) {
+    this.largeValues = largeValues;
     this.maxBytes = Integer.highestOneBit(maxBytes);
   }
 
@@ -103,7 +109,12 @@ final class ChangeHistory {
   }
 
   void put(byte[] recordKey, long revision, ByteString value) {
-    add(KeyCodec.userKey(recordKey), revision, value, cause);
+    if (maxBytes > 0 && LargeValues.isLarge(value)) {
+      ByteBuffer number = ByteBuffer.allocate(Long.BYTES).putLong(largeValues.add(value));
+      add(KeyCodec.userKey(recordKey), revision, ByteString.copyFrom(number.flip()), cause | LARGE);
+    } else {
+      add(KeyCodec.userKey(recordKey), revision, value, cause);
+    }
   }
 
   /** Watchers never see the value of a typed key. */
@@ -181,7 +192,10 @@ final class ChangeHistory {
         : state().setEvents(page);
   }
 
-  /** Null if its first entry writes a typed key, and the caller does not know types. */
+  /**
+   * Null if the caller cannot be given its first entry: that writes a typed key and the caller does
+   * not know types, or a large value that is wanted is gone.
+   */
   private @Nullable EventPage page(ReadEvents query) {
     KeyInterval interval =
         query.getKey().isEmpty() ? null : KeyInterval.of(query.getKey(), query.getRangeEnd());
@@ -203,12 +217,12 @@ final class ChangeHistory {
       }
       ByteString key = changes.key(at);
       if (key.isEmpty() || (isWanted(at, query) && (interval == null || interval.contains(key)))) {
-        if (typeAt(at) != 0 && changes.hasValue(at) && !query.getKnowsTypes()) {
+        Event event = key.isEmpty() ? markerAt(at) : eventAt(at, key, query);
+        if (event == null || (typeAt(at) != 0 && changes.hasValue(at) && !query.getKnowsTypes())) {
           return entry == query.getRevision()
               ? null
               : endBefore(entry, offset, events, query.getRevision());
         }
-        Event event = key.isEmpty() ? markerAt(at) : eventAt(at, key, query);
         events.add(event);
         pageBytes += event.getSerializedSize();
       }
@@ -242,7 +256,13 @@ final class ChangeHistory {
         && !(query.getOnlyRemovals() && changes.hasValue(position));
   }
 
-  private Event eventAt(long position, ByteString key, ReadEvents query) {
+  private @Nullable ByteString valueAt(long position) {
+    ByteString stored = requireNonNull(changes.value(position));
+    return has(position, LARGE) ? largeValues.get(stored.asReadOnlyByteBuffer().getLong()) : stored;
+  }
+
+  /** Null if its value is wanted, and gone. */
+  private @Nullable Event eventAt(long position, ByteString key, ReadEvents query) {
     KeyValue.Builder kv =
         KeyValue.newBuilder()
             .setKey(key)
@@ -254,10 +274,16 @@ final class ChangeHistory {
     } else if (!changes.hasValue(position)) {
       event.setType(Event.EventType.DELETE);
     } else if (!query.getOmitValues()) {
-      kv.setValue(requireNonNull(changes.value(position)));
+      ByteString value = valueAt(position);
+      if (value == null) {
+        return null;
+      }
+      kv.setValue(value);
     }
     if (query.getKnowsTypes()) {
-      event.setValueType(typeAt(position)).setExpired(has(position, EXPIRED));
+      event
+          .setValueType(typeAt(position))
+          .setExpired(has(position, EXPIRED) && !changes.hasValue(position));
       event
           .setEvicted(has(position, EVICTED))
           .setNoted(query.getWithNotes() && has(position, NOTED));

@@ -26,8 +26,10 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Format1Commands;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.RaiseValueLimit;
 import dev.flotilla.proto.kv.v1.RefusedWrites;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -126,6 +128,10 @@ final class CommandExecutor {
       case CHECK, READ -> invalid("this operation exists only in a transaction");
       case ASSIGN_SLOTS ->
           fromClient ? invalid("clients may not assign slots") : assign(command.getAssignSlots());
+      case RAISE_VALUE_LIMIT ->
+          fromClient
+              ? invalid("clients may not raise limits")
+              : raise(command.getRaiseValueLimit());
       case TICK -> {
         // The entry's timestamp has advanced the clock.
         if (command.getTick().getReclaimSpace()) {
@@ -299,6 +305,18 @@ final class CommandExecutor {
       }
       state.assign(assigned);
     }
+    return withEpoch(Status.STATUS_OK);
+  }
+
+  private CommandResult raise(RaiseValueLimit raise) {
+    OwnedSlots table = state.slotTable();
+    if (table.epoch() == 0) {
+      return invalid("it has no settings yet"); // the first assignment would undo this
+    }
+    if (Integer.compareUnsigned(raise.getMaxValueBytes(), ValueLimits.MAX_BYTES) > 0) {
+      return invalid("the limit is out of range");
+    }
+    state.assign(table.with(table.settings().withValuesOf(raise.getMaxValueBytes())));
     return withEpoch(Status.STATUS_OK);
   }
 

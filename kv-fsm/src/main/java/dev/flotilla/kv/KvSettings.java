@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import dev.flotilla.kv.state.SessionLimits;
 import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.proto.operation.ValueLimits;
 
 /**
  * Settings that affect a command's result. They are replicated with the slot assignment, because
@@ -27,7 +28,7 @@ public record KvSettings(
   private static final long MAX_MILLIS = 3_660L * 24 * 3_600 * 1_000;
 
   public static final KvSettings DEFAULT =
-      new KvSettings(4 << 10, 1 << 20, 1_024, 3_600_000L, 7L * 24 * 3_600_000L);
+      new KvSettings(4 << 10, ValueLimits.EARLIER_BYTES, 1_024, 3_600_000L, 7L * 24 * 3_600_000L);
 
   public KvSettings {
     requireBetween("maxKeyBytes", maxKeyBytes, 1, MAX_KEY_BYTES);
@@ -53,6 +54,16 @@ public record KvSettings(
         settings.getSessionRetiredMillis() == 0
             ? DEFAULT.sessionRetiredMillis
             : settings.getSessionRetiredMillis());
+  }
+
+  /** These settings, with a limit of values that is at least so high. */
+  public KvSettings withValuesOf(int bytes) {
+    return new KvSettings(
+        maxKeyBytes,
+        Math.max(maxValueBytes, bytes),
+        sessionWindow,
+        sessionTtlMillis,
+        sessionRetiredMillis);
   }
 
   public Settings toProto() {

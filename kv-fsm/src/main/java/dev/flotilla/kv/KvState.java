@@ -39,13 +39,13 @@ final class KvState extends MovableState implements QuotaGroup {
   private final SlotSampler sampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
-    this(engine, historyBytes, Journal.MAX_CHANGES);
+    this(engine, historyBytes, Journal.MAX_CHANGES, new LargeValues(0));
   }
 
-  KvState(KvEngine engine, int historyBytes, int journalChanges) {
+  KvState(KvEngine engine, int historyBytes, int journalChanges, LargeValues largeValues) {
     super(engine);
     journal = new Journal(journalChanges);
-    history = new ChangeHistory(historyBytes);
+    history = new ChangeHistory(historyBytes, largeValues);
     quotas = new QuotaLedger(this, this, historyBytes);
     load();
   }

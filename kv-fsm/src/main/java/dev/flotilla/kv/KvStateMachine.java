@@ -69,9 +69,28 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
    * @param journalChanges how far a balancer's cache may fall behind before it is emptied
    */
   public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes, int journalChanges) {
+    this(engine, options, historyBytes, journalChanges, new LargeValues(0));
+  }
+
+  /**
+   * @param largeValues those of all groups of the process
+   */
+  public KvStateMachine(
+      KvEngine engine, KvOptions options, int historyBytes, LargeValues largeValues) {
+    this(engine, options, historyBytes, Journal.MAX_CHANGES, largeValues);
+  }
+
+  private KvStateMachine(
+      KvEngine engine,
+      KvOptions options,
+      int historyBytes,
+      int journalChanges,
+      LargeValues largeValues) {
     super(
         engine,
-        opened -> new KvState(opened, Math.min(historyBytes, MAX_HISTORY_BYTES), journalChanges));
+        opened ->
+            new KvState(
+                opened, Math.min(historyBytes, MAX_HISTORY_BYTES), journalChanges, largeValues));
     this.options = options;
     sampler = state().sampler();
     records = state().openRecords(expiry());

@@ -7,6 +7,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.operation.ValueLimits;
 import org.jspecify.annotations.Nullable;
 
 /** Finds what is wrong with an operation on one key. Each method returns null if nothing is. */
@@ -49,7 +50,7 @@ final class OperationChecks {
       return "the key is too long";
     }
     if (write != null && write.maxValueBytes(command) > settings.maxValueBytes()) {
-      return "the value is too long";
+      return ValueLimits.REFUSAL;
     }
     return isSetToFalse(CommandOperation.of(command).condition(command))
         ? "the condition is set to false"

@@ -57,6 +57,10 @@ final class OwnedSlots {
     return owned.get(slot);
   }
 
+  OwnedSlots with(KvSettings changed) {
+    return new OwnedSlots(epoch, changed, owned);
+  }
+
   /** After an incoming move. The epoch may be older than that of the group's outgoing move. */
   OwnedSlots with(BitSet slots, long moveEpoch) {
     BitSet more = (BitSet) owned.clone();

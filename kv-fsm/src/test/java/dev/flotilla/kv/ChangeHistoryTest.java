@@ -15,6 +15,7 @@ import dev.flotilla.proto.mvcc.v1.EventPage;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,7 +100,7 @@ class ChangeHistoryTest {
 
   @Test
   void aChangeLargerThanTheHistoryIsReportedAsMissed() {
-    ChangeHistory small = new ChangeHistory(1_024);
+    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
     byte[] key = KeyCodec.data(0, ByteString.copyFromUtf8("k"));
     small.begin(1);
     small.put(key, 1, ByteString.copyFrom(new byte[1_024]));
@@ -114,8 +115,35 @@ class ChangeHistoryTest {
   }
 
   @Test
+  void largeValuesDisplaceOnlyEachOtherAndOnlyTheirReadersMissThem() {
+    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
+    ByteString largest = ByteString.copyFrom(new byte[ValueLimits.MAX_BYTES]);
+    for (int index = 1; index <= 5; index++) {
+      small.begin(index);
+      ByteString key = ByteString.copyFromUtf8(index == 1 ? "small" : "large");
+      small.put(KeyCodec.data(0, key), index, index == 1 ? key : largest);
+    }
+    ReadEvents.Builder all = ReadEvents.newBuilder().setKnowsTypes(true);
+
+    assertThat(small.read(all.setRevision(1).build()).getEvents().getNextRevision()).isEqualTo(2);
+    QueryResult.Builder missed = small.read(all.setRevision(2).build());
+    assertThat(missed.getStatus()).isEqualTo(Status.STATUS_COMPACTED);
+    assertThat(missed.getCompactRevision()).isEqualTo(3);
+    Event kept = small.read(all.setRevision(3).build()).getEvents().getEvents(0);
+    assertThat(kept.getKv().getValue()).isSameAs(largest);
+    assertThat(kept.getExpired()).isFalse();
+
+    all.setRevision(1);
+    assertThat(small.read(all.clone().setOmitValues(true).build()).getEvents().getEventsCount())
+        .isEqualTo(5);
+    EventPage ofSmall =
+        small.read(all.setKey(ByteString.copyFromUtf8("small")).build()).getEvents();
+    assertThat(ofSmall.getNextRevision()).isEqualTo(6);
+  }
+
+  @Test
   void nobodyMissesAChangeThatWasWithdrawn() {
-    ChangeHistory small = new ChangeHistory(1_024);
+    ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
     small.begin(1);
     small.put(
         KeyCodec.data(0, ByteString.copyFromUtf8("k")), 1, ByteString.copyFrom(new byte[1_024]));

@@ -75,7 +75,8 @@ final class KeyPartsTest {
             splice(1, at(-1, 2, "")),
             splice(1, at(1, -1, "")),
             splice(1, at(0, 2, ""), at(1, 0, "")),
-            splice(1, at(0, 0, "x".repeat(TxnLimits.MAX_PART_BYTES - 2))));
+            splice(
+                1, at(0, 0, "x".repeat(TxnLimits.maxPartBytes(TxnLimits.EARLIER_MAX_BYTES) - 2))));
     for (PartEdit edit : edits) {
       CommandResult result = replica.apply(txn(read("k"), change("h", "", content(3, "x"), edit)));
 
@@ -195,7 +196,7 @@ final class KeyPartsTest {
     QueryResult answer = replica.query(loose(reads));
 
     assertThat(answer.getStampsList()).isEmpty();
-    assertThat(answer.getEvaluated().getResults(0).getPartsCount()).isEqualTo(3);
+    assertThat(answer.getEvaluated().getResults(0).getPartsCount()).isEqualTo(4);
     assertThat(answer.getEvaluated().getResults(1).getStatus()).isEqualTo(STATUS_VALUE_TOO_LARGE);
     assertThat(replica.query(TxnSteps.snapshot(reads)).getEvaluated().getStatus())
         .isEqualTo(STATUS_VALUE_TOO_LARGE);

@@ -51,6 +51,7 @@ import dev.flotilla.control.load.GrpcLoadBoards;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.GrpcClusterSource;
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.LocalHost;
@@ -205,9 +206,6 @@ public final class BalancerServer implements AutoCloseable {
     QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::last);
     SiteMetrics.register(registry.getPrometheusRegistry(), watch::sites);
     SiteMetrics.registerRoundTrips(registry.getPrometheusRegistry(), watch::roundTrips);
-    Consumer<MetaCopy> learn = watch::learn;
-    meta.map(store -> store.follow(StateKeys.PREFIX, learn.andThen(quotas::learn)))
-        .ifPresent(follower -> closers.push(follower::close));
     gauges.showMoves(watch::progress);
     Consumer<ClusterView> health = new HealthMetrics(registry)::follow;
     watch.onView(health.andThen(load::learn));
@@ -215,6 +213,14 @@ public final class BalancerServer implements AutoCloseable {
         new AccessControl(
             access(options, router, environment, closers), jwt(options.jwt(), closers));
     Gate gate = new Gate(router, options.limits(), access, audit, registry);
+    Consumer<MetaCopy> learn =
+        copy -> {
+          ClusterState.valueLimitOf(copy).ifPresent(gate::learnValueLimit);
+          watch.learn(copy);
+          quotas.learn(copy);
+        };
+    meta.map(store -> store.follow(StateKeys.PREFIX, learn))
+        .ifPresent(follower -> closers.push(follower::close));
     closers.push(
         BalancerTraces.start(
             gate.recorder(),

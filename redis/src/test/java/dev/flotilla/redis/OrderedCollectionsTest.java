@@ -148,7 +148,7 @@ class OrderedCollectionsTest {
     }
     run("SET destination old");
 
-    assertThat(run("ZUNIONSTORE destination 1 set")).startsWith("-ERR").contains("4 MiB");
+    assertThat(run("ZUNIONSTORE destination 1 set")).startsWith("-ERR").contains("4.5 MiB");
     assertThat(run("GET destination")).isEqualTo("old");
   }
 }

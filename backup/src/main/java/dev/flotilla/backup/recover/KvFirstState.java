@@ -168,7 +168,8 @@ final class KvFirstState implements FirstState {
             .filter(copy -> copy.epoch() > 0)
             .map(KvCopy::settings)
             .findFirst()
-            .orElseGet(() -> KvSettings.of(state.settings()));
+            .orElseGet(() -> KvSettings.of(state.settings()))
+            .withValuesOf(state.wantedValueLimit());
     // The id of a move is a revision of meta. So all steps of earlier moves are now past.
     KvRestore restore =
         new KvRestore(

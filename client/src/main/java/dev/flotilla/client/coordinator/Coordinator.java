@@ -61,7 +61,7 @@ public final class Coordinator implements TxnService {
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options) {
-    KvAnswer invalid = txn.refusal();
+    KvAnswer invalid = txn.refusal(router.level());
     if (invalid != null) {
       return CompletableFuture.completedFuture(invalid);
     }

@@ -105,15 +105,16 @@ final class TxnPlan {
 
   /** A part as Prepare and Commit carry it. */
   Part.Builder message(TxnPart part, int level) {
+    Part.Builder message = part.message().setLarge(level >= Levels.V0_5);
     if (!writes()) {
-      return part.message().setMaxValueBytes(valueLimit);
+      return message.setMaxValueBytes(valueLimit);
     }
     int deletes = isQueued() && level >= Levels.V0_5 ? countDeletes(ops) : 0;
     if (deletes == 0) {
-      return part.message();
+      return message;
     }
     boolean allHere = countDeletes(part.ops()) == deletes;
-    return part.message().setDeletes(allHere ? Deletes.DELETES_HERE : Deletes.DELETES_ELSEWHERE);
+    return message.setDeletes(allHere ? Deletes.DELETES_HERE : Deletes.DELETES_ELSEWHERE);
   }
 
   private static int countDeletes(List<Command> ops) {

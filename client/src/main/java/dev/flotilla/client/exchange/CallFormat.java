@@ -34,7 +34,7 @@ public final class CallFormat {
   /** Calls in one HTTP request. */
   public static final int MAX_CALLS = 128;
 
-  /** The largest value that a cluster can allow, with room for its key. */
+  /** The largest transaction that a cluster can allow, with room for its encoding. */
   public static final int MAX_BODY_BYTES = 5 << 20;
 
   private static final int MAX_SCAN_KEYS = 1_000;

@@ -14,8 +14,10 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.operation.ValueLimits;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -57,6 +59,20 @@ class CoordinatorTest extends TxnScene {
     assertRefused(List.of(add(X), tick), 1, FailureCode.BAD_REQUEST, "probe");
     assertRefused(List.of(add(X), add("")), 1, FailureCode.BAD_REQUEST, "the key is empty");
     assertRefused(List.of(restored.build()), 0, FailureCode.BAD_REQUEST, "revision");
+  }
+
+  @Test
+  void fromLevelSixOnAStepSaysThatItIsLarge() {
+    Command largest = put(X, ValueLimits.MAX_BYTES);
+    assertRefused(List.of(largest), 0, FailureCode.TOO_LARGE, "4194304");
+    router = router(RouterOptions.defaults(), Levels.V0_5);
+    assertRefused(List.of(largest, largest), 1, FailureCode.TOO_LARGE, "4718592");
+
+    var unused = txn(largest);
+
+    Command step = take("commit", 1).command();
+    assertThat(step.getCommit().getPart().getLarge()).isTrue();
+    assertThat(CommandOperation.levelOf(step.toByteString())).isEqualTo(Levels.V0_5);
   }
 
   @Test
@@ -153,7 +169,7 @@ class CoordinatorTest extends TxnScene {
 
   @Test
   void theBytesOfWaitingTransactionsAreLimited() {
-    Command large = put(X, TxnLimits.MAX_BYTES - 1_000);
+    Command large = put(X, TxnLimits.EARLIER_MAX_BYTES - 1_000);
     List<CompletableFuture<KvAnswer>> answers =
         Stream.generate(() -> txn(large, add(Y))).limit(65).toList();
 

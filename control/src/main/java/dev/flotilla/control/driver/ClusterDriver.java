@@ -50,6 +50,7 @@ public final class ClusterDriver implements AutoCloseable {
   private final HealthMonitor health;
   private final Mover mover;
   private final QuotaKeeper quotas;
+  private final LimitRaiser limits;
 
   private @Nullable ClusterState state;
   private boolean assessed;
@@ -75,6 +76,7 @@ public final class ClusterDriver implements AutoCloseable {
     this.replicas = new ReplicaMoves(ports.wrap(nodes));
     this.mover = new Mover(this.store, ports.wrap(groups), this.environment, moves);
     this.quotas = new QuotaKeeper(ports.wrap(groups), this.environment);
+    this.limits = new LimitRaiser(ports.wrap(groups));
     this.health =
         new HealthMonitor(
             this.store,
@@ -126,6 +128,7 @@ public final class ClusterDriver implements AutoCloseable {
     NodeReports reports = health.reports();
     long nowNanos = environment.ticker().nanoTime();
     groups.next(basis, reports, nowNanos).forEach(change -> writes.add(store.commit(change)));
+    limits.next(basis).ifPresent(change -> writes.add(store.commit(change)));
     if (basis.level() >= Levels.V0_3 && !basis.placement().getHasFileSettings()) {
       writes.add(store.commit(withFileSettings(basis)));
     } else {

@@ -24,6 +24,9 @@ final class Copy {
   /** Pages that the target may have before it while the next one is exported. */
   private static final int WINDOW = 2;
 
+  /** No export overlaps the import of a larger page, whose copies would fill a small heap. */
+  private static final int LONE_PAGE_BYTES = 1 << 20;
+
   /** The copy does not converge if so many pages in a row leave no smaller backlog. */
   private static final int MAX_STALLS = 8;
 
@@ -128,7 +131,9 @@ final class Copy {
     }
     copiedBytes += page.getRecords().size();
     scanned = result.getScanned();
-    CompletableFuture<?> room = imports.size() > WINDOW ? imports.remove() : completedFuture(true);
+    CompletableFuture<?> oldest =
+        imports.size() > WINDOW ? imports.remove() : completedFuture(true);
+    CompletableFuture<?> room = page.getRecords().size() > LONE_PAGE_BYTES ? imported : oldest;
     return room.thenCombine(beforeNextPage(result, imported), (_, _) -> false);
   }
 

@@ -1,13 +1,14 @@
 package dev.flotilla.control.move;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.CodedInputStream;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.kv.v1.MoveResult;
 import dev.flotilla.proto.kv.v1.MoveStatus;
 import dev.flotilla.proto.kv.v1.Survey;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -70,8 +71,10 @@ final class GroupSteps {
             name(group) + " does not answer: " + MoveFailure.of(failure).reason());
       }
       try {
-        return MoveResult.parseFrom(bytes);
-      } catch (InvalidProtocolBufferException e) {
+        CodedInputStream in = bytes.newCodedInput();
+        in.enableAliasing(true); // spares a copy of the page
+        return MoveResult.parseFrom(in);
+      } catch (IOException e) {
         throw new MoveFailure("the answer of " + name(group) + " cannot be read");
       }
     });

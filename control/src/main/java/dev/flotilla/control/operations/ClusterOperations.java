@@ -151,6 +151,22 @@ public final class ClusterOperations {
         });
   }
 
+  public CompletableFuture<LimitsReport> limits() {
+    return store.read().thenApply(state -> LimitsReport.of(requireLevel(state), "", false, false));
+  }
+
+  /** Orders a higher limit of values. It holds once {@link #limits} shows it. */
+  public CompletableFuture<LimitsReport> raiseValueLimit(long bytes, boolean dryRun) {
+    return decided(
+            1, dryRun, state -> CompletableFuture.completedFuture(LimitChanges.raise(state, bytes)))
+        .thenApply(decision ->
+            LimitsReport.of(
+                decision.change().result(),
+                decision.summary(),
+                dryRun,
+                decision.result(dryRun).changed()));
+  }
+
   /** Records a node that has started. Writes nothing when it is recorded so already. */
   public CompletableFuture<Void> register(NodeSpec node) {
     return decided(

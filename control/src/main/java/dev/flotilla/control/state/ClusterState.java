@@ -22,11 +22,14 @@ import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
+import dev.flotilla.proto.kv.v1.RaiseValueLimit;
 import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.ValueLimits;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -140,6 +143,29 @@ public final class ClusterState {
   /** The limits of all groups of the kind {@code kv}. */
   public Settings settings() {
     return record(StateKeys.SETTINGS, Settings.parser()).orElse(Settings.getDefaultInstance());
+  }
+
+  /** The limit of a value that every group has. */
+  public int valueLimit() {
+    return valueLimitOf(copy).orElse(ValueLimits.EARLIER_BYTES);
+  }
+
+  /** The same without reading all of a copy. Empty at level 2, which records none. */
+  public static OptionalInt valueLimitOf(MetaCopy copy) {
+    MetaCopy.Entry entry = copy.entries().get(StateKeys.SETTINGS);
+    int bytes =
+        entry == null ? 0 : parse(StateKeys.SETTINGS, entry, Settings.parser()).getMaxValueBytes();
+    return bytes == 0 ? OptionalInt.empty() : OptionalInt.of(bytes);
+  }
+
+  /** What an operator has ordered, until all groups have it. */
+  public Optional<RaiseValueLimit> raise() {
+    return record(StateKeys.RAISE, RaiseValueLimit.parser());
+  }
+
+  /** The {@link #valueLimit} once that order is carried out. */
+  public int wantedValueLimit() {
+    return raise().map(RaiseValueLimit::getMaxValueBytes).orElse(valueLimit());
   }
 
   /** The planner's settings. Empty below level 4. */

@@ -15,6 +15,9 @@ public final class StateKeys {
   /** Written from level 6 on, and never deleted. */
   public static final String QUOTAS = PREFIX + "quotas";
 
+  /** The limit of values that the groups are being raised to. From level 6 on. */
+  public static final String RAISE = PREFIX + "raise";
+
   /** Hexadecimal digits. Only a restored cluster has it. */
   public static final String GENERATION = PREFIX + "generation";
 

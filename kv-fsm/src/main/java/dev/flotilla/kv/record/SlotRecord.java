@@ -33,8 +33,15 @@ public record SlotRecord(byte[] key, byte @Nullable [] value) {
     return value == null ? 0 : RecordKind.of(key).parse(value).expiresAtMillis();
   }
 
+  /** It is exact, so that a page need not be copied once more. */
+  private int encodedBytes() {
+    int ofValue = value == null ? 0 : RecordWriter.sizeOf(value.length) + value.length;
+    return RecordWriter.sizeOf(key.length) + key.length + 1 + ofValue;
+  }
+
   public static ByteString encode(List<SlotRecord> records) {
-    RecordWriter writer = new RecordWriter(records.stream().mapToInt(SlotRecord::bytes).sum());
+    RecordWriter writer =
+        new RecordWriter(records.stream().mapToInt(SlotRecord::encodedBytes).sum());
     for (SlotRecord record : records) {
       writer.writeNumber(record.key.length).writeBytes(record.key);
       if (record.value == null) {

@@ -5,7 +5,6 @@ import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.record.PartEdits;
 import dev.flotilla.kv.record.PartStore;
 import dev.flotilla.proto.kv.v1.PartEdit;
-import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,15 +17,17 @@ final class EditedParts {
   private final PartStore store;
   private final int slot;
   private final PartsId id;
+  private final int maxPartBytes;
   private final List<PartEdit> edits = new ArrayList<>();
 
   /** By number; null = deleted. */
   private final Map<Long, @Nullable ByteString> changed = new HashMap<>();
 
-  EditedParts(PartStore store, int slot, PartsId id) {
+  EditedParts(PartStore store, int slot, PartsId id, int maxPartBytes) {
     this.store = store;
     this.slot = slot;
     this.id = id;
+    this.maxPartBytes = maxPartBytes;
   }
 
   /** Null if there is no such part. */
@@ -49,8 +50,8 @@ final class EditedParts {
       rewritten.accept(before.size());
     }
     ByteString after = PartEdits.apply(edit, before);
-    if (after != null && after.size() > TxnLimits.MAX_PART_BYTES) {
-      return "a part has up to " + TxnLimits.MAX_PART_BYTES + " bytes";
+    if (after != null && after.size() > maxPartBytes) {
+      return "a part has up to " + maxPartBytes + " bytes";
     }
     changed.put(edit.getNumber(), after);
     edits.add(edit);

@@ -52,6 +52,7 @@ final class PartDraft {
   private final Part part;
   private final Keep keep;
   private final long nowMillis;
+  private final int maxBytes;
   private final Map<ByteString, Key> keys = new LinkedHashMap<>();
 
   /** The key of each operation. */
@@ -105,7 +106,7 @@ final class PartDraft {
      */
     EditedParts parts(PartsId id) {
       if (parts == null) {
-        parts = new EditedParts(records.parts(), slot, id);
+        parts = new EditedParts(records.parts(), slot, id, TxnLimits.maxPartBytes(maxBytes));
       }
       return parts;
     }
@@ -145,6 +146,13 @@ final class PartDraft {
    * @param part has passed {@link StepChecks}
    */
   PartDraft(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
+    this(group, records, part, keep, nowMillis, StepChecks.maxBytes(part));
+  }
+
+  /** For a query, whose limit no other replica has to agree on. */
+  PartDraft(
+      TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis, int maxBytes) {
+    this.maxBytes = maxBytes;
     this.group = group;
     this.records = records;
     this.part = part;
@@ -207,8 +215,7 @@ final class PartDraft {
    */
   CommandResult evaluate(boolean isLoose) {
     CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
-    int maxValueBytes =
-        keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_KEPT_VALUE_BYTES : TxnLimits.MAX_BYTES;
+    int maxValueBytes = keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_KEPT_VALUE_BYTES : maxBytes;
     if (part.getMaxValueBytes() > 0) {
       maxValueBytes = Math.min(maxValueBytes, part.getMaxValueBytes());
     }

@@ -102,7 +102,16 @@ final class StepChecks {
         : "the attempt's ballot or anchor is out of range";
   }
 
-  static @Nullable String of(Part part, Keep keep) {
+  /** The limit of a step's bytes. The step names it, so that old entries replay as they did. */
+  static int maxBytes(Part part) {
+    return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.EARLIER_MAX_BYTES;
+  }
+
+  private static @Nullable String of(Part part, Keep keep) {
+    return of(part, keep, maxBytes(part));
+  }
+
+  static @Nullable String of(Part part, Keep keep, int maxBytes) {
     if (keep == Keep.UNRECOGNIZED) {
       return "this version does not know what the session is to keep";
     }
@@ -125,8 +134,8 @@ final class StepChecks {
     if (parts > TxnLimits.MAX_PARTS) {
       return "a transaction edits and reads up to " + TxnLimits.MAX_PARTS + " parts in one group";
     }
-    return CommandOperation.bytesOfAll(part.getOpsList()) > TxnLimits.MAX_BYTES
-        ? "a transaction has up to " + TxnLimits.MAX_BYTES + " bytes of keys and values"
+    return CommandOperation.bytesOfAll(part.getOpsList()) > maxBytes
+        ? "a transaction has up to " + maxBytes + " bytes of keys and values"
         : null;
   }
 

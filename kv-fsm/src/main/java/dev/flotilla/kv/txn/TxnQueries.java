@@ -40,12 +40,13 @@ public final class TxnQueries {
         return result.build();
       }
     }
-    String problem = StepChecks.of(snapshot.getPart(), Keep.KEEP_NOTHING);
+    String problem = StepChecks.of(snapshot.getPart(), Keep.KEEP_NOTHING, TxnLimits.MAX_BYTES);
     if (problem != null) {
       return invalid(problem, result);
     }
     PartDraft draft =
-        new PartDraft(group, records, snapshot.getPart(), Keep.KEEP_NOTHING, nowMillis);
+        new PartDraft(
+            group, records, snapshot.getPart(), Keep.KEEP_NOTHING, nowMillis, TxnLimits.MAX_BYTES);
     CommandResult refusal = draft.admit();
     if (refusal != null) {
       return refusal.hasFailedOp()

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.cluster;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.env.DirectoryInUseException;
 import dev.flotilla.raft.env.DirectoryLock;
 import dev.flotilla.raft.env.FileTree;
@@ -140,7 +141,7 @@ public final class DataDirectory {
         stored -> {
           ClusterConfig wanted =
               stored.isPresent()
-                  ? layout.config(path, withAllGroups(stored.get()))
+                  ? layout.config(path, withoutEarlierValueLimit(withAllGroups(stored.get())))
                   : layout.config(newClusterId(), path);
           stored.ifPresent(before -> requireSameShape(before, wanted));
           return secure && wanted.security().tls() == null ? withTls(wanted) : wanted;
@@ -175,6 +176,16 @@ public final class DataDirectory {
 
   public boolean isRestoring() {
     return Files.exists(restoreMarker());
+  }
+
+  /** Earlier releases wrote their default into the file, where it would undo a raised limit. */
+  private static ClusterConfig withoutEarlierValueLimit(ClusterConfig stored) {
+    boolean isEarlier =
+        formats(stored).stream().anyMatch(format -> format > 0)
+            && !formats(stored).contains(Levels.NEWEST);
+    return isEarlier && stored.tuning().limits().maxValueBytes() == ValueLimits.EARLIER_BYTES
+        ? stored.with(stored.tuning().withoutValueLimit())
+        : stored;
   }
 
   /** Only the migration from format 1 founds a group that the file gains. */

@@ -42,6 +42,7 @@ import dev.flotilla.launcher.restore.RestoreCommand;
 import dev.flotilla.launcher.shell.ShellCommand;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.launcher.topology.GroupsCommand;
+import dev.flotilla.launcher.topology.LimitsCommand;
 import dev.flotilla.launcher.topology.NodesCommand;
 import dev.flotilla.launcher.topology.PlacementCommand;
 import dev.flotilla.launcher.topology.QuotasCommand;
@@ -74,7 +75,7 @@ public final class CommandTree {
           """
           up start stop restart logs node init balancer
           get set delete scan du cas incr ttl expire batch txn shell lock elect watch export import backup restore recover
-          status top slow watch-cluster health step-down verify demo completion groups nodes placement quota members upgrade access cert
+          status top slow watch-cluster health step-down verify demo completion groups nodes placement quota limits members upgrade access cert
           chaos bench simulate\
           """
               .split("\\s+"));
@@ -157,6 +158,7 @@ public final class CommandTree {
       case "slow" -> withHelp(annotated(new SlowCommand(terminal)));
       case "placement" -> withHelp(annotated(new PlacementCommand(terminal)));
       case "quota" -> withHelp(annotated(new QuotasCommand(terminal)));
+      case "limits" -> withHelp(annotated(new LimitsCommand(terminal)));
       case "members" -> withHelp(annotated(new MembersCommand(terminal)));
       case "access" -> withHelp(annotated(new AccessCommand(terminal)));
       case "cert" -> withHelp(annotated(new CertCommand(terminal)));

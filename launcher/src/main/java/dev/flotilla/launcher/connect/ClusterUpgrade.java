@@ -127,7 +127,7 @@ public final class ClusterUpgrade {
 
   /** Without the file's nodes that do not run: they have left, and must get no replicas. */
   private static Genesis genesis(ClusterConfig config, ClusterView view) {
-    Genesis file = FileLayout.genesis(config);
+    Genesis file = FileLayout.genesisOfExisting(config);
     List<NodeSpec> running =
         file.nodes().stream()
             .filter(node -> view.node(node.getId()).filter(UpgradeReport::isUpToDate).isPresent())

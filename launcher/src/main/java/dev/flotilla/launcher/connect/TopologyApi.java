@@ -2,6 +2,7 @@ package dev.flotilla.launcher.connect;
 
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.ChangeResult;
+import dev.flotilla.control.operations.LimitsReport;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
@@ -16,12 +17,14 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 
-/** A balancer's routes for groups, nodes, placement and quotas. */
+/** A balancer's routes for groups, nodes, placement, quotas and limits. */
 public final class TopologyApi {
   private static final String GROUPS = "/api/groups";
   private static final String NODES = "/api/nodes";
   private static final String PLACEMENT = "/api/placement";
   private static final String QUOTAS = "/api/quotas";
+
+  private static final String LIMITS = "/api/limits";
 
   private final HttpApi http;
 
@@ -106,6 +109,14 @@ public final class TopologyApi {
 
   public QuotaReport removeQuota(String prefix) {
     return read(http.send("DELETE", quotaPath(prefix)), QuotaReport.class);
+  }
+
+  public LimitsReport limits() {
+    return read(http.send("GET", LIMITS), LimitsReport.class);
+  }
+
+  public LimitsReport raiseValueLimit(long bytes) {
+    return read(http.put(LIMITS, Json.object("valueBytes", bytes)), LimitsReport.class);
   }
 
   /** The parameter must be there even if it is empty. */

@@ -125,7 +125,8 @@ public final class TxnCommand implements Callable<Integer> {
         throw unsent(line, "A transaction has " + MAX_OPERATIONS + " operations at most.");
       }
       if (bytes > BatchLine.MAX_BYTES) {
-        throw unsent(line, "A transaction has 4 MiB of keys and values at most, in 8 MiB of JSON.");
+        throw unsent(
+            line, "A transaction has 4.5 MiB of keys and values at most, in 8 MiB of JSON.");
       }
       lines.add(line);
     }

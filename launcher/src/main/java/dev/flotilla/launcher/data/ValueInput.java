@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Values from arguments: the text itself, or - for standard input. */
 final class ValueInput {
   /** No cluster accepts larger values. */
-  static final int MAX_BYTES = 4 << 20;
+  static final int MAX_BYTES = ValueLimits.MAX_BYTES;
 
   private static final Path DESCRIPTOR = Path.of("/proc/self/fd/0");
 

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -118,7 +119,7 @@ final class LocalRestore {
                 "--work-dir=" + directory.restoreFolder(),
                 "--pending-file=" + directory.restoreMarker(),
                 "--override=limits.key-bytes=" + limits.keyBytes(),
-                "--override=limits.value-bytes=" + limits.valueBytes(),
+                "--override=limits.value-bytes=" + Objects.toString(limits.valueBytes(), ""),
                 "--override=limits.mailbox-bytes=" + limits.mailboxBytes(),
                 "--timeout=3m",
                 "--open") // as every new cluster of flotilla up is

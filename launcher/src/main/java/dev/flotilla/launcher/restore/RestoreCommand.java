@@ -155,7 +155,7 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private void run(ClusterConfig config) throws IOException, InterruptedException {
-    ClusterState founded = FileLayout.genesis(config).state();
+    ClusterState founded = FileLayout.genesisOfExisting(config).state();
     String place;
     try (WorkFolder work = new WorkFolder(workDirectory);
         RestoreSource source = restore.open(target)) {
@@ -253,7 +253,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private static KvCopy.Sizes limits(ClusterConfig config) {
     Tuning.Limits limits = config.tuning().limits();
-    return new KvCopy.Sizes(limits.keyBytes(), limits.valueBytes());
+    return new KvCopy.Sizes(limits.keyBytes(), limits.maxValueBytes());
   }
 
   private RestoredCluster build(

@@ -32,7 +32,7 @@ final class ShellTransaction {
   void add(String json) {
     if (operations.size() == MAX_OPERATIONS
         || chars + json.length() > ShellSession.MAX_LINE_BYTES) {
-      throw CommandFailure.usage("A transaction has at most 1,000 operations and 4 MiB.", "");
+      throw CommandFailure.usage("A transaction has at most 1,000 operations and 4.5 MiB.", "");
     }
     chars += json.length();
     operations.add(json);

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
@@ -17,10 +19,13 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DataDirectoryTest {
@@ -53,6 +58,24 @@ class DataDirectoryTest {
         .content()
         .as("so that the folder can move")
         .doesNotContain(directory.path().toString());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 1MiB,", "5, 2MiB, 2097152", "6, 1MiB, 1048576"})
+  void onlyTheDefaultLimitOfValuesThatAnEarlierReleaseWroteIsDropped(
+      int format, String written, @Nullable Long kept) throws Exception {
+    ClusterConfig config = prepare(8080, 1, 1);
+    NioDisk disk = new NioDisk(Files.createDirectories(config.node(1).directory()));
+    var _ =
+        NodeIdentityFile.openOrCreate(
+            disk, config.clusterId(), 1, new Random(1), List.of(), format);
+    Path file = directory.configFile();
+    Files.writeString(
+        file,
+        Files.readString(file)
+            .replace("\nlimits:\n", "\nlimits:\n  value-bytes: " + written + "\n"));
+
+    assertThat(prepare(8080, 1, 1).tuning().limits().valueBytes()).isEqualTo(kept);
   }
 
   @Test

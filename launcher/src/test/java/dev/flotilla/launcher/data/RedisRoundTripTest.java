@@ -285,12 +285,10 @@ final class RedisRoundTripTest {
         for i = 1, 1500 do redis.call('rpush', 'tail', i) end
         redis.call('rpush', 'tail', string.rep('x', 5000000), 'last')
         """);
-    boolean takesFourMebibytes = !here.call("SETRANGE almost 4194303 x").startsWith("-");
-    write(here, "DEL almost");
 
     CommandRun run = rig.run(FAILED, "import", "" + saved());
 
-    assertThat(run.out()).contains("1 expired", (takesFourMebibytes ? 4 : 5) + " not imported");
+    assertThat(run.out()).contains("1 expired", "4 not imported");
     assertThat(run.err())
         .contains(
             "not imported: huge in database 0: it has a value of more than",

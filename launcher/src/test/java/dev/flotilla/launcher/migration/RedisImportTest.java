@@ -187,13 +187,13 @@ final class RedisImportTest {
 
   @Test
   void whatCannotBeCopiedIsNamedAndLeavesNoPart() throws IOException {
-    write("SET fine 1", "SETRANGE huge 3000000 x", "SET " + "k".repeat(5000) + " 1");
+    write("SET fine 1", "SETRANGE huge 5000000 x", "SET " + "k".repeat(5000) + " 1");
     write("XADD jobs 1-1 a b", "XGROUP CREATE jobs " + "g".repeat(5000) + " 0");
     write("SELECT 17", "SET far 1", "SELECT 0");
     script(
         """
         for i = 1, 1500 do redis.call('rpush', 'tail', i) end
-        redis.call('rpush', 'tail', string.rep('x', 2000000))
+        redis.call('rpush', 'tail', string.rep('x', 4500000))
         """);
 
     CommandRun run = copy(ExitCode.FAILED, redis.url(), "--once");

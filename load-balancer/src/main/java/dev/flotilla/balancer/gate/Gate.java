@@ -51,6 +51,9 @@ public final class Gate {
   private final AccessControl access;
   private final AuditTrail audit;
 
+  /** The highest possible until the cluster's is known, because the groups enforce theirs too. */
+  private volatile int maxValueBytes;
+
   /** Usage by caller name, kept while it has connections or rate state. Guarded by itself. */
   private final Map<String, Usage> usages = new HashMap<>();
 
@@ -68,6 +71,7 @@ public final class Gate {
     this.service = service;
     this.values = new ValueReader(service, System::nanoTime);
     this.limits = limits;
+    this.maxValueBytes = limits.maxValueBytes();
     this.requests = new RequestBudget(limits.maxOperations());
     this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
     this.watchMemory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
@@ -86,6 +90,18 @@ public final class Gate {
 
   public GateLimits limits() {
     return limits;
+  }
+
+  /** The limit of a value that holds now. */
+  public int maxValueBytes() {
+    return maxValueBytes;
+  }
+
+  /** Takes the limit of a value that the cluster has recorded. */
+  public void learnValueLimit(int bytes) {
+    if (limits.followsCluster()) {
+      maxValueBytes = Math.min(bytes, limits.maxValueBytes());
+    }
   }
 
   /** Memory of large requests and responses in flight, and of watches. */
@@ -189,7 +205,7 @@ public final class Gate {
 
   private KvAnswer.@Nullable Failed checkSizes(int keyBytes, int valueBytes) {
     KvAnswer.Failed failed = checkKey(keyBytes);
-    return failed != null ? failed : checkSize("value", valueBytes, limits.maxValueBytes());
+    return failed != null ? failed : checkSize("value", valueBytes, maxValueBytes);
   }
 
   private KvAnswer.@Nullable Failed checkKey(int bytes) {

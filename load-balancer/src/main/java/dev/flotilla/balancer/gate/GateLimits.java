@@ -1,10 +1,13 @@
 package dev.flotilla.balancer.gate;
 
+import dev.flotilla.proto.operation.ValueLimits;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits of all operations.
  *
+ * @param followsCluster whether values must also keep to the limit that the cluster has recorded
  * @param maxOperations operations in flight
  * @param maxMemoryBytes memory for large requests and responses
  * @param maxTimeout the longest timeout of an operation, and the default
@@ -12,6 +15,7 @@ import java.time.Duration;
 public record GateLimits(
     int maxKeyBytes,
     int maxValueBytes,
+    boolean followsCluster,
     int maxOperations,
     long maxMemoryBytes,
     Duration maxTimeout) {
@@ -35,11 +39,27 @@ public record GateLimits(
     }
   }
 
-  /** Limits that fit this process's heap. */
-  public static GateLimits of(int maxKeyBytes, int maxValueBytes, Duration maxTimeout) {
+  /** With a fixed limit of values. */
+  public GateLimits(
+      int maxKeyBytes,
+      int maxValueBytes,
+      int maxOperations,
+      long maxMemoryBytes,
+      Duration maxTimeout) {
+    this(maxKeyBytes, maxValueBytes, false, maxOperations, maxMemoryBytes, maxTimeout);
+  }
+
+  /**
+   * Limits that fit this process's heap.
+   *
+   * @param maxValueBytes null = the cluster's limit
+   */
+  public static GateLimits of(
+      int maxKeyBytes, @Nullable Integer maxValueBytes, Duration maxTimeout) {
     return new GateLimits(
         maxKeyBytes,
-        maxValueBytes,
+        maxValueBytes == null ? ValueLimits.MAX_BYTES : maxValueBytes,
+        maxValueBytes == null,
         DEFAULT_OPERATIONS,
         Runtime.getRuntime().maxMemory() / HEAP_SHARE,
         maxTimeout);

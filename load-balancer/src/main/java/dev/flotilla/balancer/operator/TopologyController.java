@@ -11,6 +11,7 @@ import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.ChangeResult;
 import dev.flotilla.control.operations.ClusterOperations;
+import dev.flotilla.control.operations.LimitsReport;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
@@ -32,8 +33,8 @@ import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Lists, adds and removes groups, nodes and quotas, and controls the planner. A change is answered
- * once the wanted state is stored; the lists show its progress.
+ * Lists, adds and removes groups, nodes and quotas, raises limits, and controls the planner. A
+ * change is answered once the wanted state is stored; the lists show its progress.
  */
 @RestController
 public final class TopologyController {
@@ -202,6 +203,37 @@ public final class TopologyController {
         options -> change.apply(ByteString.copyFrom(query.bytes("prefix")), options.dryRun()),
         QuotaReport::summary,
         QuotaReport::changed);
+  }
+
+  @GetMapping("/api/limits")
+  LimitsReport limits(WebRequest request) {
+    var _ = QueryString.parse(request.query(), Set.of());
+    return atThisBalancer(Changes.await(operations().limits()));
+  }
+
+  @PutMapping("/api/limits")
+  LimitsReport raiseLimits(WebRequest request) {
+    Changes.requireJson(request);
+    long bytes =
+        new JsonFields(request.body(), Set.of("valueBytes"))
+            .require("valueBytes")
+            .longNumber("valueBytes", 0);
+    return atThisBalancer(
+        audited(
+            request,
+            Set.of("dry-run"),
+            "limits raise --value-bytes " + bytes,
+            options -> operations().raiseValueLimit(bytes, options.dryRun()),
+            LimitsReport::summary,
+            LimitsReport::changed));
+  }
+
+  /** So this balancer takes what the answer promises, even if its copy of meta lags. */
+  private LimitsReport atThisBalancer(LimitsReport report) {
+    if (report.valueBytes() > gate.maxValueBytes()) {
+      gate.learnValueLimit(report.valueBytes());
+    }
+    return gate.limits().followsCluster() ? report : report.withFile(gate.maxValueBytes());
   }
 
   private PlacementReport place(

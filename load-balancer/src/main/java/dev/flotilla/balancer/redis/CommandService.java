@@ -56,7 +56,7 @@ final class CommandService {
                 clients.engineLock(),
                 workers,
                 host.watches()),
-            host.gate().limits().maxValueBytes(),
+            host.gate()::maxValueBytes,
             clients.metrics());
     clients.loops().forEach(loop -> readPaths.put(loop, engine.readPath(loop)));
     clients.engineLock().execute(engine.notifications()::refresh);

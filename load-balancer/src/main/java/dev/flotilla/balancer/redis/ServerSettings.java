@@ -60,7 +60,7 @@ final class ServerSettings {
     settings.put(POLICY, "noeviction");
     settings.put(NotificationConfig.NAME, EventFlags.WHILE_UNSET);
     settings.put("port", Integer.toString(port));
-    settings.put("proto-max-bulk-len", Integer.toString(host.gate().limits().maxValueBytes()));
+    settings.put("proto-max-bulk-len", Integer.toString(host.gate().maxValueBytes()));
     settings.put("save", "");
     settings.put("timeout", "0");
   }

@@ -65,6 +65,8 @@ final class AccessTable {
           rule("GET", "/api/quotas", OBSERVE, 0),
           rule("PUT", "/api/quotas", ADMIN, SMALL_BODY),
           rule("DELETE", "/api/quotas", ADMIN, 0),
+          rule("GET", "/api/limits", OBSERVE, 0),
+          rule("PUT", "/api/limits", ADMIN, SMALL_BODY),
           rule("GET", "/api/access", ADMIN, 0),
           rule("POST", "/api/access", ADMIN, LARGE_BODY));
 

@@ -26,7 +26,7 @@ paths:
       tags: [Keys]
       description: |
         The field `request` is `SET|key|value`, `GET|key|` or `DELETE|key|`, split at its first two bars; the field
-        `key` repeats the key. Keys and values are UTF-8 text, up to 4 KiB and 1 MiB unless configured otherwise.
+        `key` repeats the key. Keys and values are UTF-8 text, up to 4 KiB and 4 MiB in a new cluster.
       parameters: &call
         - {$ref: "#/components/parameters/ClientId"}
         - {$ref: "#/components/parameters/RequestSeq"}
@@ -439,7 +439,7 @@ paths:
         The operations run in order at one instant, and each sees the writes before it. If one fails, none has an
         effect, and the error's field `op` names it. One `X-Request-Seq` numbers the whole transaction.
 
-        It has up to 4 MiB of keys and values. It returns up to 16 KiB of values if it writes, and otherwise up to 4 MiB.
+        It has up to 4.5 MiB of keys and values. It returns up to 16 KiB of values if it writes, and otherwise up to 4.5 MiB.
         An operation has one condition at most; `check` has nothing else. A transaction is always linearizable, so
         any other `consistency` is refused.
       parameters: *call
@@ -1094,6 +1094,36 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {description: There is no quota with this prefix., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/limits:
+    get:
+      summary: How large a value may be
+      operationId: getLimits
+      tags: [Cluster]
+      responses:
+        "200": {$ref: "#/components/responses/Limits"}
+        default: {$ref: "#/components/responses/NoLeader"}
+    put:
+      summary: Raise the limit of a value
+      description: The answer comes once the order is stored. The limit holds when `valueBytes` shows it, and cannot fall again.
+      operationId: raiseLimits
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/DryRun"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              title: NewLimits
+              type: object
+              required: [valueBytes]
+              properties:
+                valueBytes: {type: integer, minimum: 1, maximum: 4194304}
+      responses:
+        "200": {$ref: "#/components/responses/Limits"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "409": {$ref: "#/components/responses/ChangeRefused"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
   /api/access:
     get:
       summary: Users and roles
@@ -1587,6 +1617,9 @@ components:
     Quotas:
       description: The quotas after the change, or as they would be.
       content: {application/json: {schema: {$ref: "#/components/schemas/QuotaReport"}}}
+    Limits:
+      description: The limits, with the order that was given or would be.
+      content: {application/json: {schema: {$ref: "#/components/schemas/LimitsReport"}}}
     QuotaFull: {description: The write would add bytes under a full quota; no effect., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     NoSuchName: {description: There is no group or node of this name., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     ChangeRefused: {description: The change could not finish; `detail` says why. Nothing was changed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
@@ -1770,6 +1803,15 @@ components:
         dryRun: {type: boolean}
         changed: {type: boolean, description: "False for a dry run, and when it was so already."}
         quotas: {type: array, items: {$ref: "#/components/schemas/QuotaStatus"}}
+    LimitsReport:
+      type: object
+      properties:
+        summary: {type: string, description: Of the change; empty when none was asked for.}
+        dryRun: {type: boolean}
+        changed: {type: boolean, description: "False for a dry run, and when it was so already."}
+        valueBytes: {type: integer, description: The limit of a value that every group has.}
+        wantedValueBytes: {type: integer, description: Higher than that while the groups are being raised.}
+        fileValueBytes: {type: integer, nullable: true, description: "`limits.value-bytes` of this balancer, if it is set."}
     QuotaStatus:
       type: object
       properties:

@@ -88,6 +88,8 @@ final class AccessTableTest {
       GET /api/quotas               log-in no     no     no     yes      yes      yes
       PUT /api/quotas               log-in no     no     no     no       no       yes
       DELETE /api/quotas            log-in no     no     no     no       no       yes
+      GET /api/limits               log-in no     no     no     yes      yes      yes
+      PUT /api/limits               log-in no     no     no     no       no       yes
       """;
 
   /** Bodies of requests that would be refused before their keys are looked at. */

@@ -9,6 +9,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.proto.operation.ValueLimits;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
@@ -74,6 +75,7 @@ final class OpenApiTest {
     transactions();
     exchanges();
     quotas();
+    limits();
     operations();
     assertThat(happened).isEqualTo(statuses());
   }
@@ -163,6 +165,16 @@ final class OpenApiTest {
     txn(check.replace("\"k\"", "\"" + "k".repeat(5_000) + "\""), WebResponse.JSON);
     failing(() -> txn(check, WebResponse.JSON));
     failWith(FailureCode.SESSION_EXPIRED, () -> txn(check, WebResponse.JSON));
+  }
+
+  private void limits() {
+    note("get /api/limits", API.call("GET", "/api/limits", ""));
+    for (int bytes : List.of(0, 1, ValueLimits.MAX_BYTES)) {
+      String body = "{\"valueBytes\":" + bytes + "}";
+      note(
+          "put /api/limits",
+          API.call("PUT", "/api/limits?dry-run=true", body, "Content-Type", WebResponse.JSON));
+    }
   }
 
   private void quotas() {

@@ -81,6 +81,24 @@ final class TopologyApiTest {
   }
 
   @Test
+  void aHigherLimitOfValuesIsOrderedOnceAndNeverFalls() {
+    String two = "{'valueBytes':2097152}";
+    json(200, "PUT", "/api/limits?dry-run=true", two);
+    json(400, "PUT", "/api/limits", "{'valueBytes':4194305}");
+    json(400, "PUT", "/api/limits", "{}");
+    json(409, "PUT", "/api/limits", "{'valueBytes':1000}");
+    assertThat(META.state).isSameAs(FOUNDED);
+
+    assertThat(json(200, "PUT", "/api/limits", two).path("changed").asBoolean()).isTrue();
+    assertThat(json(200, "PUT", "/api/limits", two).path("changed").asBoolean()).isFalse();
+    json(409, "PUT", "/api/limits", "{'valueBytes':2097151}");
+
+    assertThat(json(200, "GET", "/api/limits", "").toString().replace('"', '\''))
+        .endsWith("'valueBytes':1048576,'wantedValueBytes':2097152,'fileValueBytes':1048576}");
+    await().until(() -> API.audit.stream().anyMatch(line -> line.contains("limits raise")));
+  }
+
+  @Test
   void aQuotaNeedsItsPrefixAndAWholeLimit() {
     json(400, "PUT", "/api/quotas", "{'bytes':1}");
     json(400, "PUT", "/api/quotas?prefix=%FF", "{'bytes':1}");

@@ -141,7 +141,7 @@ final class TxnApiTest {
     String megabyte = "{'op':'put','key':'a','value':'" + "v".repeat(1 << 20) + "'}";
 
     assertRefused(txn(Collections.nCopies(1_001, GET).toArray(String[]::new)), 413, 1_000, "1000");
-    assertRefused(txn(megabyte, megabyte, megabyte, megabyte), 413, 3, "4194304");
+    assertRefused(txn(megabyte, megabyte, megabyte, megabyte, megabyte), 413, 4, "4718592");
     assertRefused(txn(GET, megabyte.replace("v'}", "vv'}")), 413, 1, "value has");
     assertRefused(txn(GET, GET.replace("'a'", "'" + "k".repeat(5_000) + "'")), 413, 1, "key has");
     assertThat(KV.seen).isEmpty();

@@ -181,12 +181,24 @@ public enum CommandOperation implements Operation<Command> {
     public List<Command> inner(Command command) {
       return command.getPrepare().getPart().getOpsList();
     }
+
+    @Override
+    public int level(Command command) {
+      return Math.max(
+          command.getPrepare().getPart().getLarge() ? Levels.V0_5 : 0, super.level(command));
+    }
   },
 
   COMMIT("commit", Levels.V0_4, false) {
     @Override
     public List<Command> inner(Command command) {
       return command.getCommit().getPart().getOpsList();
+    }
+
+    @Override
+    public int level(Command command) {
+      return Math.max(
+          command.getCommit().getPart().getLarge() ? Levels.V0_5 : 0, super.level(command));
     }
   },
 
@@ -200,6 +212,8 @@ public enum CommandOperation implements Operation<Command> {
   TICK("probe", Levels.V0_1, false),
 
   ASSIGN_SLOTS("assign_slots", Levels.V0_1, false),
+
+  RAISE_VALUE_LIMIT("raise_value_limit", Levels.V0_5, false),
 
   /** None, or one of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
@@ -230,6 +244,7 @@ public enum CommandOperation implements Operation<Command> {
       case ABORT -> ABORT;
       case TICK -> TICK;
       case ASSIGN_SLOTS -> ASSIGN_SLOTS;
+      case RAISE_VALUE_LIMIT -> RAISE_VALUE_LIMIT;
       case OP_NOT_SET -> UNKNOWN;
     };
   }

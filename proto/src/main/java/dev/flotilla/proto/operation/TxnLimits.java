@@ -1,5 +1,7 @@
 package dev.flotilla.proto.operation;
 
+import dev.flotilla.proto.level.Levels;
+
 /** The limits of transactions. Replicas enforce them, so a change needs a new level. */
 public final class TxnLimits {
   /** The operations of a transaction that a user sends. */
@@ -11,14 +13,17 @@ public final class TxnLimits {
   /** The operations of any transaction. */
   public static final int MAX_OPS = 16_384;
 
-  /** The keys and values that a transaction carries, and the values that it returns. */
-  public static final int MAX_BYTES = 4 << 20;
+  /**
+   * The keys and values that a transaction carries, and the values that it returns. That is room
+   * for the largest value, and for the keys, notes and pages that are written with it.
+   */
+  public static final int MAX_BYTES = ValueLimits.MAX_BYTES + (512 << 10);
+
+  /** The same below level 6, and for every step that does not say that it is large. */
+  public static final int EARLIER_MAX_BYTES = 4 << 20;
 
   /** The values that a transaction returns if its session keeps them. */
   public static final int MAX_KEPT_VALUE_BYTES = 16 << 10;
-
-  /** One part of a typed key. It fits into an answer together with a small value. */
-  public static final int MAX_PART_BYTES = MAX_BYTES - (64 << 10);
 
   /** The edits and the parts that reads ask for, of one transaction in one group. */
   public static final int MAX_PARTS = 65_536;
@@ -54,4 +59,14 @@ public final class TxnLimits {
   public static final int MAX_NOTE_BYTES = 64 << 10;
 
   private TxnLimits() {}
+
+  /** {@link #MAX_BYTES} in a cluster of this level. */
+  public static int maxBytes(int level) {
+    return level >= Levels.V0_5 ? MAX_BYTES : EARLIER_MAX_BYTES;
+  }
+
+  /** One part of a typed key. It fits into an answer of that size together with a small value. */
+  public static int maxPartBytes(int maxBytes) {
+    return maxBytes - (64 << 10);
+  }
 }

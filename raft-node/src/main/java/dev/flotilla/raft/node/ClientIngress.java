@@ -32,10 +32,10 @@ final class ClientIngress {
   static final long MAX_TIMEOUT_MILLIS = 600_000;
 
   /**
-   * The control plane sends whole records, which are larger than the commands that made them. Their
-   * values may have up to 4 MiB, because the limit may have been lowered since they were written.
+   * The control plane sends whole records, which are larger than the commands that made them. The
+   * lock of a transaction may have 4.5 MiB and 16,384 keys, whatever the limit of a value is.
    */
-  private static final int OWN_EXTRA_BYTES = 5 << 20;
+  private static final int OWN_EXTRA_BYTES = 6 << 20;
 
   /**
    * What a hosted group accepts.

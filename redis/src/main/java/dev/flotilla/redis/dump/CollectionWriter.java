@@ -73,7 +73,7 @@ public final class CollectionWriter {
     return put.getEditsCount() == 0
         ? Optional.of(
             new KvRequest.Write(Command.newBuilder().setPut(put.setRestoredRevision(revision))))
-        : Optional.of(transaction(put)).filter(txn -> txn.refusal() == null).map(txn -> txn);
+        : Optional.of(transaction(put)).filter(txn -> txn.refusal(level) == null).map(txn -> txn);
   }
 
   /**
@@ -95,7 +95,7 @@ public final class CollectionWriter {
       int count = Element.firstPiece(rest);
       KvRequest.Txn txn = transaction(rest, count, header);
       // Elements that fit a piece may still split too many pages.
-      while (count > 1 && DumpException.isTooLarge(txn.refusal())) {
+      while (count > 1 && DumpException.isTooLarge(txn.refusal(level))) {
         count /= 2;
         txn = transaction(rest, count, header);
       }

@@ -23,6 +23,7 @@ import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.Waiters;
 import java.util.SplittableRandom;
+import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -36,14 +37,14 @@ public final class RedisEngine {
 
   /**
    * @param cache that of the environment's loop
-   * @param maxValueBytes the groups' limit of a value
+   * @param maxValueBytes the groups' limit of a value, which may rise; any thread may ask
    */
   public RedisEngine(
       KvService router,
       RollCalls cache,
       CommandTable table,
       EngineEnvironment environment,
-      int maxValueBytes,
+      IntSupplier maxValueBytes,
       EngineEvents events) {
     RandomGenerator random = new SplittableRandom(environment.router().random().nextLong());
     DatabaseListing listing = new DatabaseListing(router, environment.router(), environment.loop());

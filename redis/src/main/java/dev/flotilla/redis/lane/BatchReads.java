@@ -248,7 +248,7 @@ final class BatchReads {
   List<Command> nextRequest(int level) {
     List<Command> ops = new ArrayList<>();
     int parts = 0;
-    int room = TxnLimits.MAX_BYTES;
+    int room = TxnLimits.maxBytes(level);
     for (BatchKey key : wanted) {
       room -= key.name.size();
       if (room < TxnLimits.PART_OVERHEAD_BYTES || ops.size() == TxnLimits.MAX_OPS) {

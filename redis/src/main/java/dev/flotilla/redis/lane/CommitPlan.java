@@ -108,14 +108,14 @@ final class CommitPlan {
   }
 
   /** The error for a limit that it passes, or null. */
-  @Nullable String excess() {
+  @Nullable String excess(int maxBytes) {
     if (ops.size() > TxnLimits.MAX_OPS) {
       return EngineErrors.TOO_MANY_KEYS;
     }
     if (edits > TxnLimits.MAX_PARTS) {
       return "ERR a command, MULTI or script may change at most " + TxnLimits.MAX_PARTS + " pages";
     }
-    return bytes > TxnLimits.MAX_BYTES ? EngineErrors.TOO_MUCH_WRITTEN : null;
+    return bytes > maxBytes ? EngineErrors.tooMuchWritten(maxBytes) : null;
   }
 
   /** Null if nothing has to be sent, because the run has only read, and all at one instant. */

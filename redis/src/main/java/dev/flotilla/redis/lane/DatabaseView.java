@@ -148,7 +148,7 @@ final class DatabaseView implements KeyView {
   }
 
   private void checkSize(ByteString value) {
-    int max = run.context.maxValueBytes;
+    int max = run.context.maxValueBytes.getAsInt();
     if (value.size() > max) {
       throw new LimitExceeded(
           "ERR string exceeds maximum allowed size (limits.value-bytes is " + max + ")");
@@ -228,9 +228,9 @@ final class DatabaseView implements KeyView {
   @Override
   public void putPart(ByteString key, long number, ByteString before, ByteString after) {
     BatchKey owner = open(key, true);
-    if (after.size() > TxnLimits.MAX_PART_BYTES) {
-      throw new LimitExceeded(
-          "ERR an element may have at most " + TxnLimits.MAX_PART_BYTES + " bytes with its field");
+    int max = TxnLimits.maxPartBytes(run.context.maxTxnBytes());
+    if (after.size() > max) {
+      throw new LimitExceeded("ERR an element may have at most " + max + " bytes with its field");
     }
     look(owner);
     run.writes.edit(owner, number, before, touched(after));

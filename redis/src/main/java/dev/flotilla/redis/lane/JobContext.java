@@ -394,7 +394,7 @@ final class JobContext implements CommandContext {
 
   @Override
   public int maxValueBytes() {
-    return run.context.maxValueBytes;
+    return run.context.maxValueBytes.getAsInt();
   }
 
   @Override

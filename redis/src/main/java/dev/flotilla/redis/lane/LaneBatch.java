@@ -322,14 +322,14 @@ final class LaneBatch {
         new CommitPlan(
             run.reads,
             contended,
-            run.writes.messageWrites(context.maxValueBytes),
+            run.writes.messageWrites(context.maxValueBytes.getAsInt()),
             JobTrace.notes(context, jobs.list()),
             run.space.makesRoom() && context.router.layout().level() >= Levels.V0_5);
     run.quotas.mark(plan.ops());
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
       return;
     }
-    String excess = plan.excess();
+    String excess = plan.excess(context.maxTxnBytes());
     if (excess != null) {
       shrinkOrRefuse(excess);
       return;

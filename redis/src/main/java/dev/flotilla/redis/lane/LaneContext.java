@@ -2,6 +2,7 @@ package dev.flotilla.redis.lane;
 
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
@@ -11,6 +12,7 @@ import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.waiting.Waiters;
+import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
 /** What the lanes of one balancer work with. */
@@ -19,7 +21,7 @@ public final class LaneContext {
 
   final KvService router;
   final CommandTable table;
-  final int maxValueBytes;
+  final IntSupplier maxValueBytes;
   final EngineEnvironment environment;
   final EngineEvents events;
   final DatabaseListing listing;
@@ -39,7 +41,7 @@ public final class LaneContext {
       KvService router,
       RollCalls records,
       CommandTable table,
-      int maxValueBytes,
+      IntSupplier maxValueBytes,
       EngineEnvironment environment,
       EngineEvents events,
       DatabaseListing listing,
@@ -60,6 +62,11 @@ public final class LaneContext {
     this.shared = new SharedCommits(router, environment.loop());
     this.guesses = new Guesses(records);
     this.lone = new LoneWrites(router, records, waiters, environment);
+  }
+
+  /** The limit of what one transaction writes. */
+  int maxTxnBytes() {
+    return TxnLimits.maxBytes(router.layout().level());
   }
 
   long nanoTime() {

@@ -187,7 +187,7 @@ final class WriteBuffer {
     if (bytes > MAX_BYTES) {
       overflowed = true;
       throw new LimitExceeded(
-          EngineErrors.TOO_MUCH_WRITTEN
+          EngineErrors.tooMuchWritten(TxnLimits.MAX_BYTES)
               + ", in values and pages of at most "
               + EngineErrors.mebibytes(MAX_BYTES));
     }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.rdb;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,9 +18,6 @@ final class RdbStreamReader {
   static final int ID_BYTES = 2 * Long.BYTES;
   static final int SHARES_NAMES = 2;
   private static final int DELETED = 1;
-
-  /** What an entry may have beyond a value's limit, for the names of its fields. */
-  private static final int NAME_BYTES = 1 << 10;
 
   private final RdbInput in;
   private final int code;
@@ -134,7 +132,7 @@ final class RdbStreamReader {
   private boolean hasRoom(ByteString text) {
     int most = out.limits.elementBytes();
     heldBytes += text.size() > most ? Integer.MAX_VALUE : Math.max(text.size(), Long.BYTES);
-    return heldBytes <= (long) most + NAME_BYTES;
+    return heldBytes <= (long) most + StoredCollection.ENTRY_EXTRA_BYTES;
   }
 
   /** What Redis 8.6 remembers to drop repeated entries. Nothing here asks for that. */

@@ -16,9 +16,6 @@ public final class EngineErrors {
   public static final String TOO_MANY_KEYS =
       "ERR a command, MULTI or script may use at most " + TxnLimits.MAX_OPS + " keys";
 
-  public static final String TOO_MUCH_WRITTEN =
-      "ERR a command, MULTI or script may write at most " + mebibytes(TxnLimits.MAX_BYTES);
-
   public static final Reply INTERNAL = Reply.error("ERR internal error; see the balancer's log");
 
   public static final Reply LOADING =
@@ -42,8 +39,13 @@ public final class EngineErrors {
         && PASSING.stream().anyMatch(failure.text()::startsWith);
   }
 
+  public static String tooMuchWritten(int maxBytes) {
+    return "ERR a command, MULTI or script may write at most " + mebibytes(maxBytes);
+  }
+
+  /** Rounded down to a half. */
   public static String mebibytes(long bytes) {
-    return (bytes >> 20) + " MiB";
+    return (bytes >> 20) + ((bytes >> 19) % 2 == 0 ? " MiB" : ".5 MiB");
   }
 
   /**

@@ -196,7 +196,7 @@ final class CommandStarter {
 
   private Invocation invocation(CommandSpec spec, List<ByteString> command) {
     Invocation invocation =
-        Invocation.of(spec, command, database(), peer.rights(), context.maxValueBytes());
+        Invocation.of(spec, command, database(), peer.rights(), context.maxValueBytes().getAsInt());
     ByteString forbidden = invocation.forbiddenKey();
     if (forbidden != null) {
       peer.denied(forbidden, invocation.writes());

@@ -7,6 +7,7 @@ import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.waiting.Waiters;
+import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -16,7 +17,7 @@ import java.util.random.RandomGenerator;
  */
 public record SessionContext(
     CommandTable table,
-    int maxValueBytes,
+    IntSupplier maxValueBytes,
     EngineEnvironment environment,
     Lanes lanes,
     DatabaseListing listing,

@@ -22,12 +22,12 @@ final class WatchedKeys {
    */
   void checkRoomFor(Invocation watch) {
     if (revisions.size() + watch.keys().size() > TxnLimits.MAX_OPS
-        || nameBytes + watch.bytes() > TxnLimits.MAX_BYTES) {
+        || nameBytes + watch.bytes() > TxnLimits.EARLIER_MAX_BYTES) {
       throw new CommandError(
           "ERR a connection may watch at most "
               + TxnLimits.MAX_OPS
               + " keys, with "
-              + EngineErrors.mebibytes(TxnLimits.MAX_BYTES));
+              + EngineErrors.mebibytes(TxnLimits.EARLIER_MAX_BYTES));
     }
   }
 

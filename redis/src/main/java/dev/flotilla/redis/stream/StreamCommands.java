@@ -144,7 +144,7 @@ public final class StreamCommands {
     StreamHeader header = StreamHeader.decode(stream.header());
     Id id = wanted.above(header.lastId(), wanted.given == null ? context.now() : 0);
     long added = header.entriesAdded() + 1;
-    stream.append(id, StoredCollection.requireStorable(context, PackedStrings.pack(fields)));
+    stream.append(id, StoredCollection.storableEntry(context, fields));
     stream.header(new StreamHeader(id, added, header.maxDeletedId()).encode());
     if (trimming.apply(stream, added) > 0) {
       context.report(arguments.get(1), KeyEvent.XTRIM);

@@ -24,9 +24,19 @@ final class PageSplit {
     final byte[] separator;
     final Page page;
 
-    private Piece(byte[] separator, Page page) {
+    /** The places that its entries had in the whole page, ascending. */
+    private final int[] entries;
+
+    private Piece(byte[] separator, Page page, int[] entries) {
       this.separator = separator;
       this.page = page;
+      this.entries = entries;
+    }
+
+    /** Its length without this entry of the whole page. */
+    int bytesWithout(int entry) {
+      int index = Arrays.binarySearch(entries, entry);
+      return page.length() - (index < 0 ? 0 : page.entryBytes(index));
     }
   }
 
@@ -103,7 +113,7 @@ final class PageSplit {
     for (int entry : entries) {
       piece.append(page, entry);
     }
-    pieces.add(new Piece(from == 0 ? PageBytes.NONE : separator(from), piece));
+    pieces.add(new Piece(from == 0 ? PageBytes.NONE : separator(from), piece, entries));
   }
 
   /** The cut that divides the bytes most evenly, or -1 if there is none. */

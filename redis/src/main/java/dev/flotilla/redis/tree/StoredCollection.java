@@ -2,7 +2,9 @@ package dev.flotilla.redis.tree;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.size.KeyBytes;
+import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
@@ -26,7 +28,8 @@ public abstract sealed class StoredCollection<T>
   /** When more pages than this go and fewer stay, the collection is written anew. */
   private static final int REBUILD_PAGES = 256;
 
-  private static final long MAX_WRITTEN_BYTES = 4 << 20;
+  /** What a stream's entry may have beyond a value's limit, for its other fields and the names. */
+  public static final int ENTRY_EXTRA_BYTES = 64 << 10;
 
   final PageStore store;
 
@@ -47,11 +50,19 @@ public abstract sealed class StoredCollection<T>
    * @throws LimitExceeded if it is too large
    */
   public static ByteString requireStorable(CommandContext context, ByteString element) {
-    if (element.size() > context.maxValueBytes()) {
+    return requireWithin(context.maxValueBytes(), element);
+  }
+
+  /** The same for the fields and values of a stream's entry, which it returns packed. */
+  public static ByteString storableEntry(CommandContext context, List<ByteString> fields) {
+    fields.forEach(text -> requireStorable(context, text));
+    return requireWithin(context.maxValueBytes() + ENTRY_EXTRA_BYTES, PackedStrings.pack(fields));
+  }
+
+  private static ByteString requireWithin(int maxBytes, ByteString element) {
+    if (element.size() > maxBytes) {
       throw new LimitExceeded(
-          "ERR an element exceeds the limit of "
-              + context.maxValueBytes()
-              + " bytes (limits.value-bytes)");
+          "ERR an element exceeds the limit of " + maxBytes + " bytes (limits.value-bytes)");
     }
     return element;
   }
@@ -62,9 +73,9 @@ public abstract sealed class StoredCollection<T>
    * @throws LimitExceeded if one transaction cannot write so many bytes
    */
   public static void requireWritable(long bytes) {
-    if (bytes > MAX_WRITTEN_BYTES) {
+    if (bytes > TxnLimits.MAX_BYTES) {
       throw new LimitExceeded(
-          "ERR the collection exceeds the limit of 4 MiB that one command writes");
+          "ERR the collection exceeds the limit of 4.5 MiB that one command writes");
     }
   }
 

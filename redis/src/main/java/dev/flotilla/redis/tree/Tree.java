@@ -242,7 +242,7 @@ final class Tree {
         store.remove(page.number);
         parent.remove(index, index + 1);
       } else if (PageSplit.isDue(page, store.sizes)) {
-        split(parent, index, page, growth);
+        split(parent, index, page, growth, height == 1 ? path.index() : -1);
       } else {
         store.markChanged(page);
         parent.setChild(index, page);
@@ -251,16 +251,19 @@ final class Tree {
     repairTop(growth);
   }
 
-  private void split(Page parent, int index, Page page, Growth growth) {
+  /**
+   * @param added the entry that the page has just got; -1 = none
+   */
+  private void split(Page parent, int index, Page page, Growth growth, int added) {
     List<Piece> pieces = PageSplit.of(store, form.order(), page, growth);
-    // The largest piece stays in the stored part, so that its bytes are not sent again.
-    Page largest = pieces.getFirst().page;
+    // The piece with most of the stored bytes stays in their part, so that they are not sent again.
+    Piece staying = pieces.getFirst();
     for (Piece piece : pieces) {
-      largest = piece.page.length() > largest.length() ? piece.page : largest;
+      staying = piece.bytesWithout(added) > staying.bytesWithout(added) ? piece : staying;
     }
     for (int i = 0; i < pieces.size(); i++) {
       Page piece = pieces.get(i).page;
-      if (piece.equals(largest)) {
+      if (piece.equals(staying.page)) {
         page.takeEntries(piece);
         store.markChanged(page);
         piece = page;
@@ -282,7 +285,7 @@ final class Tree {
       Page above = new Page(top.height + 1);
       store.add(top);
       above.insertChild(0, PageBytes.NONE, top);
-      split(above, 0, top, growth);
+      split(above, 0, top, growth, -1);
       top = above;
     }
     // A large element stays in its part, because each change sends the whole root.

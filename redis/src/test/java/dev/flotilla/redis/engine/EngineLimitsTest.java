@@ -56,7 +56,7 @@ class EngineLimitsTest {
 
   @Test
   void aScriptWritesAtMostFourMebibytes() {
-    assertRefused("FILL k 5 1000000", "4 MiB");
+    assertRefused("FILL k 5 1000000", "4.5 MiB");
   }
 
   @Test

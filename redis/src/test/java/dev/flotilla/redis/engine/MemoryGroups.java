@@ -40,6 +40,7 @@ import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.SetQuotas;
 import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
@@ -169,6 +170,12 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     SlotLock.Builder slot = SlotLock.newBuilder().setSlot(Slots.of(stored));
     Resolve.Builder drop = Resolve.newBuilder().setAttempt(attempt).addLocks(slot);
     return () -> execute(group, Command.newBuilder().setResolve(drop).build().toByteArray());
+  }
+
+  void raiseValueLimit() {
+    Command.Builder raise = Command.newBuilder();
+    raise.getRaiseValueLimitBuilder().setMaxValueBytes(ValueLimits.MAX_BYTES);
+    machines.forEach(machine -> apply(machine, raise.build().toByteArray(), false));
   }
 
   /** Gives every group this one quota, which is then full for so long. */

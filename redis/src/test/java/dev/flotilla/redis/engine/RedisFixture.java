@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
@@ -59,6 +60,7 @@ public final class RedisFixture {
   public final TestLoop loop = new TestLoop();
   public final MemoryGroups groups = new MemoryGroups(loop);
 
+  private int maxValueBytes = MAX_VALUE_BYTES;
   private final CommandTable table;
   private final Random random = new Random(1);
   private final Balancer first;
@@ -73,6 +75,12 @@ public final class RedisFixture {
     this.table = table;
     this.first = addBalancer();
     this.client = connect();
+  }
+
+  /** Gives the groups and all balancers the limit of a new cluster. */
+  public void raiseValueLimit() {
+    groups.raiseValueLimit();
+    maxValueBytes = ValueLimits.MAX_BYTES;
   }
 
   /** Another engine with a router of its own, on the same groups. */
@@ -216,7 +224,7 @@ public final class RedisFixture {
               cache,
               table,
               new EngineEnvironment(environment, loop::millis, loop, new Threads(), watches::watch),
-              MAX_VALUE_BYTES,
+              () -> maxValueBytes,
               new Counts());
       reads = engine.readPath(new SingleLoop(cache, loop));
       router.warmUp();

@@ -213,8 +213,10 @@ class HashCommandsTest {
         .contains("limits.value-bytes");
     assertThat(
             failure(
-                redis.call("HSET", "h", "b", largest, "c", largest, "d", largest, "e", largest)))
-        .contains("4 MiB");
+                redis.call(
+                    "HSET", "h", "b", largest, "c", largest, "d", largest, "e", largest, "f",
+                    largest)))
+        .contains("4.5 MiB");
     assertThat(failure(redis.run("HMGET h" + " a".repeat(33)))).contains("32 MiB");
     expect("HKEYS h", array(bulks("a")));
   }

@@ -131,7 +131,7 @@ class TreeCostTest {
         .hasMessageContaining("32 MiB");
     assertThat(list.view.rounds).isEqualTo(1);
     assertThatThrownBy(() -> TreeCopy.copy(list.view, KEY, new MemoryView(2), KEY))
-        .hasMessageContaining("4 MiB");
+        .hasMessageContaining("4.5 MiB");
     assertThat(list.<List<ByteString>>ask(tree -> tree.piece(0, 33))).containsExactly(large);
   }
 

@@ -405,6 +405,11 @@ public record ClusterConfig(
         clusterId, directory, bootstrap, groups, nodes, changed, security, tuning);
   }
 
+  public ClusterConfig with(Tuning changed) {
+    return new ClusterConfig(
+        clusterId, directory, bootstrap, groups, nodes, balancer, security, changed);
+  }
+
   public ClusterConfig with(Security changed) {
     return new ClusterConfig(
         clusterId, directory, bootstrap, groups, nodes, balancer, changed, tuning);

@@ -3,6 +3,7 @@ package dev.flotilla.server.config;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.mvcc.MvccSettings;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;
@@ -59,7 +60,7 @@ public record Tuning(
 
   public record Limits(
       @Setting(value = "4KiB", min = "1", max = "64KiB") long keyBytes,
-      @Setting(value = "1MiB", min = "1", max = "4MiB") long valueBytes,
+      @Setting(min = "1", max = "4MiB") @Nullable Long valueBytes,
       @Setting(value = "64MiB", min = "2MiB", max = "4GiB") long mailboxBytes,
       @Setting(value = "16384", min = "1", max = "1048576") int mailboxRequests,
       @Setting(value = "32MiB", min = "1MiB", max = "1GiB") long uncommittedBytes,
@@ -77,7 +78,7 @@ public record Tuning(
 
     public Limits {
       InvalidSetting.unless(
-          mailboxBytes >= keyBytes + valueBytes + COMMAND_OVERHEAD_BYTES,
+          mailboxBytes >= keyBytes + (valueBytes == null ? 0 : valueBytes) + COMMAND_OVERHEAD_BYTES,
           "mailbox-bytes",
           "expected more than key-bytes and value-bytes together, so that the largest write fits");
       InvalidSetting.unless(
@@ -85,9 +86,37 @@ public record Tuning(
           "wal-bytes",
           "expected at least segment-bytes: the log has one file or more");
     }
+
+    /** The longest value that this process lets in. The cluster's own limit may be lower. */
+    public int maxValueBytes() {
+      return valueBytes == null ? ValueLimits.MAX_BYTES : valueBytes.intValue();
+    }
   }
 
   public record Reads(@Setting("false") boolean lease) {}
+
+  /** The same without {@code limits.value-bytes}. */
+  public Tuning withoutValueLimit() {
+    Limits rest =
+        new Limits(
+            limits.keyBytes,
+            null,
+            limits.mailboxBytes,
+            limits.mailboxRequests,
+            limits.uncommittedBytes,
+            limits.logCacheBytes,
+            limits.segmentBytes,
+            limits.compactBytes,
+            limits.compactEntries,
+            limits.keepBytes,
+            limits.walBytes,
+            limits.diskReserveBytes,
+            limits.snapshotBytesPerSecond,
+            limits.historyRevisions,
+            limits.peerBytes,
+            limits.redisConnections);
+    return new Tuning(timings, rest, reads, placement);
+  }
 
   /** For a heap of the usual size or more. */
   public RaftOptions raft() {
@@ -151,7 +180,7 @@ public record Tuning(
   public int maxCommandBytes(GroupKind kind) {
     long payload =
         switch (kind) {
-          case KV -> Math.max(BATCH_BYTES, limits.keyBytes + limits.valueBytes);
+          case KV -> Math.max(BATCH_BYTES, limits.keyBytes + limits.maxValueBytes());
           case MVCC -> MvccSettings.DEFAULT.maxCommandBytes();
         };
     return (int) payload + COMMAND_OVERHEAD_BYTES;

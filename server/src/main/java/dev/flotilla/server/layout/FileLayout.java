@@ -41,11 +41,21 @@ public final class FileLayout {
 
   /** The first records of {@code meta}. */
   public static Genesis genesis(ClusterConfig config) {
+    return genesis(config, settings(config.tuning()));
+  }
+
+  /**
+   * The same for data that is upgraded or restored. Only the file may raise its limit of values.
+   */
+  public static Genesis genesisOfExisting(ClusterConfig config) {
+    Tuning.Limits limits = config.tuning().limits();
+    return genesis(
+        config, settings(limits, limits.valueBytes() == null ? 0 : limits.maxValueBytes()));
+  }
+
+  private static Genesis genesis(ClusterConfig config, Settings settings) {
     return new Genesis(
-        of(config),
-        ring(config),
-        settings(config.tuning()),
-        config.nodes().stream().map(FileLayout::spec).toList());
+        of(config), ring(config), settings, config.nodes().stream().map(FileLayout::spec).toList());
   }
 
   private static List<RingGroup> ring(ClusterConfig config) {
@@ -66,14 +76,18 @@ public final class FileLayout {
   }
 
   /**
-   * The state machines' size limits, fixed at the founding. A configured limit below the default is
-   * enforced only by the balancer, so that it can be raised later.
+   * The state machines' size limits at the founding. A configured limit below {@link
+   * KvSettings#DEFAULT} is enforced only by the balancer, so that it can be raised later.
    */
   public static Settings settings(Tuning tuning) {
+    return settings(tuning.limits(), tuning.limits().maxValueBytes());
+  }
+
+  private static Settings settings(Tuning.Limits limits, int valueBytes) {
     KvSettings base = KvSettings.DEFAULT;
     return new KvSettings(
-            Math.max(base.maxKeyBytes(), (int) tuning.limits().keyBytes()),
-            Math.max(base.maxValueBytes(), (int) tuning.limits().valueBytes()),
+            Math.max(base.maxKeyBytes(), (int) limits.keyBytes()),
+            Math.max(base.maxValueBytes(), valueBytes),
             base.sessionWindow(),
             base.sessionTtlMillis(),
             base.sessionRetiredMillis())

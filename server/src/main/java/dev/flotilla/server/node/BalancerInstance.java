@@ -15,6 +15,7 @@ import dev.flotilla.server.config.AccessFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
@@ -88,6 +89,7 @@ public final class BalancerInstance implements AutoCloseable {
       @Nullable Network network)
       throws IOException {
     Credentials credentials = ProcessCredentials.load(config, ProcessCredentials.BALANCER);
+    Tuning.Limits limits = config.tuning().limits();
     Integer eventLoops = config.balancer().eventLoops();
     return new BalancerOptions(
         FileLayout.of(config),
@@ -96,8 +98,8 @@ public final class BalancerInstance implements AutoCloseable {
         redis(config, credentials),
         Version.text(),
         GateLimits.of(
-            (int) config.tuning().limits().keyBytes(),
-            (int) config.tuning().limits().valueBytes(),
+            (int) limits.keyBytes(),
+            limits.valueBytes() == null ? null : limits.maxValueBytes(),
             config.tuning().timings().requestTimeout()),
         RouterOptions.defaults(),
         access,

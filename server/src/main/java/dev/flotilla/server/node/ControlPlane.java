@@ -33,6 +33,7 @@ import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.AdminAudit;
 import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.transport.GrpcTransport;
@@ -69,6 +70,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private static final long ANSWER_SECONDS = 5;
 
   private final ClusterConfig file;
+
+  /** Whether the folder came from format 1, which had data but no group {@code meta}. */
+  private final boolean isMigrated;
+
   private final RaftNode node;
   private final HostedGroups groups;
   private final LayoutFollower known;
@@ -114,6 +119,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     this.moves = moves;
     this.faults = faults;
     this.file = file;
+    this.isMigrated = folder.level().format() == Levels.V0_2;
     this.node = node;
     this.groups = groups;
     this.known = known;
@@ -311,7 +317,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     return known
         .state()
         .map(founding::restore)
-        .orElseGet(() -> founding.found(FileLayout.genesis(file)))
+        .orElseGet(() ->
+            founding.found(
+                isMigrated ? FileLayout.genesisOfExisting(file) : FileLayout.genesis(file)))
         .thenAccept(written -> {
           if (written) {
             LOG.info("event=layout-written");

@@ -18,6 +18,7 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.server.config.ClusterConfig;
@@ -64,7 +65,7 @@ final class LineProtocol {
 
   /** The longest line that may be a command. */
   int maxLineBytes() {
-    return Math.toIntExact("DELETE  \r\n".length() + limits.keyBytes() + limits.valueBytes());
+    return Math.toIntExact("DELETE  \r\n".length() + limits.keyBytes() + limits.maxValueBytes());
   }
 
   static Map<String, ?> tooLong() {
@@ -100,11 +101,11 @@ final class LineProtocol {
     if (key.isEmpty()) {
       return refused("BAD_REQUEST", "the key is empty");
     }
-    if (key.size() > limits.keyBytes() || value.size() > limits.valueBytes()) {
+    if (key.size() > limits.keyBytes() || value.size() > limits.maxValueBytes()) {
       return refused(
           "TOO_LARGE",
           "a key has at most %d bytes and a value %d"
-              .formatted(limits.keyBytes(), limits.valueBytes()));
+              .formatted(limits.keyBytes(), limits.maxValueBytes()));
     }
     long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
     if (get) {
@@ -133,11 +134,11 @@ final class LineProtocol {
             return completed(failed(reply));
           }
           QueryResult result = parse(QueryResult.parser(), reply);
-          if (result.getValueBytes() == 0 || maxValueBytes >= limits.valueBytes()) {
+          if (result.getValueBytes() == 0 || maxValueBytes >= limits.maxValueBytes()) {
             return completed(found(result));
           }
           return reserveMemory.getAsBoolean()
-              ? read(key, (int) limits.valueBytes(), reserveMemory, deadlineNanos)
+              ? read(key, limits.maxValueBytes(), reserveMemory, deadlineNanos)
               : completed(tooManyRequests());
         });
   }
@@ -251,7 +252,9 @@ final class LineProtocol {
   }
 
   private static Map<String, ?> refusal(Status status, String message) {
-    return error(status.name().replace("STATUS_", ""), message);
+    String code =
+        message.equals(ValueLimits.REFUSAL) ? "TOO_LARGE" : status.name().replace("STATUS_", "");
+    return error(code, message);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.kv.LargeValues;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.net.Network;
@@ -7,6 +8,7 @@ import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,17 +29,21 @@ import org.slf4j.LoggerFactory;
  * @param flushes runs the background flushes of the replicas' write-back caches
  * @param reclaims gives back the disk space of deleted records
  * @param caches the heap for the write-back caches
+ * @param largeValues the heap for the large values that watchers have yet to read
  */
 public record NodeResources(
     Network network,
     RocksDbResources engines,
     ExecutorService flushes,
     ExecutorService reclaims,
-    CacheBudget caches)
+    CacheBudget caches,
+    LargeValues largeValues)
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeResources.class);
 
   private static final int MAX_LATER_REPLICAS = 1_024;
+  private static final int LARGE_VALUES_PART = 8;
+  private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
 
   /**
    * @param nodes the nodes in this process. Native libraries go to the first node's directory if
@@ -72,7 +78,15 @@ public record NodeResources(
         engines,
         flushes(size.flushThreads(), replicas + MAX_LATER_REPLICAS),
         reclaims(engines, nodes.getFirst().id()),
-        caches);
+        caches,
+        largeValues(size));
+  }
+
+  /** They give way when the heap runs out, because a watcher can recover from a gap. */
+  private static LargeValues largeValues(ProcessSize size) {
+    return new LargeValues(
+        Math.min(size.heapBytes() / LARGE_VALUES_PART, MAX_LARGE_VALUES_BYTES),
+        value -> new SoftReference<>(value)::get);
   }
 
   /** A replica has at most one flush pending, so the queue has room for all of them. */

@@ -67,7 +67,8 @@ final class StateMachines {
                 new KvStateMachine(
                     engine(group, directory, KvStateMachine.SCANNED_PREFIX),
                     new KvOptions(slots.epochOf(group.id()), slots.ranges(group.id()), settings),
-                    shared.caches().take(node, group));
+                    shared.caches().take(node, group),
+                    shared.largeValues());
             case MVCC ->
                 new MvccStateMachine(
                     engine(group, directory, MvccStateMachine.SCANNED_PREFIX),

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.raft.NodeOptions;
-import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
@@ -432,7 +432,7 @@ class ClusterYamlTest {
   @Test
   void aCommandMayBeAsLargeAsItsGroupsStateMachineAllows() {
     assertThat(Tuning.DEFAULT.maxCommandBytes(GroupKind.KV))
-        .isEqualTo(ReplicaSpec.DEFAULT_MAX_COMMAND_BYTES);
+        .isEqualTo(ValueLimits.MAX_BYTES + (16 << 10));
     assertThat(Tuning.DEFAULT.maxCommandBytes(GroupKind.MVCC))
         .isGreaterThan(3 << 19)
         .isLessThan(2 << 20);

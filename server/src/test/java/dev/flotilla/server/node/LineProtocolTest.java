@@ -3,6 +3,7 @@ package dev.flotilla.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
@@ -152,7 +153,8 @@ class LineProtocolTest {
     assertThat(say(leaderPort, new byte[] {'G', 'E', 'T', ' ', (byte) 0xff, '\n'}))
         .contains("BAD_REQUEST", "UTF-8");
     assertThat(say(leaderPort, "GET " + "k".repeat(5_000) + "\n")).contains("TOO_LARGE");
-    assertThat(say(leaderPort, "SET k " + "v".repeat((1 << 20) + 1) + "\n")).contains("TOO_LARGE");
+    assertThat(say(leaderPort, "SET k " + "v".repeat(ValueLimits.MAX_BYTES + 1) + "\n"))
+        .contains("TOO_LARGE");
     assertThat(say(leaderPort, "SET k " + "v".repeat(8 << 20) + "\n"))
         .contains("TOO_LARGE", "longer than any command");
     String largest = "v".repeat(1 << 20);

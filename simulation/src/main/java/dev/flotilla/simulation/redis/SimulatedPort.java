@@ -85,7 +85,7 @@ final class SimulatedPort {
             cache,
             RedisCommands.builder().build(),
             environment,
-            maxValueBytes,
+            () -> maxValueBytes,
             new Hits());
     this.reads =
         engine.readPath(new SingleLoop(readsOrdinarily ? process.uselessCache() : cache, process));

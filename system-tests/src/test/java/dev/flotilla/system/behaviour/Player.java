@@ -2,6 +2,7 @@ package dev.flotilla.system.behaviour;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.ClusterNetwork;
@@ -62,7 +63,7 @@ final class Player implements AutoCloseable {
     variables.put("url", url);
     variables.put("nobody", "http://" + ports.httpAddress(2));
     variables.put("long", "k".repeat(5_000));
-    variables.put("huge", "v".repeat((1 << 20) + 1));
+    variables.put("huge", "v".repeat(ValueLimits.MAX_BYTES + 1));
   }
 
   /** With one node, no answer depends on who wins an election. */

@@ -204,8 +204,8 @@ final class EveryWayInTest {
     var values = client.transact(tx -> tx.getAll(keys));
     assertThat(values).allMatch(read -> read.orElseThrow().bytes().length == value.length);
     assertTooLarge(client, Collections.nCopies(1_001, Request.get("a")), 1_000);
-    assertTooLarge(client, Collections.nCopies(5, Request.put("a", new byte[1 << 20])), 3);
-    assertTooLarge(client, List.of(Request.get("a"), Request.put("b", new byte[(1 << 20) + 1])), 1);
+    assertTooLarge(client, Collections.nCopies(5, Request.put("a", new byte[1 << 20])), 4);
+    assertTooLarge(client, List.of(Request.get("a"), Request.put("b", new byte[(4 << 20) + 1])), 1);
     Request<?> get = Request.get(keys.getLast());
     assertTooLarge(client, List.of(Request.put(here + "a", "1"), get, get, get, get), 4);
     assertThat(text(here + "a")).isEqualTo("absent");

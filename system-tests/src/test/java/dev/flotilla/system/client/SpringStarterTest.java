@@ -221,7 +221,7 @@ final class SpringStarterTest {
 
   @Test
   void aValueThatIsTooLargeIsNotStoredAndLeavesNoOlderOne() {
-    for (int bytes : List.of(2 << 20, 20 << 20)) {
+    for (int bytes : List.of((4 << 20) + 1, 20 << 20)) {
       cache("large").put("k", "small");
       assertThat(cache("large").putIfAbsent("k", new byte[bytes]).get()).isEqualTo("small");
       cache("large").put("k", new byte[bytes]);

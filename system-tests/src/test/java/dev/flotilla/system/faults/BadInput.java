@@ -129,7 +129,7 @@ final class BadInput implements FaultCase {
   }
 
   private static String oversized(String balancer) throws IOException {
-    return status(balancer, Map.of(), 3 << 20);
+    return status(balancer, Map.of(), 5 << 20);
   }
 
   private static String status(String balancer, Map<String, String> headers, int bytes)

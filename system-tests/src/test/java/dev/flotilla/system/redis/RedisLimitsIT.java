@@ -154,7 +154,8 @@ final class RedisLimitsIT {
             socket.write(MEBIBYTE);
           }
           assertThat(socket.write("\r\n").read()).startsWith("-ERR a command may have at most");
-          assertThat(call(socket, "SET", "large", MEBIBYTE + "x")).contains("limits.value-bytes");
+          assertThat(call(socket, "SET", "large", MEBIBYTE.repeat(4) + "x"))
+              .contains("limits.value-bytes");
           assertThat(call(socket, "EXISTS", "large")).isEqualTo(":0");
         });
   }

@@ -7,6 +7,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SizeStep;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.KeyUse;
 import dev.flotilla.proto.operation.Operation;
@@ -253,7 +254,12 @@ public sealed interface KvRequest {
 
     /** Why no cluster would execute it; null = it may be sent. */
     public KvAnswer.@Nullable OpFailed refusal() {
-      return TxnValidation.refusal(this);
+      return refusal(Levels.NEWEST);
+    }
+
+    /** The same for a cluster of this level. */
+    public KvAnswer.@Nullable OpFailed refusal(int level) {
+      return TxnValidation.refusal(this, TxnLimits.maxBytes(level));
     }
 
     /** Whether the answer says that a larger {@link #maxValueBytes} would help. */

@@ -22,6 +22,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -281,7 +282,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return Failed.notApplied(
         group,
         term,
-        FailureCode.BAD_REQUEST,
+        message.equals(ValueLimits.REFUSAL) ? FailureCode.TOO_LARGE : FailureCode.BAD_REQUEST,
         message.isEmpty() ? "the group refused the request as invalid" : message);
   }
 

@@ -16,7 +16,7 @@ final class TxnValidation {
   private TxnValidation() {}
 
   /** Names the first operation that is invalid or exceeds a limit; null = there is none. */
-  static @Nullable OpFailed refusal(KvRequest.Txn txn) {
+  static @Nullable OpFailed refusal(KvRequest.Txn txn, int maxBytes) {
     int maxOps = txn.outcomeOnly() ? TxnLimits.MAX_OPS : TxnLimits.MAX_PUBLIC_OPS;
     if (txn.ops().size() > maxOps) {
       return refused(
@@ -32,14 +32,14 @@ final class TxnValidation {
         return refused(i, FailureCode.BAD_REQUEST, fault);
       }
       bytes += CommandOperation.of(op).bytes(op);
-      if (bytes > TxnLimits.MAX_BYTES) {
+      if (bytes > maxBytes) {
         return refused(
             i,
             FailureCode.TOO_LARGE,
             "the keys and values up to this operation have "
                 + bytes
                 + " bytes; the limit of a transaction is "
-                + TxnLimits.MAX_BYTES);
+                + maxBytes);
       }
     }
     return null;

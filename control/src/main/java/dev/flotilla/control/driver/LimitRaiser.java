@@ -1,0 +1,89 @@
+package dev.flotilla.control.driver;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.RaiseValueLimit;
+import dev.flotilla.proto.kv.v1.Status;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Carries out an order to raise the limit of values. It raises every group, and only then the
+ * cluster's settings, which balancers follow and new groups begin with. So no balancer lets a value
+ * in that some group refuses. All methods and callbacks run on the driver's serial executor.
+ */
+final class LimitRaiser {
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final GroupCalls calls;
+
+  /** By group: the limit that it has confirmed. */
+  private final Map<Integer, Integer> raised = new HashMap<>();
+
+  private final Set<Integer> sending = new HashSet<>();
+
+  LimitRaiser(GroupCalls calls) {
+    this.calls = calls;
+  }
+
+  /** Sends the order to the groups that lack it. Returns the last step once none does. */
+  Optional<StateChange> next(ClusterState state) {
+    RaiseValueLimit order = state.raise().orElse(null);
+    if (order == null) {
+      return Optional.empty();
+    }
+    int bytes = order.getMaxValueBytes();
+    List<Integer> lacking =
+        state.groups().values().stream()
+            .filter(group -> group.getKind() == GroupKind.GROUP_KIND_KV)
+            .map(GroupLayout::getId)
+            .filter(group -> raised.getOrDefault(group, 0) < bytes)
+            .toList();
+    lacking.forEach(group -> send(group, order));
+    if (!lacking.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new StateChange(state)
+            .requireNoWrites(StateKeys.SPECS) // a group that was just added has the old limit
+            .put(state.settings().toBuilder().setMaxValueBytes(bytes).build())
+            .delete(StateKeys.RAISE));
+  }
+
+  /** A later round repeats it, unless it succeeds. */
+  private void send(int group, RaiseValueLimit order) {
+    if (sending.add(group)) {
+      ByteString command = Command.newBuilder().setRaiseValueLimit(order).build().toByteString();
+      var _ =
+          calls
+              .command(group, command, TIMEOUT_NANOS)
+              .whenComplete((result, failure) -> {
+                sending.remove(group);
+                if (failure == null && isDone(result)) {
+                  raised.put(group, order.getMaxValueBytes());
+                }
+              });
+    }
+  }
+
+  private static boolean isDone(ByteString result) {
+    try {
+      return CommandResult.parseFrom(result).getStatus() == Status.STATUS_OK;
+    } catch (InvalidProtocolBufferException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package dev.flotilla.control.operations;
+
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.kv.v1.RaiseValueLimit;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.text.Sizes;
+import java.util.List;
+
+/** Decides an operator's change of the limit of a value. */
+final class LimitChanges {
+  private LimitChanges() {}
+
+  static Decision raise(ClusterState state, long bytes) {
+    if (bytes < 1 || bytes > ValueLimits.MAX_BYTES) {
+      throw RefusedChange.invalid(
+          "The limit of a value is from 1 to %s.".formatted(Sizes.format(ValueLimits.MAX_BYTES)));
+    }
+    int wanted = state.wantedValueLimit();
+    if (bytes < wanted) {
+      throw RefusedChange.conflict(
+          ("The limit is %s, and cannot fall. To refuse larger values all the same, set"
+                  + " limits.value-bytes in the cluster file.")
+              .formatted(Sizes.format(wanted)));
+    }
+    StateChange change = new StateChange(state);
+    if (bytes > wanted) {
+      if (state.level() < Levels.V0_5) {
+        throw RefusedChange.conflict(
+            "The cluster can still go back to 0.4, which cannot raise its limit. Once all processes"
+                + " are upgraded, run flotilla upgrade finalize.");
+      }
+      change
+          .requireUnchanged(StateKeys.SETTINGS)
+          .put(StateKeys.RAISE, RaiseValueLimit.newBuilder().setMaxValueBytes((int) bytes).build());
+    }
+    return new Decision(change, "A value may have " + Sizes.format(bytes) + ".", 0, 0, List.of());
+  }
+}

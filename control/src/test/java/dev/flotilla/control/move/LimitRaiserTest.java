@@ -1,0 +1,67 @@
+package dev.flotilla.control.move;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.control.driver.ClusterDriver;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.ValueLimits;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The raiser in a real driver, over real state machines. It lies here for the scene. */
+class LimitRaiserTest {
+  private static final int BYTES = ValueLimits.EARLIER_BYTES + 1;
+
+  private final MoveScene scene = new MoveScene(1);
+
+  private void setLevel(int level) {
+    scene.cluster.apply(
+        new StateChange(scene.cluster.state)
+            .put(ClusterLevel.newBuilder().setLevel(level).build()));
+  }
+
+  private Status writeTo(int group) {
+    String key =
+        IntStream.range(0, 100)
+            .mapToObj(i -> "k" + i)
+            .filter(it -> scene.ownerOf(it) == group)
+            .findFirst()
+            .orElseThrow();
+    return scene.put(key, "x".repeat(BYTES));
+  }
+
+  @Test
+  void theClustersLimitRisesOnlyAfterThatOfEveryGroupAlsoUnderAnotherDriver() {
+    setLevel(Levels.V0_5);
+    ClusterDriver first = scene.drive();
+    scene.group(2).down = true;
+    assertThat(writeTo(1)).isEqualTo(Status.STATUS_INVALID);
+
+    assertThat(scene.cluster.operations.raiseValueLimit(BYTES, false).join().changed()).isTrue();
+    scene.cluster.pass(Duration.ofSeconds(10));
+    assertThat(writeTo(1)).isEqualTo(Status.STATUS_OK);
+    assertThat(scene.cluster.state.valueLimit()).isEqualTo(ValueLimits.EARLIER_BYTES);
+
+    first.close();
+    scene.group(2).down = false;
+    scene.drive();
+    scene.runUntil(() -> scene.cluster.state.valueLimit() == BYTES);
+    assertThat(scene.cluster.state.raise()).isEmpty();
+    scene.group(2).failOver();
+    assertThat(writeTo(2)).isEqualTo(Status.STATUS_OK);
+  }
+
+  @Test
+  void belowLevelSixNothingIsOrdered() {
+    setLevel(Levels.V0_4);
+
+    assertThat(scene.cluster.operations.raiseValueLimit(BYTES, false))
+        .failsWithin(Duration.ZERO)
+        .withThrowableThat()
+        .withMessageContaining("flotilla upgrade finalize");
+  }
+}

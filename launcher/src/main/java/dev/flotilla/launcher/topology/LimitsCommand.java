@@ -1,0 +1,104 @@
+package dev.flotilla.launcher.topology;
+
+import dev.flotilla.control.operations.LimitsReport;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.TopologyApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.text.Sizes;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code flotilla limits}. */
+@Command(
+    name = "limits",
+    description = "Shows how large a value may be.",
+    commandListHeading = "%nTo change that:%n",
+    footer = "  flotilla limits raise    gives an upgraded cluster the limit of a new one")
+public final class LimitsCommand implements Callable<Integer> {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final long POLL_MILLIS = 200;
+
+  @Mixin private ClientOptions options = new ClientOptions();
+
+  private final Terminal terminal;
+  private final Poller poller;
+
+  public LimitsCommand(Terminal terminal) {
+    this(terminal, Poller.SYSTEM);
+  }
+
+  LimitsCommand(Terminal terminal, Poller poller) {
+    this.terminal = terminal;
+    this.poller = poller;
+  }
+
+  @Override
+  public Integer call() {
+    LimitsReport report = new TopologyApi(options.client()).limits();
+    String text = "A value may have " + Sizes.format(report.valueBytes()) + ".";
+    if (report.wantedValueBytes() > report.valueBytes()) {
+      text += " The groups are being raised to " + Sizes.format(report.wantedValueBytes()) + ".";
+    } else if (report.valueBytes() < ValueLimits.MAX_BYTES) {
+      text += " To allow " + Sizes.format(ValueLimits.MAX_BYTES) + ": flotilla limits raise";
+    }
+    options.print(terminal, report, text);
+    warnOfFile(report);
+    return ExitCode.DONE;
+  }
+
+  @Command(
+      name = "raise",
+      description = {
+        "Raises the limit of a value in all groups and balancers, without a restart.",
+        "It cannot fall again, but limits.value-bytes in the cluster file can refuse larger values."
+      })
+  int raise(
+      @Mixin ClientOptions options,
+      @Option(
+              names = "--value-bytes",
+              paramLabel = "SIZE",
+              defaultValue = "4MiB",
+              converter = FlagValues.Size.class,
+              description = "The new limit. The default and the highest is 4MiB.")
+          long bytes)
+      throws InterruptedException {
+    TopologyApi api = new TopologyApi(options.client());
+    LimitsReport ordered = api.raiseValueLimit(bytes);
+    LimitsReport now =
+        poller.poll(api::limits, report -> report.valueBytes() >= bytes, PATIENCE, POLL_MILLIS);
+    if (now.valueBytes() < bytes) {
+      throw CommandFailure.noQuorum(
+          "The new limit is ordered, but some group has not taken it yet.",
+          "See flotilla status. The limit rises by itself once every group takes writes.");
+    }
+    LimitsReport done =
+        new LimitsReport(
+            ordered.summary(),
+            false,
+            ordered.changed(),
+            now.valueBytes(),
+            now.wantedValueBytes(),
+            now.fileValueBytes());
+    options.print(terminal, done, done.summary());
+    warnOfFile(done);
+    return ExitCode.DONE;
+  }
+
+  private void warnOfFile(LimitsReport report) {
+    Integer file = report.fileValueBytes();
+    if (file != null && file < report.valueBytes()) {
+      terminal.problem(
+          ("warning: this balancer takes only %s, because of limits.value-bytes. To allow more,"
+                  + " remove that setting, and restart the nodes and balancers.")
+              .formatted(Sizes.format(file)));
+    }
+  }
+}
