@@ -44,9 +44,17 @@ public final class RespConnection implements AutoCloseable {
 
   /** Does not wait for the reply. */
   public void send(List<String> command) throws IOException {
-    StringBuilder request = new StringBuilder("*").append(command.size()).append("\r\n");
-    for (String word : command) {
-      request.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+    sendAll(List.of(command));
+  }
+
+  /** The same for several commands, in one write. */
+  public void sendAll(List<List<String>> commands) throws IOException {
+    StringBuilder request = new StringBuilder();
+    for (List<String> command : commands) {
+      request.append('*').append(command.size()).append("\r\n");
+      for (String word : command) {
+        request.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+      }
     }
     socket.getOutputStream().write(request.toString().getBytes(US_ASCII));
   }

@@ -83,16 +83,26 @@ record QueueLoads(int port) {
     };
   }
 
-  /** Each worker waits for a list of its own, and must get a job from it at the end. */
-  Reading blocked(List<Long> pids, double seconds) throws IOException, InterruptedException {
+  /** Each worker waits for a list or a stream of its own, and must get a job from it at the end. */
+  Reading blocked(List<Long> pids, double seconds, boolean onStreams)
+      throws IOException, InterruptedException {
     double without = percentOfACore(pids, seconds);
     List<RespConnection> workers = new ArrayList<>();
     try (BulkCommands producer = new BulkCommands(port)) {
       List<List<String>> pushes = new ArrayList<>();
       for (int i = 0; i < WORKERS; i++) {
         workers.add(new RespConnection(port));
-        workers.getLast().send(List.of("BLPOP", "bench-idle-" + i, "0"));
-        pushes.add(List.of("RPUSH", "bench-idle-" + i, JOB));
+        String key = "bench-idle-" + i;
+        if (onStreams) {
+          producer.call("XGROUP", "CREATE", key, "g", "0", "MKSTREAM");
+          workers
+              .getLast()
+              .send(List.of("XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", key, ">"));
+          pushes.add(List.of("XADD", key, "1-0", "job", JOB));
+        } else {
+          workers.getLast().send(List.of("BLPOP", key, "0"));
+          pushes.add(List.of("RPUSH", key, JOB));
+        }
       }
       Await.until(
           "all workers are blocked",
@@ -101,8 +111,9 @@ record QueueLoads(int port) {
       double with = percentOfACore(pids, seconds);
       producer.pipeline(pushes);
       for (int i = 0; i < WORKERS; i++) {
-        expectJob(workers.get(i), "bench-idle-" + i);
+        expectJob(workers.get(i), "bench-idle-" + i + (onStreams ? " 1-0 job" : ""));
       }
+      producer.each(List.of("DEL"), WORKERS, i -> List.of("bench-idle-" + i));
       return new Reading(0, seconds, 0, 0, 0, 0)
           .with(RedisRow.WITHOUT_WORKERS, without)
           .with(RedisRow.WITH_WORKERS, with);

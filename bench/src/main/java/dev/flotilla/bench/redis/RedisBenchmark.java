@@ -67,7 +67,7 @@ public final class RedisBenchmark extends Benchmark {
       paramLabel = "PART",
       showDefaultValue = CommandLine.Help.Visibility.NEVER,
       description =
-          "These parts only: ${COMPLETION-CANDIDATES}. The last five do not run by default.")
+          "These parts only: ${COMPLETION-CANDIDATES}. The last seven do not run by default.")
   private List<RedisPart> only = List.of();
 
   @Option(
@@ -104,6 +104,9 @@ public final class RedisBenchmark extends Benchmark {
       description = "In the part sizes: zset or hash.")
   private CollectionType collection = CollectionType.ZSET;
 
+  @Option(names = "--pending", paramLabel = "N", description = "In the part stream-pending.")
+  private int pending = 1_000_000;
+
   @Option(names = "--pushes", paramLabel = "N", description = "And pops, in the part aging.")
   private int pushes = 5_000_000;
 
@@ -130,6 +133,7 @@ public final class RedisBenchmark extends Benchmark {
     require(
         members >= 100 && members <= Dataset.MAX_LOADED / LARGE_TIMES,
         "--members: from 100 to 1,000,000");
+    require(pending >= 1, "--pending: at least 1");
     require(pushes >= 1_000 && pushes <= 1_000_000_000, "--pushes: from 1,000 to a billion");
     require(
         List.of(VALKEY, KVROCKS, "none").containsAll(rivals),
@@ -244,7 +248,10 @@ public final class RedisBenchmark extends Benchmark {
       loads.warmUp();
       loads.measure(this::pids);
       if (isChosen(RedisPart.BLOCKED)) {
-        loads.attempt("blocked", () -> turns.repeat(timing.rounds, this::blocked));
+        blocked(RedisRow.BLOCKED);
+      }
+      if (isChosen(RedisPart.BLOCKED_CONSUMERS)) {
+        blocked(RedisRow.BLOCKED_CONSUMERS);
       }
       if (isChosen(RedisPart.FAILOVER)) {
         failovers();
@@ -267,6 +274,9 @@ public final class RedisBenchmark extends Benchmark {
             prepareReads(part, Subject.FLOTILLA);
         case HTTP_GET -> add(RedisRow.HTTP_GET, commands.forms(cluster.address(), port, false));
         case BULLMQ -> add(RedisRow.JOBS, BullJobs.start(testbed, port, false));
+        case STREAM -> add(RedisRow.STREAM, StreamQueueLoad.prepare(port, false, 0));
+        case STREAM_PENDING ->
+            add(RedisRow.STREAM_PENDING, StreamQueueLoad.prepare(port, false, pending));
         case WAKING -> {
           if (!alone) {
             add(RedisRow.COMMIT, queues::commits);
@@ -284,7 +294,7 @@ public final class RedisBenchmark extends Benchmark {
           add(RedisRow.SMALL, commands.collection(port, collection, members));
           add(RedisRow.LARGE, commands.collection(port, collection, LARGE_TIMES * members));
         }
-        case BLOCKED, FAILOVER -> {} // they follow the turns
+        case BLOCKED, BLOCKED_CONSUMERS, FAILOVER -> {} // they follow the turns
       }
     }
 
@@ -340,6 +350,13 @@ public final class RedisBenchmark extends Benchmark {
         case BULLMQ ->
             loads.add(
                 new RedisLoad(RedisRow.JOBS, rival, BullJobs.start(testbed, portOf(rival), waits)));
+        case STREAM -> {
+          if (rival == Subject.VALKEY) {
+            loads.add(
+                new RedisLoad(
+                    RedisRow.STREAM, rival, StreamQueueLoad.prepare(portOf(rival), true, 0)));
+          }
+        }
         default -> {} // it has no target against a rival
       }
     }
@@ -380,9 +397,20 @@ public final class RedisBenchmark extends Benchmark {
       return pids;
     }
 
-    private void blocked(int round) throws IOException, InterruptedException {
-      Reading reading = queues.blocked(cluster.pids(), IDLE_TIMES * timing.seconds);
-      store(RedisRow.BLOCKED, round, Subject.FLOTILLA, reading);
+    private void blocked(RedisRow row) throws InterruptedException {
+      double seconds = IDLE_TIMES * timing.seconds;
+      boolean onStreams = row == RedisRow.BLOCKED_CONSUMERS;
+      loads.attempt(
+          RunLog.label(row),
+          () ->
+              turns.repeat(
+                  timing.rounds,
+                  round ->
+                      store(
+                          row,
+                          round,
+                          Subject.FLOTILLA,
+                          queues.blocked(cluster.pids(), seconds, onStreams))));
     }
 
     private void failovers() throws IOException, InterruptedException {

@@ -19,11 +19,14 @@ enum RedisPart {
   GET_ALONE,
   HTTP_GET,
   BULLMQ,
+  STREAM,
   WAKING,
   FAILOVER,
   AGING,
   SIZES,
   BLOCKED,
+  BLOCKED_CONSUMERS,
+  STREAM_PENDING,
   GET_UNCACHED,
   GET_STALE;
 
@@ -40,7 +43,10 @@ enum RedisPart {
       case HTTP_SET, HSET, PIPELINE, INCR, LPUSH, ZADD -> List.of(SET);
       case INCR_TWO -> List.of(SET, INCR);
       case LPUSH_TWO -> List.of(SET, LPUSH);
+      case STREAM_PENDING -> List.of(STREAM);
       case GET_PIPELINE,
+          STREAM,
+          BLOCKED_CONSUMERS,
           GET_ALONE,
           GET_UNCACHED,
           GET_STALE,

@@ -42,6 +42,7 @@ public enum Experiment {
   REDIS_WRITES("writes"),
   REDIS_READS("reads"),
   REDIS_JOBS("BullMQ's jobs"),
+  REDIS_STREAMS("entries that pass XADD, XREADGROUP and XACK"),
   REDIS_WAKING("a write, and a push to a blocked worker, one at a time"),
   REDIS_AGING("pops, one at a time"),
   REDIS_DISK("elements that pass through a queue"),

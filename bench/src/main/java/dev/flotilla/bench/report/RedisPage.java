@@ -57,6 +57,12 @@ public final class RedisPage {
     rate("ZADD in a large sorted set, against SET", RedisRow.ZADD, RedisRow.SET, 0.35);
     figure("BullMQ's jobs a second", RedisRow.JOBS, Sample::perSecond, AT_LEAST, 1_000);
     rate("BullMQ's jobs, against Valkey", RedisRow.JOBS, VALKEY, 0.5);
+    rate("entries of a consumer group, against Valkey", RedisRow.STREAM, VALKEY, 0.5);
+    rate(
+        "the same with many pending entries, against none",
+        RedisRow.STREAM_PENDING,
+        RedisRow.STREAM,
+        0.7);
   }
 
   private void queues() {
@@ -87,12 +93,14 @@ public final class RedisPage {
         RedisRow.SMALL,
         Sample::cpuMicros,
         2);
-    figure(
-        "1,000 blocked workers, in % of a core",
-        RedisRow.BLOCKED,
-        sample -> sample.detail(RedisRow.WITH_WORKERS) - sample.detail(RedisRow.WITHOUT_WORKERS),
-        AT_MOST,
-        2);
+    for (RedisRow row : List.of(RedisRow.BLOCKED, RedisRow.BLOCKED_CONSUMERS)) {
+      figure(
+          row.title + ", in % of a core",
+          row,
+          sample -> sample.detail(RedisRow.WITH_WORKERS) - sample.detail(RedisRow.WITHOUT_WORKERS),
+          AT_MOST,
+          2);
+    }
   }
 
   private void failovers() {

@@ -19,6 +19,8 @@ public enum RedisRow {
   GET_STALE_ALONE(Experiment.REDIS_READS, "one stale GET at a time"),
   HTTP_GET(Experiment.REDIS_READS, "form posts"),
   JOBS(Experiment.REDIS_JOBS, "one queue"),
+  STREAM(Experiment.REDIS_STREAMS, "one group"),
+  STREAM_PENDING(Experiment.REDIS_STREAMS, "with many pending entries"),
   COMMIT(Experiment.REDIS_WAKING, "SET"),
   WAKING(Experiment.REDIS_WAKING, "from the push to the worker"),
   NEW_QUEUE(Experiment.REDIS_AGING, "a new queue"),
@@ -27,6 +29,7 @@ public enum RedisRow {
   SMALL(Experiment.REDIS_SIZES, "the smaller one"),
   LARGE(Experiment.REDIS_SIZES, "ten times the elements"),
   BLOCKED(Experiment.REDIS_BLOCKED, "1,000 blocked workers"),
+  BLOCKED_CONSUMERS(Experiment.REDIS_BLOCKED, "1,000 blocked consumers"),
   KILL(Experiment.REDIS_FAILOVER, "the leader is killed"),
   STALL(Experiment.REDIS_FAILOVER, "the followers stall and the leader is killed");
 

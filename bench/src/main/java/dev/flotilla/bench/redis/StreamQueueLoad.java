@@ -1,0 +1,114 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.protocol.RespConnection;
+import dev.flotilla.bench.testbed.Scale;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Each connection adds an entry to one stream, takes one as a consumer, and acknowledges that. The
+ * rate counts entries.
+ *
+ * @param waitsForDisks whether {@code WAITAOF 1 1 0} is sent together with each command
+ */
+record StreamQueueLoad(int port, String stream, boolean waitsForDisks)
+    implements RedisLoad.Generator {
+
+  private static final String JOB = "0".repeat(QueueAging.ELEMENT_BYTES);
+
+  /**
+   * @param pending so many entries go to a consumer that never acknowledges them
+   */
+  static StreamQueueLoad prepare(int port, boolean waitsForDisks, int pending)
+      throws IOException, InterruptedException {
+    // The tag keeps streams of all sizes in one group.
+    String stream = "{bench}stream-" + pending;
+    try (BulkCommands bulk = new BulkCommands(port)) {
+      bulk.call("DEL", stream);
+      bulk.call("XGROUP", "CREATE", stream, "workers", "0", "MKSTREAM");
+      for (int left = pending; left > 0; left -= BulkCommands.ELEMENTS) {
+        int count = Math.min(left, BulkCommands.ELEMENTS);
+        bulk.pipeline(Collections.nCopies(count, add(stream)));
+        bulk.pipeline(List.of(take(stream, "absent", count)));
+      }
+      if (!bulk.call("XPENDING", stream, "workers").startsWith(pending + " ")) {
+        throw new IOException(stream + " does not have " + pending + " pending entries");
+      }
+    }
+    return new StreamQueueLoad(port, stream, waitsForDisks);
+  }
+
+  private static List<String> add(String stream) {
+    return List.of("XADD", stream, "*", "job", JOB);
+  }
+
+  private static List<String> take(String stream, String consumer, int count) {
+    return List.of(
+        "XREADGROUP", "GROUP", "workers", consumer, "COUNT", "" + count, "STREAMS", stream, ">");
+  }
+
+  @Override
+  public Reading run(double leadIn, double seconds) throws IOException, InterruptedException {
+    long fromNanos = System.nanoTime() + (long) (leadIn * 1e9);
+    long toNanos = fromNanos + (long) (seconds * 1e9);
+    Histogram nanos = new ConcurrentHistogram(3);
+    List<Callable<Histogram>> workers =
+        IntStream.range(0, Scale.CLIENTS)
+            .<Callable<Histogram>>mapToObj(i -> () -> work("c" + i, fromNanos, toNanos, nanos))
+            .toList();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<Histogram> worker : threads.invokeAll(workers)) {
+        if (worker.state() == Future.State.FAILED) {
+          throw new IOException(worker.exceptionNow());
+        }
+      }
+    }
+    return new Reading(
+        nanos.getTotalCount() / seconds,
+        seconds,
+        leadIn,
+        nanos.getValueAtPercentile(50) / 1e6,
+        nanos.getValueAtPercentile(99) / 1e6,
+        0);
+  }
+
+  private Histogram work(String consumer, long fromNanos, long toNanos, Histogram nanos)
+      throws IOException {
+    try (RespConnection connection = new RespConnection(port)) {
+      for (long start = System.nanoTime(); start - toNanos < 0; start = System.nanoTime()) {
+        call(connection, add(stream));
+        // Each connection has added one more than it has taken, so there is one.
+        String id = call(connection, take(stream, consumer, 1)).split(" ", -1)[1];
+        if (!call(connection, List.of("XACK", stream, "workers", id)).equals("1")) {
+          throw new IOException("the entry " + id + " was not pending");
+        }
+        long end = System.nanoTime();
+        if (end - fromNanos >= 0 && end - toNanos < 0) {
+          nanos.recordValue(end - start);
+        }
+      }
+    }
+    return nanos;
+  }
+
+  private String call(RespConnection connection, List<String> command) throws IOException {
+    connection.sendAll(
+        waitsForDisks ? List.of(command, List.of("WAITAOF", "1", "1", "0")) : List.of(command));
+    String reply = connection.reply();
+    if (reply.isEmpty()
+        || reply.startsWith("-")
+        || (waitsForDisks && !connection.reply().startsWith("1 "))) {
+      throw new IOException(command.getFirst() + " has failed: " + reply);
+    }
+    return reply;
+  }
+}
