@@ -297,7 +297,10 @@ final class ClusterJoin {
     EventSentences sentences = new EventSentences(groupNames);
     for (Node node : nodes.values()) {
       Optional<Node> last = before.node(node.id());
-      if (last.isPresent() && last.get().answers() != node.answers()) {
+      // A node's first answer ends no outage, and until then it has an empty status.
+      if (last.isPresent()
+          && last.get().answers() != node.answers()
+          && !last.get().status().equals(NodeStatus.getDefaultInstance())) {
         events.add(reachability(node));
       }
       if (node.answers()) {

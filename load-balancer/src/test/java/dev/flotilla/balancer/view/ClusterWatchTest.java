@@ -186,13 +186,15 @@ final class ClusterWatchTest {
   }
 
   @Test
-  void aGroupThatGetsItsFirstLeaderDoesNotTakeWritesAgain() throws InterruptedException {
+  void aFirstAnswerAndAFirstLeaderEndNoOutage() throws InterruptedException {
     nodes.silent.put(1, true);
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
       next(watcher);
       nodes.silent.clear();
       tick();
-      assertThat(texts(next(watcher))).containsExactly("n1 answers again");
+      ClusterWatch.Update started = next(watcher);
+      assertThat(started.snapshot().cluster().groups().getFirst().takesWrites()).isTrue();
+      assertThat(texts(started)).isEmpty();
     }
   }
 
