@@ -122,7 +122,8 @@ public final class ImportCommand implements Callable<Integer> {
         terminal,
         counts,
         summary(counts.written(), counts.kept(), counts.expired())
-            + count(counts.libraries(), "libraries loaded")
+            + count(
+                counts.libraries(), counts.libraries() == 1 ? "library loaded" : "libraries loaded")
             + count(counts.notImported(), "not imported"));
     return counts.notImported() == 0 ? ExitCode.DONE : ExitCode.FAILED;
   }

@@ -290,7 +290,8 @@ final class RedisMigration implements AutoCloseable {
     if (isStillWritten) {
       terminal.problem("warning: the source is still written. Stop its writers, and copy again.");
     } else if (repaired > 0) {
-      terminal.problem("warning: keys had changed since they were copied. Do writers still run?");
+      terminal.problem(
+          "warning: some keys had changed, and were copied again. If writers still run, stop them and copy again.");
     }
     if (json) {
       terminal.line(
