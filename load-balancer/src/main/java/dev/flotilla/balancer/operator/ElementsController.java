@@ -92,7 +92,7 @@ public final class ElementsController {
         json.set("value", beginning(value));
       }
       case Element.Scored(ByteString member, double score) ->
-          json.put("score", DoubleText.of(score)).set("value", beginning(member));
+          json.put("score", DoubleText.withAllDigits(score)).set("value", beginning(member));
       case Element.Entry entry -> {
         json.put("id", entry.id().toString()).put("fieldCount", entry.fields().size());
         ArrayNode fields = json.putArray("fields");

@@ -15,6 +15,7 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.RedisKeys;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -72,6 +73,18 @@ final class ClientCommands {
         3,
         "Turns the connection's replies on or off, or leaves out the next one.",
         ClientCommands::setReplies,
+        PLAIN);
+    local.add(
+        "CLIENT|NO-EVICT (ON | OFF)",
+        3,
+        "Makes the connection the last to be closed when memory runs out. It needs the privilege `operate`.",
+        ClientCommands::setNoEvict,
+        OF_OTHERS);
+    local.add(
+        "CLIENT|NO-TOUCH (ON | OFF)",
+        3,
+        "Is refused while a quota evicts keys of the port, because each read then counts as a use.",
+        this::setNoTouch,
         PLAIN);
     local.add(
         "CLIENT|INFO",
@@ -143,6 +156,34 @@ final class ClientCommands {
     return Reply.OK;
   }
 
+  private static Reply setNoEvict(RedisClient client, List<ByteString> words) {
+    boolean on = isOn(words.get(2));
+    // The connections of other users would be closed in its place.
+    if (on && !client.identity().has(Level.OPERATE)) {
+      throw new CommandError(
+          "NOPERM this user has no permissions to run the 'client|no-evict' command");
+    }
+    client.noEvict = on;
+    return Reply.OK;
+  }
+
+  private Reply setNoTouch(RedisClient client, List<ByteString> words) {
+    boolean on = isOn(words.get(2));
+    if (on && clients.host().quotas().evictsAnyUnder(RedisKeys.ROOT)) {
+      throw new CommandError("ERR a quota evicts keys here, and counts every read as a use");
+    }
+    client.noTouch = on;
+    return Reply.OK;
+  }
+
+  private static boolean isOn(ByteString word) {
+    return switch (Arguments.keyword(word)) {
+      case "ON" -> true;
+      case "OFF" -> false;
+      default -> throw Errors.syntax();
+    };
+  }
+
   private String describe(RedisClient client) {
     long now = clients.host().nanoTime();
     RedisConnection connection = client.connection();
@@ -152,7 +193,9 @@ final class ClientCommands {
             + (client.isSubscriber() ? "P" : "")
             + (queued >= 0 ? "x" : "")
             + (connection.isBlocked() ? "b" : "")
-            + TrackingCommands.flagsOf(client);
+            + TrackingCommands.flagsOf(client)
+            + (client.noEvict ? "e" : "")
+            + (client.noTouch ? "T" : "");
     PortCommand last = client.lastCommand;
     // Libraries parse these fields by name, and some fail if one of Redis's is missing.
     return new StringJoiner(" ", "", "\n")

@@ -13,7 +13,6 @@ import dev.flotilla.redis.session.EngineAccess;
 import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
-import dev.flotilla.redis.view.Channels;
 import java.time.InstantSource;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -39,8 +38,8 @@ final class CommandService {
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
-    new ServerSettings(host, clients, slowLog, this::notifications, port).register(local);
-    new ServerInfo(host, clients, commands.values(), this::channels, port).register(local);
+    new ServerSettings(host, clients, slowLog, this::engine, port).register(local);
+    new ServerInfo(host, clients, commands.values(), this::engine, port).register(local);
     table = local.table().build();
     for (CommandSpec spec : table.all()) {
       commands.put(spec, new PortCommand(spec, local.find(spec)));
@@ -78,8 +77,8 @@ final class CommandService {
     return engine.notifications();
   }
 
-  private Channels channels() {
-    return engine.channels();
+  private RedisEngine engine() {
+    return engine;
   }
 
   SessionHome homeOn(ConnectionLoop loop, EngineAccess access, boolean readsStale) {

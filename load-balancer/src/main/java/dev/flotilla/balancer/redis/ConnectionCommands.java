@@ -19,6 +19,7 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.syntax.Integers;
@@ -213,7 +214,7 @@ final class ConnectionCommands {
             Reply.bulk("server"),
             Reply.bulk("redis"),
             Reply.bulk("version"),
-            Reply.bulk(ServerInfo.REDIS_VERSION),
+            Reply.bulk(RedisRelease.TEXT),
             Reply.bulk("proto"),
             Reply.integer(version.number()),
             Reply.bulk("id"),

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /** Keeps what a connection holds in the gate, and beyond it, in line with what it uses. */
@@ -8,12 +9,14 @@ final class ConnectionMemory {
   private final SpareMemory spare;
   private final LongSupplier commandBytes;
   private final LongSupplier otherBytes;
+  private final BooleanSupplier spared;
   private final Runnable eviction;
   private long overdraftBytes;
 
   /**
    * @param commandBytes of the commands that are arriving or running
    * @param otherBytes of all else that it keeps
+   * @param spared whether others are closed first; any thread may ask
    * @param eviction closes the connection
    */
   ConnectionMemory(
@@ -21,11 +24,13 @@ final class ConnectionMemory {
       SpareMemory spare,
       LongSupplier commandBytes,
       LongSupplier otherBytes,
+      BooleanSupplier spared,
       Runnable eviction) {
     this.share = share;
     this.spare = spare;
     this.commandBytes = commandBytes;
     this.otherBytes = otherBytes;
+    this.spared = spared;
     this.eviction = eviction;
   }
 
@@ -68,6 +73,10 @@ final class ConnectionMemory {
       overdraftBytes = overdraft;
       spare.setOverdraft(this, overdraft);
     }
+  }
+
+  boolean isSpared() {
+    return spared.getAsBoolean();
   }
 
   void evict() {

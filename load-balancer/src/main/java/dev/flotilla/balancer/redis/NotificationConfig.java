@@ -24,7 +24,10 @@ final class NotificationConfig {
       RedisHost host, NotificationSetting setting, RedisClient client, ByteString value) {
     EventFlags wanted = EventFlags.parse(value.toStringUtf8());
     if (wanted == null) {
-      throw failure("Invalid event class character. Use 'Ag$lshzxeKEtdn'.");
+      throw failure(
+          value.toStringUtf8().contains("m")
+              ? "Flotilla sends no events for reads, so leave out the letter 'm'"
+              : "Invalid event class character. Use 'Ag$lshzxeKEtdn'.");
     }
     boolean hasLevel = host.hasLevel(Levels.V0_5);
     boolean mayChange = client.identity().has(Level.OPERATE);
@@ -50,7 +53,6 @@ final class NotificationConfig {
   }
 
   private static CommandError failure(String reason) {
-    return new CommandError(
-        "ERR CONFIG SET failed (possibly related to argument '" + NAME + "') - " + reason);
+    return new CommandError(ServerSettings.failure(NAME, reason));
   }
 }

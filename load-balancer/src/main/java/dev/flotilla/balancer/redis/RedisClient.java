@@ -43,6 +43,11 @@ final class RedisClient implements SessionPeer {
   String library = "";
   String libraryVersion = "";
 
+  /** Any loop may read it, when it looks for a connection to close. */
+  volatile boolean noEvict;
+
+  boolean noTouch;
+
   long usedNanos;
   @Nullable PortCommand lastCommand;
 
@@ -142,6 +147,8 @@ final class RedisClient implements SessionPeer {
     identity.logOut();
     version = RespVersion.RESP2;
     name = "";
+    noEvict = false;
+    noTouch = false;
     setReplies(true);
   }
 

@@ -138,6 +138,7 @@ final class RedisConnection {
             clients.spare(),
             () -> reader.commandBytes() + unanswered.heapBytes(),
             () -> reader.backlogBytes() + client.session().keptBytes() + writer.heapBytes(),
+            () -> client.noEvict,
             () -> act(self -> self.drop(CloseReason.OVERDRAFT)));
     this.intake = new CommandIntake(this, clients, service, share, memory, reader, unanswered);
     home.add(this);

@@ -12,7 +12,10 @@ import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.engine.RedisEngine;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
 import java.lang.management.ManagementFactory;
@@ -35,8 +38,6 @@ import java.util.stream.Collectors;
  * connection. The figures are this balancer's, except for the numbers of keys and evicted keys.
  */
 final class ServerInfo {
-  /** The release of Redis whose commands these are. Libraries choose their features by it. */
-  static final String REDIS_VERSION = "7.0.15";
 
   private static final String UNITS = "BKMGT";
 
@@ -53,7 +54,7 @@ final class ServerInfo {
 
   private final RedisHost host;
   private final RedisClients clients;
-  private final Supplier<Channels> channels;
+  private final Supplier<RedisEngine> engine;
   private final RedisMetrics metrics;
   private final Collection<PortCommand> commands;
   private final int port;
@@ -85,9 +86,9 @@ final class ServerInfo {
       RedisHost host,
       RedisClients clients,
       Collection<PortCommand> commands,
-      Supplier<Channels> channels,
+      Supplier<RedisEngine> engine,
       int port) {
-    this.channels = channels;
+    this.engine = engine;
     this.host = host;
     this.clients = clients;
     this.metrics = clients.metrics();
@@ -182,7 +183,7 @@ final class ServerInfo {
 
   private void server(RedisClient client, Lines out) {
     Duration uptime = Duration.ofNanos(clients.uptimeNanos());
-    out.add("redis_version", REDIS_VERSION)
+    out.add("redis_version", RedisRelease.TEXT)
         .add("flotilla_version", host.version())
         .add("redis_mode", "standalone")
         .add("os", System.getProperty("os.name") + " " + System.getProperty("os.arch"))
@@ -202,7 +203,9 @@ final class ServerInfo {
   private void clients(Lines out) {
     out.add("connected_clients", metrics.connections.get())
         .add("maxclients", clients.maxConnections())
-        .add("blocked_clients", metrics.blocked.get());
+        .add("blocked_clients", metrics.blocked.get())
+        .add("tracking_clients", engine.get().trackedKeys().counts().clients())
+        .add("total_blocking_keys", engine.get().awaitedKeys());
   }
 
   private void memory(RedisClient client, Lines out) {
@@ -230,10 +233,13 @@ final class ServerInfo {
             Locale.ROOT, "%.2f%c", bytes / (double) (1L << (10 * unit)), UNITS.charAt(unit));
   }
 
+  /** Each answered write is on disk, so nothing is unsaved, as LASTSAVE says too. */
   private static void persistence(Lines out) {
     out.add("loading", 0)
         .add("async_loading", 0)
+        .add("rdb_changes_since_last_save", 0)
         .add("rdb_bgsave_in_progress", 0)
+        .add("rdb_last_save_time", System.currentTimeMillis() / 1_000)
         .add("aof_enabled", 1)
         .add("aof_rewrite_in_progress", 0);
   }
@@ -244,9 +250,14 @@ final class ServerInfo {
     counts()
         .forEach((field, count) ->
             out.add(field, Math.max(0, count - countsAtReset.getOrDefault(field, 0L))));
-    out.add("pubsub_channels", channels.get().names().size())
-        .add("pubsub_patterns", channels.get().patterns())
-        .add("pubsubshard_channels", channels.get().shardedNames().size());
+    Channels channels = engine.get().channels();
+    TrackedKeys.Counts tracked = engine.get().trackedKeys().counts();
+    out.add("pubsub_channels", channels.names().size())
+        .add("pubsub_patterns", channels.patterns())
+        .add("pubsubshard_channels", channels.shardedNames().size())
+        .add("tracking_total_keys", tracked.keys())
+        .add("tracking_total_items", tracked.items())
+        .add("tracking_total_prefixes", tracked.prefixes());
   }
 
   private Map<String, Long> counts() {

@@ -6,18 +6,22 @@ import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Pops;
+import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.EventFlags;
-import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import java.util.ArrayList;
@@ -35,9 +39,10 @@ import java.util.function.Supplier;
  */
 final class ServerSettings {
   private static final String POLICY = "maxmemory-policy";
+  private static final String TRACKED_KEYS = "tracking-table-max-keys";
 
   private final RedisHost host;
-  private final Supplier<NotificationSetting> notifications;
+  private final Supplier<RedisEngine> engine;
   private final SlowLogCommands slowLog;
   private final SortedMap<String, String> settings = new TreeMap<>();
 
@@ -45,9 +50,9 @@ final class ServerSettings {
       RedisHost host,
       RedisClients clients,
       SlowLogCommands slowLog,
-      Supplier<NotificationSetting> notifications,
+      Supplier<RedisEngine> engine,
       int port) {
-    this.notifications = notifications;
+    this.engine = engine;
     this.slowLog = slowLog;
     this.host = host;
     settings.put("appendfsync", "always");
@@ -79,7 +84,7 @@ final class ServerSettings {
     local.addWaiting(
         "CONFIG|SET parameter value [parameter value ...]",
         -4,
-        "Changes notify-keyspace-events or the settings of the slow log. Others succeed only if they hold already.",
+        "Changes notify-keyspace-events, tracking-table-max-keys or the settings of the slow log. Others succeed only if they hold already.",
         (client, words) -> set(client, words.subList(2, words.size())),
         ADMIN,
         NOSCRIPT,
@@ -94,7 +99,7 @@ final class ServerSettings {
         LOADING,
         STALE,
         CommandFlag.FAST);
-    // The engine runs it, because scripts may call it.
+    // The engine runs LASTSAVE and WAIT, because scripts may call them.
     local
         .table()
         .add(
@@ -113,17 +118,21 @@ final class ServerSettings {
         "Returns at once 1 and the result of WAIT, because a majority has each answered write on disk.",
         (_, words) -> disks(words),
         NOSCRIPT);
-    local.add(
-        "WAIT numreplicas timeout",
-        3,
-        "Returns at once how many followers have each answered write, at least.",
-        (_, words) -> replicas(words),
-        NOSCRIPT);
+    local
+        .table()
+        .add(
+            "WAIT numreplicas timeout",
+            3,
+            KeyPositions.NONE,
+            "Returns at once how many followers have each answered write, at least.",
+            (_, words) -> replicas(words),
+            CommandTrait.NO_CLUSTER);
   }
 
   private Reply get(RedisClient client, List<ByteString> patterns) {
     SortedMap<String, String> all = new TreeMap<>(settings);
     all.putAll(slowLog.settings());
+    all.put(TRACKED_KEYS, Long.toString(engine.get().trackedKeys().maxKeys()));
     SortedMap<String, String> found = new TreeMap<>();
     for (ByteString pattern : patterns) {
       Glob glob = Glob.of(ByteString.copyFromUtf8(pattern.toStringUtf8().toLowerCase(Locale.ROOT)));
@@ -134,7 +143,7 @@ final class ServerSettings {
       });
     }
     found.replace(POLICY, host.evictionPolicy(client.database()));
-    found.replace(NotificationConfig.NAME, notifications.get().text());
+    found.replace(NotificationConfig.NAME, engine.get().notifications().text());
     List<Reply> items = new ArrayList<>();
     found.forEach((name, value) -> items.addAll(List.of(Reply.bulk(name), Reply.bulk(value))));
     return Reply.map(items);
@@ -143,6 +152,7 @@ final class ServerSettings {
   /** Applications set what they need when they start, and give up if that is refused. */
   private CompletableFuture<Reply> set(RedisClient client, List<ByteString> pairs) {
     ByteString events = null;
+    long trackedKeys = engine.get().trackedKeys().maxKeys();
     if (pairs.size() % 2 != 0) {
       throw Errors.syntax();
     }
@@ -151,6 +161,15 @@ final class ServerSettings {
       String name = pairs.get(i).toStringUtf8().toLowerCase(Locale.ROOT);
       if (slowLog.settings().containsKey(name)) {
         ofSlowLog.put(name, pairs.get(i + 1));
+        continue;
+      }
+      if (name.equals(TRACKED_KEYS)) {
+        trackedKeys =
+            Arguments.integer(
+                pairs.get(i + 1),
+                0,
+                Long.MAX_VALUE,
+                failure(name, "argument must be an integer of 0 or more"));
         continue;
       }
       String fixed = settings.get(name);
@@ -162,11 +181,10 @@ final class ServerSettings {
       if (name.equals(NotificationConfig.NAME)) {
         events = pairs.get(i + 1);
       } else if (!fixed.equalsIgnoreCase(wanted)) {
-        throw new CommandError(
-            "ERR CONFIG SET failed (possibly related to argument '%s') - it is fixed at '%s' in Flotilla"
-                .formatted(name, fixed));
+        throw new CommandError(failure(name, "it is fixed at '" + fixed + "' in Flotilla"));
       }
     }
+    limitTrackedKeys(client, trackedKeys);
     CompletableFuture<Reply> first =
         ofSlowLog.isEmpty()
             ? CompletableFuture.completedFuture(Reply.OK)
@@ -175,8 +193,28 @@ final class ServerSettings {
       return first;
     }
     return first.thenCombine(
-        NotificationConfig.set(host, notifications.get(), client, events),
+        NotificationConfig.set(host, engine.get().notifications(), client, events),
         (one, other) -> one.equals(Reply.OK) ? other : one);
+  }
+
+  static String failure(String name, String reason) {
+    return "ERR CONFIG SET failed (possibly related to argument '" + name + "') - " + reason;
+  }
+
+  private void limitTrackedKeys(RedisClient client, long count) {
+    TrackedKeys tracked = engine.get().trackedKeys();
+    if (count == tracked.maxKeys()) {
+      return;
+    }
+    if (!client.identity().has(Level.OPERATE)) {
+      throw new CommandError(failure(TRACKED_KEYS, "a change needs the privilege operate"));
+    }
+    Permit permit = client.identity().permit();
+    if (permit.audit().refuses()) {
+      throw new CommandError("TRYAGAIN the audit log cannot be written");
+    }
+    permit.audit().admin(permit.caller(), "redis config set", TRACKED_KEYS + " " + count);
+    tracked.setMaxKeys(count);
   }
 
   private Reply replicas(List<ByteString> words) {

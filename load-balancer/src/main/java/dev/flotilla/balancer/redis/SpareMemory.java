@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.gate.GateLimits;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A reply has arrived. Beyond the limit, that of a read becomes an error. Any other cannot be
- *       dropped, so the connections that use the most are closed.
+ *       dropped, so the connections that use the most are closed, and those with NO-EVICT last.
  *   <li>Many large commands have each arrived in part, and wait for each other's memory. One at a
  *       time may then finish without the gate.
  * </ul>
@@ -24,6 +25,11 @@ import org.jspecify.annotations.Nullable;
 final class SpareMemory {
   /** Fits the largest command after the largest MULTI. */
   private static final long MIN_BYTES = 32 << 20;
+
+  private static final Comparator<Map.Entry<ConnectionMemory, Long>> SOONER_CLOSED =
+      Comparator.<Map.Entry<ConnectionMemory, Long>, Boolean>comparing(
+              entry -> !entry.getKey().isSpared())
+          .thenComparing(Map.Entry.comparingByValue());
 
   private final long maxBytes;
   private final Map<ConnectionMemory, Long> overdrafts = new LinkedHashMap<>();
@@ -54,8 +60,7 @@ final class SpareMemory {
     Long before = bytes > 0 ? overdrafts.put(connection, bytes) : overdrafts.remove(connection);
     usedBytes += bytes - (before == null ? 0 : before);
     while (usedBytes > maxBytes) {
-      ConnectionMemory largest =
-          Collections.max(overdrafts.entrySet(), Map.Entry.comparingByValue()).getKey();
+      ConnectionMemory largest = Collections.max(overdrafts.entrySet(), SOONER_CLOSED).getKey();
       usedBytes -= Objects.requireNonNull(overdrafts.remove(largest));
       evicted.add(largest);
     }

@@ -64,6 +64,14 @@ public final class QuotaWatch implements AutoCloseable {
     return quotas.stream().filter(quota -> name.startsWith(quota.getPrefix())).findFirst();
   }
 
+  /** Whether any key with this prefix may be evicted. */
+  public boolean evictsAnyUnder(ByteString prefix) {
+    return quotas.stream()
+        .filter(Quota::getEvicts)
+        .map(Quota::getPrefix)
+        .anyMatch(its -> its.startsWith(prefix) || prefix.startsWith(its));
+  }
+
   /** Takes the newest copy of the layout's keys in {@code meta}. */
   public void learn(MetaCopy copy) {
     MetaCopy.Entry entry = copy.entries().get(StateKeys.QUOTAS);

@@ -54,7 +54,7 @@ final class ConnectionCommandsTest {
     assertThat(client.read()).isEqualTo("$-1");
     assertThat(client.read())
         .isEqualTo(
-            "%7 $6 server $5 redis $7 version $6 7.0.15 $5 proto :3 $2 id :1 $4 mode $10 standalone"
+            "%7 $6 server $5 redis $7 version $5 7.2.4 $5 proto :3 $2 id :1 $4 mode $10 standalone"
                 + " $4 role $6 master $7 modules *0");
     assertThat(client.read()).isEqualTo("_");
     assertThat(client.read()).startsWith("*14 ").isEqualTo(client.read());
@@ -74,6 +74,9 @@ final class ConnectionCommandsTest {
   @Test
   void resetMakesTheConnectionLikeNew() throws IOException {
     client.call("HELLO 3 SETNAME me");
+    assertThat(client.call("CLIENT NO-EVICT on")).isEqualTo("+OK");
+    assertThat(client.call("CLIENT NO-TOUCH on")).isEqualTo("+OK");
+    assertThat(client.call("CLIENT INFO")).contains(" flags=eT ");
     client.call("SELECT 3");
     client.call("MULTI");
     assertThat(client.call("RESET")).isEqualTo("+RESET");
@@ -145,7 +148,8 @@ final class ConnectionCommandsTest {
     for (String events : List.of("KEA", "Kx", "E$", "x", "E", "ex")) {
       assertThat(client.call("CONFIG SET notify-keyspace-events " + events)).contains("level 6");
     }
-    assertThat(client.call("CONFIG SET notify-keyspace-events Km")).contains("Invalid event class");
+    assertThat(client.call("CONFIG SET notify-keyspace-events Kq")).contains("Invalid event class");
+    assertThat(client.call("CONFIG SET notify-keyspace-events Km")).contains("no events for reads");
     assertThat(client.call("CONFIG SET MAXMEMORY-POLICY NoEviction timeout 0")).isEqualTo("+OK");
     assertThat(client.call("CONFIG SET timeout 0 appendonly no")).contains("'appendonly'");
     assertThat(client.call("CONFIG SET timeout 0 save")).isEqualTo("-ERR syntax error");
@@ -178,7 +182,7 @@ final class ConnectionCommandsTest {
     client.call("GET a");
     client.call("GET");
     assertThat(client.call("INFO"))
-        .contains("redis_version:7.0.15\r\n", "maxmemory_policy:noeviction\r\n", "loading:0\r\n")
+        .contains("redis_version:7.2.4\r\n", "maxmemory_policy:noeviction\r\n", "loading:0\r\n")
         .contains("connected_clients:1\r\n", "total_commands_processed:2\r\n", "role:master\r\n")
         .contains("keyspace_misses:1\r\n", "errorstat_ERR:count=1\r\n", "db0:keys=42,")
         .containsPattern("used_memory_human:\\d+\\.\\d\\d[MG]\r\n")
@@ -191,6 +195,36 @@ final class ConnectionCommandsTest {
       String[] tags = {"family", "string", "outcome", outcome};
       assertThat(port.registry.counter("flotilla_redis_commands", tags).count()).isEqualTo(1);
     }
+  }
+
+  @Test
+  void infoCountsTheKeysThatAreAwaitedOrTracked() throws IOException {
+    port.connect().write("blpop a b 0\r\n");
+    port.connect().write("blpop b c 0\r\n");
+    port.connect().call("CLIENT TRACKING ON BCAST PREFIX a PREFIX b");
+    for (RespSocket reader : List.of(port.connect(), port.connect())) {
+      reader.call("CLIENT TRACKING ON");
+      reader.call("GET k");
+    }
+    TestRedisPort.await(() -> client.call("INFO clients").contains("total_blocking_keys:3\r\n"));
+    assertThat(client.call("INFO"))
+        .contains("tracking_clients:3\r\n", "tracking_total_prefixes:2\r\n")
+        .contains("tracking_total_keys:1\r\n", "tracking_total_items:2\r\n")
+        .contains("rdb_changes_since_last_save:0\r\n");
+  }
+
+  @Test
+  void aLimitOfTrackedKeysInvalidatesTheOldest() throws IOException {
+    RespSocket reader = port.connect();
+    reader.call("HELLO 3");
+    reader.call("CLIENT TRACKING ON");
+    reader.call("MGET a b");
+    assertThat(client.call("CONFIG SET tracking-table-max-keys -1")).contains("0 or more");
+    assertThat(client.call("CONFIG SET tracking-table-max-keys 1")).isEqualTo("+OK");
+    assertThat(reader.read()).endsWith("invalidate *1 $1 a");
+    assertThat(reader.call("GET c")).isEqualTo("_");
+    assertThat(reader.read()).endsWith("invalidate *1 $1 b");
+    assertThat(client.call("CONFIG GET tracking*")).endsWith(" $1 1");
   }
 
   @Test

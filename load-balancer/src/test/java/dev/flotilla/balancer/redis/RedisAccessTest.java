@@ -257,6 +257,20 @@ final class RedisAccessTest {
   }
 
   @Test
+  void onlyAnOperatorHasOthersClosedInItsPlace() throws IOException {
+    assertThat(as("observer").call("CLIENT NO-EVICT ON")).startsWith("-NOPERM");
+    assertThat(as("observer").call("CLIENT NO-EVICT OFF")).isEqualTo("+OK");
+    assertThat(as("operator").call("CLIENT NO-EVICT ON")).isEqualTo("+OK");
+  }
+
+  @Test
+  void onlyAnOperatorChangesTheLimitOfTrackedKeys() throws IOException {
+    assertThat(as("observer").call("CONFIG SET tracking-table-max-keys 5")).contains("operate");
+    assertThat(as("operator").call("CONFIG SET tracking-table-max-keys 5")).isEqualTo("+OK");
+    assertThat(as("observer").call("CONFIG SET tracking-table-max-keys 5")).isEqualTo("+OK");
+  }
+
+  @Test
   void aUserSeesAndKillsOnlyItsOwnConnections() throws IOException {
     RespSocket anna = as("anna");
     RespSocket observer = as("observer");

@@ -189,6 +189,25 @@ final class RedisConnectionTest {
   }
 
   @Test
+  void aConnectionWithNoEvictIsClosedLast() throws IOException {
+    RespSocket spared = narrow();
+    spared.call("CLIENT NO-EVICT ON");
+    narrow().call("PING");
+    Reply message = Reply.bulk(MEBIBYTE);
+    RedisConnection other = port.port().clients().ask(RedisClient::connection).join().getLast();
+    try (Permit _ = fillTheGate()) {
+      port.onConnection(
+          connection -> IntStream.range(0, 28).forEach(_ -> connection.push(message)));
+      other.act(connection -> IntStream.range(0, 20).forEach(_ -> connection.push(message)));
+      await(() -> !other.channel().isOpen());
+      assertThat(port.dropped("memory")).isOne();
+      port.onConnection(
+          connection -> IntStream.range(0, 28).forEach(_ -> connection.push(message)));
+      await(() -> port.dropped("memory") == 2);
+    }
+  }
+
+  @Test
   void aReadWhoseReplyFindsNoMemoryIsRefusedAndClosesNobody() throws IOException {
     port.large = ByteString.copyFrom(new byte[12 << 20]);
     try (Permit _ = fillTheGate()) {

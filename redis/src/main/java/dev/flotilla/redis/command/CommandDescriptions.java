@@ -65,13 +65,17 @@ final class CommandDescriptions {
     return categories;
   }
 
-  /** How a client finds the keys. Each gets the most that the command does to any of them. */
+  /** Each key gets the most that the command does to any of them. */
+  static Reply keyFlags(CommandSpec command) {
+    return statuses(
+        command.has(CommandFlag.READONLY)
+            ? List.of("RO", "access")
+            : List.of("RW", "access", "update"));
+  }
+
+  /** How a client finds the keys. */
   private static List<Reply> keySpecs(CommandSpec command) {
-    Reply flags =
-        statuses(
-            command.has(CommandFlag.READONLY)
-                ? List.of("RO", "access")
-                : List.of("RW", "access", "update"));
+    Reply flags = keyFlags(command);
     return switch (command.keyPositions()) {
       case KeyPositions.Range(int first, int last, int step) ->
           step == 0

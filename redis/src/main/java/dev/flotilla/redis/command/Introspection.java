@@ -77,11 +77,20 @@ final class Introspection {
             STALE,
             CommandTrait.NO_CLUSTER)
         .add(
-            "COMMAND|GETKEYS command arg [arg ...]",
-            -4,
+            "COMMAND|GETKEYS command [arg [arg ...]]",
+            -3,
             none,
             "Returns the keys that a command names.",
-            (_, arguments) -> keys(arguments.subList(2, arguments.size())),
+            (_, arguments) -> keys(arguments, false),
+            LOADING,
+            STALE,
+            CommandTrait.NO_CLUSTER)
+        .add(
+            "COMMAND|GETKEYSANDFLAGS command [arg [arg ...]]",
+            -3,
+            none,
+            "Returns the keys that a command names, each with the most that it may do to any of them.",
+            (_, arguments) -> keys(arguments, true),
             LOADING,
             STALE,
             CommandTrait.NO_CLUSTER);
@@ -169,7 +178,8 @@ final class Introspection {
     };
   }
 
-  private Reply keys(List<ByteString> line) {
+  private Reply keys(List<ByteString> arguments, boolean withFlags) {
+    List<ByteString> line = arguments.subList(2, arguments.size());
     CommandSpec command = table.find(line);
     if (command == null) {
       throw new CommandError("ERR Invalid command specified");
@@ -185,6 +195,9 @@ final class Introspection {
     if (keys.isEmpty() && !command.has(CommandFlag.RUNS_SCRIPT)) {
       throw new CommandError("ERR Invalid arguments specified for command");
     }
-    return Reply.bulks(keys);
+    Reply flags = CommandDescriptions.keyFlags(command);
+    return withFlags
+        ? Reply.array(keys.stream().map(key -> Reply.array(Reply.bulk(key), flags)).toList())
+        : Reply.bulks(keys);
   }
 }

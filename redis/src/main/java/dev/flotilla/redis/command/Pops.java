@@ -76,8 +76,10 @@ public final class Pops {
     String error = "ERR timeout is not a float or out of range";
     Arguments.longDouble(argument, error);
     double millis = Math.ceil(Floats.parseBound(argument).orElseThrow() * 1000);
-    // Redis takes a timeout that overflows for a negative one.
-    if (millis < 0 || millis >= 0x1p63) {
+    if (millis >= 0x1p63) {
+      throw new CommandError("ERR timeout is out of range");
+    }
+    if (millis < 0) {
       throw new CommandError(NEGATIVE_TIMEOUT);
     }
     return (long) millis;

@@ -96,6 +96,15 @@ public final class RedisEngine {
     return parts.broker().channels();
   }
 
+  /** For how many keys any blocked command waits. */
+  public int awaitedKeys() {
+    return parts.waiters().awaitedKeys();
+  }
+
+  public TrackedKeys trackedKeys() {
+    return parts.trackedKeys();
+  }
+
   public NotificationSetting notifications() {
     return parts.broker().notifications();
   }

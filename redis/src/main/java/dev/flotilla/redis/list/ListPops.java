@@ -3,7 +3,6 @@ package dev.flotilla.redis.list;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.MAKES_ROOM;
-import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
@@ -61,7 +60,6 @@ final class ListPops {
             (context, arguments) -> blockingPop(context, arguments, false),
             WRITE,
             notifies(KeyEvent.LPOP),
-            NOSCRIPT,
             new CommandTrait.WaitsFor(KeyType.LIST))
         .add(
             "BRPOP key [key ...] timeout",
@@ -71,7 +69,6 @@ final class ListPops {
             (context, arguments) -> blockingPop(context, arguments, true),
             WRITE,
             notifies(KeyEvent.RPOP),
-            NOSCRIPT,
             new CommandTrait.WaitsFor(KeyType.LIST))
         .add(
             "LMPOP numkeys key [key ...] (LEFT | RIGHT) [COUNT count]",
@@ -105,7 +102,6 @@ final class ListPops {
             (context, arguments) -> blockingMove(context, arguments, Ends.parse(arguments)),
             WRITE,
             DENYOOM,
-            NOSCRIPT,
             new CommandTrait.WaitsFor(KeyType.LIST),
             MAKES_ROOM)
         .add(
@@ -125,7 +121,6 @@ final class ListPops {
             (context, arguments) -> blockingMove(context, arguments, Ends.RIGHT_TO_LEFT),
             WRITE,
             DENYOOM,
-            NOSCRIPT,
             new CommandTrait.WaitsFor(KeyType.LIST),
             MAKES_ROOM);
   }

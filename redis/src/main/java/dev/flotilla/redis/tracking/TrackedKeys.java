@@ -21,6 +21,13 @@ import java.util.concurrent.TimeUnit;
 /** Which connections of one balancer track which keys. It is confined to the engine's loop. */
 public final class TrackedKeys implements StandingWatch.User {
 
+  /**
+   * What is tracked.
+   *
+   * @param items pairs of a key and a connection
+   */
+  public record Counts(int clients, int keys, long items, long prefixes) {}
+
   /** Beyond this, the keys that were entered first are invalidated. */
   static final long MAX_BYTES = 32 << 20;
 
@@ -41,6 +48,9 @@ public final class TrackedKeys implements StandingWatch.User {
   private final SequencedSet<Tracker> unsent = new LinkedHashSet<>();
   private List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
   private long bytes;
+
+  /** Redis's {@code tracking-table-max-keys}, with its default; 0 = only the bytes are limited. */
+  private long maxKeys = 1_000_000;
 
   /** Counts the changes that have arrived. */
   private long clock;
@@ -92,6 +102,17 @@ public final class TrackedKeys implements StandingWatch.User {
     return begun;
   }
 
+  public Counts counts() {
+    return new Counts(
+        trackers.size(),
+        readers.size(),
+        trackers.stream().mapToLong(tracker -> tracker.keys.size()).sum(),
+        ofPrefixes.stream()
+            .flatMap(tracker -> tracker.mode().prefixes().stream())
+            .distinct()
+            .count());
+  }
+
   void remove(Tracker tracker) {
     forgetKeysOf(tracker);
     trackers.remove(tracker);
@@ -116,7 +137,21 @@ public final class TrackedKeys implements StandingWatch.User {
       readers.computeIfAbsent(kept, _ -> LinkedHashSet.newLinkedHashSet(1)).add(tracker);
       bytes += ENTRY_BYTES + key.size();
     }
-    while (bytes > MAX_BYTES) {
+    makeRoom();
+  }
+
+  public long maxKeys() {
+    return maxKeys;
+  }
+
+  public void setMaxKeys(long count) {
+    maxKeys = count;
+    makeRoom();
+    flush();
+  }
+
+  private void makeRoom() {
+    while (bytes > MAX_BYTES || (maxKeys > 0 && readers.size() > maxKeys)) {
       invalidate(readers.firstEntry().getKey(), UNSEEN, 0);
     }
   }

@@ -56,6 +56,11 @@ public final class Waiters {
     this.watch = new StandingWatch(watches, loop, keys, collections, new Changes());
   }
 
+  /** For how many keys any command waits. */
+  public int awaitedKeys() {
+    return lines.size();
+  }
+
   /** To be taken before a blocking command reads its keys for the first time. */
   public long mark() {
     return changes;

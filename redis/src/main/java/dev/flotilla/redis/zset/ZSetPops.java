@@ -1,7 +1,6 @@
 package dev.flotilla.redis.zset;
 
 import static dev.flotilla.redis.command.CommandFlag.FAST;
-import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
@@ -57,7 +56,6 @@ final class ZSetPops {
             (context, arguments) -> blockingPop(context, arguments, false),
             WRITE,
             notifies(KeyEvent.ZPOPMIN),
-            NOSCRIPT,
             FAST,
             new CommandTrait.WaitsFor(KeyType.ZSET))
         .add(
@@ -68,7 +66,6 @@ final class ZSetPops {
             (context, arguments) -> blockingPop(context, arguments, true),
             WRITE,
             notifies(KeyEvent.ZPOPMAX),
-            NOSCRIPT,
             FAST,
             new CommandTrait.WaitsFor(KeyType.ZSET))
         .add(

@@ -59,6 +59,16 @@ class CommandTableTest {
   }
 
   @Test
+  void keysComeWithWhatTheirCommandMayDo() {
+    assertThat(words(redis.run("COMMAND GETKEYSANDFLAGS MGET a b")))
+        .isEqualTo("((a (RO access)) (b (RO access)))");
+    assertThat(words(redis.run("COMMAND GETKEYSANDFLAGS INCR a")))
+        .isEqualTo("((a (RW access update)))");
+    assertThat(redis.run("COMMAND GETKEYSANDFLAGS DBSIZE"))
+        .isEqualTo(Reply.error("ERR The command has no key arguments"));
+  }
+
+  @Test
   void everyCommandIsDescribed() {
     long count = ((Reply.Int) redis.run("COMMAND COUNT")).value();
     assertThat(((Reply.Array) redis.run("COMMAND")).items()).hasSize((int) count);

@@ -16,6 +16,8 @@ import dev.flotilla.redis.view.KeyType;
 import java.time.Duration;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ScriptCommandsTest {
   private static final String INCREMENT = "return redis.call('incr', KEYS[1])";
@@ -24,6 +26,29 @@ final class ScriptCommandsTest {
       Reply.error("NOSCRIPT No matching script. Please use EVAL.");
 
   private final RedisFixture redis = new RedisFixture(table());
+
+  @Test
+  void aScriptIsToldOfRedisSevenTwo() {
+    assertThat(redis.call("EVAL", "return {redis.REDIS_VERSION, redis.REDIS_VERSION_NUM}", "0"))
+        .isEqualTo(Reply.array(Reply.bulk("7.2.4"), Reply.integer(459_268)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "BLPOP l 0",
+        "BRPOP l 0",
+        "BLMOVE l m LEFT LEFT 0",
+        "BRPOPLPUSH l m 0",
+        "BZPOPMIN z 0",
+        "BZPOPMAX z 0"
+      })
+  void aBlockingCommandInAScriptTakesWhatIsThereAndDoesNotWait(String command) {
+    String line = "EVAL|return redis.call(unpack(ARGV)) and 1 or 0|0|" + command.replace(' ', '|');
+    redis.pipeline("RPUSH l a", "ZADD z 1 a");
+    assertThat(redis.call(line.split("\\|"))).isEqualTo(Reply.ONE);
+    assertThat(redis.call(line.split("\\|"))).isEqualTo(Reply.ZERO);
+  }
 
   @Test
   void aScriptGivenToOneBalancerRunsAtAnother() {

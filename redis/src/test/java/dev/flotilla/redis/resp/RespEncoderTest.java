@@ -49,10 +49,53 @@ final class RespEncoderTest {
   }
 
   @Test
-  void doublesAreWrittenWithSeventeenDigits() {
+  void doublesHaveTheFewestDigits() {
+    assertThat(
+            DoubleStream.of(
+                    3,
+                    -0.0,
+                    0.1,
+                    0.1 + 0.2,
+                    1e17,
+                    1e19,
+                    12345678901234e7,
+                    1e-5,
+                    -1.5e-7,
+                    1e100,
+                    Double.NaN)
+                .mapToObj(DoubleText::of))
+        .containsExactly(
+            "3",
+            "-0",
+            "0.1",
+            "0.30000000000000004",
+            "100000000000000000",
+            "1e+19",
+            "123456789012340000000",
+            "0.00001",
+            "-1.5e-7",
+            "1e+100",
+            "nan");
+  }
+
+  @Test
+  void aDoubleKeepsItsValueAndGainsNoExponent() {
+    Random random = new Random(1);
+    for (int i = 0; i < 10_000; i++) {
+      double value = Math.scalb(random.nextDouble(-1, 1), random.nextInt(-80, 80));
+      String text = DoubleText.of(value);
+      assertThat(Double.parseDouble(text)).isEqualTo(value);
+      assertThat(text.contains("e") && !DoubleText.withAllDigits(value).contains("e"))
+          .as(text)
+          .isFalse();
+    }
+  }
+
+  @Test
+  void doublesCanBeWrittenWithSeventeenDigits() {
     assertThat(
             DoubleStream.of(3, -0.0, 0.1, 1e17, 1e-5, -1.25e-4, 1e100, Double.NEGATIVE_INFINITY)
-                .mapToObj(DoubleText::of))
+                .mapToObj(DoubleText::withAllDigits))
         .containsExactly(
             "3",
             "-0",

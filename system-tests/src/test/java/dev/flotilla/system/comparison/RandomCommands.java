@@ -24,7 +24,7 @@ final class RandomCommands {
           "BZMPOP",
           "XREAD",
           "XREADGROUP");
-  private static final List<String> SCRIPTS =
+  static final List<String> SCRIPTS =
       List.of(
           "return redis.call(unpack(ARGV))",
           "return redis.pcall(unpack(ARGV))",
@@ -129,7 +129,10 @@ final class RandomCommands {
   }
 
   private List<String> inScriptNowAndThen(Line line, List<String> command) {
-    if (line.section.matches("server|function") || random.nextInt(8) > 0) {
+    // Redis 7.0 refuses these pops in a script, so the section for Valkey has them.
+    if (line.section.matches("server|function")
+        || random.nextInt(8) > 0
+        || command.getFirst().matches("(?i)B[LR]POP|BLMOVE|BRPOPLPUSH|BZPOPM..")) {
       return command;
     }
     List<String> eval = new ArrayList<>(command);

@@ -57,7 +57,7 @@ final class RandomOperands {
           "return 1",
           "return {KEYS, ARGV, #KEYS, #ARGV}",
           "return {1.9, true, false, 'a', {ok='fine'}, {err='bad'}, nil, 2}",
-          "redis.setresp(3) return {true, false, {double=0.1}, {map={a=1}}, {set={b=true}}}",
+          "redis.setresp(3) return {true, false, {double=0.5}, {map={a=1}}, {set={b=true}}}",
           "return redis.error_reply(ARGV[1] or 'MY error')",
           "return redis.status_reply('fine')",
           "return {tonumber(ARGV[1] or '7'), tostring(tonumber(ARGV[1] or '0.1'))}",
@@ -156,6 +156,17 @@ final class RandomOperands {
               ? pick("0", "1000")
               : "" + (4_000_000_000_000L + 1_000_000L * random.nextInt(4));
       case "score" -> score();
+      case "fraction" ->
+          pick(
+              "0.1",
+              "-3.3",
+              "1234.5678901",
+              "1e-5",
+              "-1.5e-7",
+              "1e17",
+              "1e19",
+              "12345678901234e7",
+              "1e100");
       case "weight" -> pick("0", "1", "-1", "2", "0.5", "inf");
       case "bound" -> chance(4) ? pick("-inf", "+inf", "(inf") : pick("", "", "(") + score();
       case "lex-bound" -> chance(4) ? pick("-", "+") : pick("[", "(") + member();
@@ -166,6 +177,7 @@ final class RandomOperands {
       case "consumer" -> "c" + random.nextInt(3);
       case "idle" -> pick("0", "0", "-1", "500000", "1000000");
       case "script" -> pick(SCRIPTS);
+      case "caller" -> RandomCommands.SCRIPTS.getFirst();
       case "known-script" -> "return 1";
       case "sha" -> "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";
       default -> throw new IllegalArgumentException("there is no operand " + name);

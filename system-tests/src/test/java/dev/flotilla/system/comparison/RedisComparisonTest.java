@@ -44,8 +44,8 @@ class RedisComparisonTest {
           "They give this server's own sizes and times.",
           "(script|function)\\|kill",
           "Only a script that runs long can be killed, and here a limit ends it.",
-          "client\\|setinfo|waitaof",
-          "Redis 7.0 does not have it.",
+          "client\\|(setinfo|no-touch)|waitaof",
+          "Redis 7.0 lacks them, so theAdditionsAnswerAsValkeyDoes compares them.",
           "command(\\|(count|list|docs))?|.*\\|help",
           "They list the commands that exist.",
           "command\\|info",
@@ -59,7 +59,22 @@ class RedisComparisonTest {
 
   /** The commands that Redis has gained or changed since 7.0. */
   private static final List<String> NEWER =
-      List.of("client|setinfo", "waitaof", "zrank", "zrevrank");
+      List.of(
+          "client|setinfo",
+          "client|no-touch",
+          "command|getkeys",
+          "command|getkeysandflags",
+          "zrank",
+          "zrevrank",
+          "blpop",
+          "brpop",
+          "blmove",
+          "brpoplpush",
+          "bzpopmin",
+          "bzpopmax");
+
+  /** They have changed too, but Valkey flags them as blocking, which they are not here. */
+  private static final List<String> WAITS = List.of("wait", "waitaof");
 
   private static ReferenceRedis redis;
   private static InJvmCluster cluster;
@@ -164,9 +179,23 @@ class RedisComparisonTest {
       for (int i = 0; i < 15 * ROUNDS; i++) {
         servers.run(commands.pipeline());
       }
+      for (String name : NEWER) {
+        compareRows(servers, name);
+      }
       servers.assertAgreed(SEED);
       assertThat(servers.succeeded)
-          .contains("waitaof", "zrank", "zrevrank", "role", "object|encoding");
+          .contains(
+              "waitaof",
+              "zrank",
+              "zrevrank",
+              "role",
+              "object|encoding",
+              "object|idletime",
+              "object|freq",
+              "client|setinfo",
+              "client|no-touch",
+              "zscore",
+              "eval");
     }
   }
 
@@ -401,16 +430,20 @@ class RedisComparisonTest {
   void theTableSaysOfEachCommandWhatRedisSays() throws IOException {
     try (ServerPair servers = connect(3)) {
       for (String name : servers.ours.call("COMMAND", "LIST").texts()) {
-        List<String> command = List.of("COMMAND", "INFO", name);
-        if (!NEWER.contains(name)) {
-          servers.note(
-              command,
-              ReplyRules.difference(
-                  facts(servers.redis.call(command)), facts(servers.ours.call(command))));
+        if (!NEWER.contains(name) && !WAITS.contains(name)) {
+          compareRows(servers, name);
         }
       }
       servers.assertAgreed(SEED);
     }
+  }
+
+  private static void compareRows(ServerPair servers, String name) throws IOException {
+    List<String> command = List.of("COMMAND", "INFO", name);
+    servers.note(
+        command,
+        ReplyRules.difference(
+            facts(servers.redis.call(command)), facts(servers.ours.call(command))));
   }
 
   /** The name, the arity, the flags that mean something here, and the positions of keys. */

@@ -1,5 +1,6 @@
 package dev.flotilla.system.comparison;
 
+import dev.flotilla.redis.resp.DoubleText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -29,6 +30,31 @@ final class ReplyRules {
       return difference(withoutFooter(expected), withoutFooter(actual));
     }
     return difference(comparable(name, command, expected), comparable(name, command, actual));
+  }
+
+  /** Our reply as Redis 7.0 words it, where 7.2 has shortened a score or reworded an error. */
+  static Frame asInOldRedis(List<String> sent, Frame expected, Frame actual) {
+    if (actual.isError()) {
+      return actual.with(actual.text().replace("timeout is out of range", "timeout is negative"));
+    }
+    return RandomCommands.unwrapped(sent).getFirst().matches("(?i)B?Z.*")
+        ? withLongScores(expected, actual)
+        : actual;
+  }
+
+  private static Frame withLongScores(Frame expected, Frame actual) {
+    if (!expected.text().equals(actual.text())
+        && actual.text().matches("-?[0-9.]+(e[-+][0-9]+)?")) {
+      double score = Double.parseDouble(actual.text());
+      return DoubleText.of(score).equals(actual.text())
+          ? actual.with(DoubleText.withAllDigits(score))
+          : actual;
+    }
+    List<Frame> items = new ArrayList<>(actual.items());
+    for (int i = 0; i < Math.min(items.size(), expected.items().size()); i++) {
+      items.set(i, withLongScores(expected.items().get(i), items.get(i)));
+    }
+    return actual.with(items);
   }
 
   /** A large sorted set of Redis keeps a score of -0, which the manual says is stored as 0. */

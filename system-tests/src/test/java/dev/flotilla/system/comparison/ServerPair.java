@@ -26,6 +26,7 @@ final class ServerPair implements AutoCloseable {
 
   private final Map<String, String> differences = new TreeMap<>();
   private final List<List<String>> queued = new ArrayList<>();
+  private final boolean isOldRedis;
   private int sent;
 
   ServerPair(int redisPort, int ourPort, int protocol) throws IOException {
@@ -34,6 +35,7 @@ final class ServerPair implements AutoCloseable {
     for (FrameSocket server : List.of(redis, ours)) {
       assertThat(server.call("HELLO", "" + protocol).type()).isEqualTo(protocol == 3 ? '%' : '*');
     }
+    isOldRedis = redis.call("INFO", "server").text().contains("redis_version:7.0.");
   }
 
   void flushAll() throws IOException {
@@ -102,7 +104,13 @@ final class ServerPair implements AutoCloseable {
     if (GroupRules.isRefusedSince72(actual)) {
       return expected.isError();
     }
-    return note(command, ReplyRules.difference(command, expected, actual));
+    return note(
+        command,
+        ReplyRules.difference(command, expected, inWordsOfRedis(command, expected, actual)));
+  }
+
+  private Frame inWordsOfRedis(List<String> command, Frame expected, Frame actual) {
+    return isOldRedis ? ReplyRules.asInOldRedis(command, expected, actual) : actual;
   }
 
   /** Keeps one difference for each command, and tells whether there is none. */
@@ -144,10 +152,11 @@ final class ServerPair implements AutoCloseable {
   }
 
   private boolean compareScans(List<String> start, String pattern, int run) throws IOException {
+    Frame expected = scanned(redis, start, pattern, run);
     return note(
         Stream.concat(start.stream(), Stream.of("...", pattern)).toList(),
         ReplyRules.difference(
-            scanned(redis, start, pattern, run), scanned(ours, start, pattern, run)));
+            expected, inWordsOfRedis(start, expected, scanned(ours, start, pattern, run))));
   }
 
   private static Frame scanned(FrameSocket server, List<String> start, String pattern, int run)

@@ -160,6 +160,7 @@ final class QuotasTest {
       String set = "quota set redis/2/ --bytes 50KiB --evict";
       assertThat(flotilla(1, set)).contains("have 99 KiB", "delete about 54 KiB", "--yes");
       assertThat(redis.call("INFO memory")).contains("maxmemory_policy:noeviction");
+      assertThat(redis.call("CLIENT NO-TOUCH ON")).startsWith("-ERR a quota evicts");
 
       flotilla(0, set + " --yes");
 

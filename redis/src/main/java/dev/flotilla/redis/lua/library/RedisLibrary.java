@@ -8,6 +8,7 @@ import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.LuaNumbers;
 import dev.flotilla.redis.lua.vm.LuaTable;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import java.util.ArrayList;
@@ -28,8 +29,8 @@ final class RedisLibrary {
         .value("LOG_VERBOSE", 1.0)
         .value("LOG_NOTICE", 2.0)
         .value("LOG_WARNING", 3.0)
-        .value("REDIS_VERSION", "7.0.15")
-        .value("REDIS_VERSION_NUM", (double) 0x07000f);
+        .value("REDIS_VERSION", RedisRelease.TEXT)
+        .value("REDIS_VERSION_NUM", (double) RedisRelease.NUMBER);
   }
 
   static LuaTable create(LuaBudget budget) {
@@ -82,6 +83,7 @@ final class RedisLibrary {
       String text =
           switch (arguments.get(n)) {
             case String string -> string;
+            // Redis 7.2 has fewer digits, but they may name a member that a script has stored.
             case Double number -> LuaNumbers.general(number, 17, arguments.budget());
             default ->
                 throw error(
