@@ -15,8 +15,8 @@ import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.tree.CollectionScan;
 import dev.flotilla.redis.view.CommandContext;
-import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.DatabaseKeys;
 import java.util.List;
 
@@ -100,7 +100,7 @@ public final class ListingCommands {
   }
 
   private static Reply scan(CommandContext context, List<ByteString> arguments) {
-    long cursor = cursor(arguments.get(1));
+    long cursor = CollectionScan.cursor(arguments.get(1));
     ByteString pattern = ANY;
     ByteString type = null;
     long count = MIN_SCANNED;
@@ -122,14 +122,6 @@ public final class ListingCommands {
     DatabaseKeys.Page page =
         context.keyspace(context.database()).scan(pattern, type, cursor, limit);
     return Reply.array(Reply.bulk(Integers.format(page.cursor())), Reply.bulks(page.names()));
-  }
-
-  private static long cursor(ByteString text) {
-    try {
-      return text.isEmpty() ? 0 : Long.parseUnsignedLong(text.toStringUtf8());
-    } catch (NumberFormatException e) {
-      throw new CommandError("ERR invalid cursor");
-    }
   }
 
   private static Reply keys(CommandContext context, List<ByteString> arguments) {

@@ -135,6 +135,7 @@ class ListingCommandsTest {
   @Test
   void badArgumentsGetRedisErrors() {
     assertThat(textOf(redis.run("SCAN x"))).isEqualTo("ERR invalid cursor");
+    assertThat(redis.run("SCAN -0")).isEqualTo(redis.run("SCAN 0"));
     assertThat(textOf(redis.run("SCAN 0 COUNT x"))).isEqualTo(Errors.NOT_AN_INTEGER);
     for (String line : List.of("SCAN 0 COUNT 0", "SCAN 0 MATCH", "SCAN 0 A B", "FLUSHDB NOW")) {
       assertThat(textOf(redis.run(line))).isEqualTo("ERR syntax error");

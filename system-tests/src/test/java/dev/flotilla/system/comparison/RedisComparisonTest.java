@@ -176,7 +176,7 @@ class RedisComparisonTest {
       servers.flushAll();
       RandomCommands commands =
           new RandomCommands(SEED * 10 + protocol, false, List.of(RandomCommands.VALKEY));
-      for (int i = 0; i < 15 * ROUNDS; i++) {
+      for (int i = 0; i < 50 * ROUNDS; i++) {
         servers.run(commands.pipeline());
       }
       for (String name : NEWER) {
