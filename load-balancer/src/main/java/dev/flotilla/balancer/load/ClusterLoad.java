@@ -102,6 +102,14 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return settings;
   }
 
+  /** Whether another balancer has reported its load lately. */
+  public boolean knowsOthers() {
+    return boards
+        .latest()
+        .filter(reply -> reply.getReportingCount() + reply.getMissingCount() > 0)
+        .isPresent();
+  }
+
   /** Of this balancer alone, in the last second. */
   public long perSecond(CallerProtocol protocol) {
     return Math.round(counter.latest(protocol));

@@ -5,7 +5,6 @@ import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.RedisEngine;
-import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.Workers;
@@ -73,8 +72,10 @@ final class CommandService {
     return table;
   }
 
-  NotificationSetting notifications() {
-    return engine.notifications();
+  /** Call it once a second, on the engine's loop. */
+  void refresh() {
+    engine.notifications().refresh();
+    engine.census().share(host.load().knowsOthers());
   }
 
   private RedisEngine engine() {

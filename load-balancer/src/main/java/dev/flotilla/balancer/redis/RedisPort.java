@@ -228,7 +228,7 @@ public final class RedisPort implements AutoCloseable {
   private CompletableFuture<Void> startCheck() {
     CommandService loaded = service;
     if (loaded != null) {
-      clients.engineLock().execute(loaded.notifications()::refresh);
+      clients.engineLock().execute(loaded::refresh);
     }
     return clients.check();
   }

@@ -122,9 +122,26 @@ final class ServerInfo {
         NOSCRIPT,
         LOADING,
         STALE);
-    local.add("LATENCY|HISTORY event", 3, "Returns no samples, because there are no events.", (_, _) -> Reply.EMPTY_ARRAY, ADMIN, NOSCRIPT, LOADING, STALE);
-local.add("LATENCY|RESET [event [event ...]]", -2, "Returns 0, because there are no events.", (_, _) -> Reply.ZERO, ADMIN, NOSCRIPT, LOADING, STALE);
-local.add("LATENCY|HISTOGRAM [command [command ...]]",
+    local.add(
+        "LATENCY|HISTORY event",
+        3,
+        "Returns no samples, because there are no events.",
+        (_, _) -> Reply.EMPTY_ARRAY,
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE);
+    local.add(
+        "LATENCY|RESET [event [event ...]]",
+        -2,
+        "Returns 0, because there are no events.",
+        (_, _) -> Reply.ZERO,
+        ADMIN,
+        NOSCRIPT,
+        LOADING,
+        STALE);
+    local.add(
+        "LATENCY|HISTOGRAM [command [command ...]]",
         -2,
         "Returns how long this balancer took to answer each command that cannot block.",
         (_, words) -> histograms(words.subList(2, words.size())),

@@ -15,6 +15,8 @@ public enum SessionAction implements CommandTrait {
   FLUSH_ALL_DATABASES,
   /** Waits for this balancer's earlier changes of the channel's subscribers. */
   PUBLISH,
+  /** Waits until the other balancers' counts of subscribers are read. */
+  COUNT_SUBSCRIBERS,
   /** Answers in the form of a message while the connection is a subscriber in RESP2. */
   PING,
   SUBSCRIBE,

@@ -10,6 +10,7 @@ import dev.flotilla.redis.lane.ReadMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
+import dev.flotilla.redis.pubsub.SubscriberCensus;
 import dev.flotilla.redis.read.ReadLoop;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
@@ -90,6 +91,10 @@ public final class RedisEngine {
   /** A session for a new connection. Any loop may call it. */
   public RedisSession open(SessionHome home, SessionPeer peer) {
     return new RedisSession(parts, home, peer);
+  }
+
+  public SubscriberCensus census() {
+    return parts.broker().census();
   }
 
   public Channels channels() {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class Broker {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  final Subscriptions subscriptions = new Subscriptions();
+  final Subscriptions subscriptions;
   private final UnconfirmedChanges pending = new UnconfirmedChanges();
   final TaskLoop loop;
   private final MessageFeed messages;
@@ -29,6 +29,7 @@ public final class Broker {
    */
   public Broker(KvService router, Watches watches, TaskLoop loop, KeyInterval keys) {
     this.loop = loop;
+    this.subscriptions = new Subscriptions(router, loop);
     this.messages = new MessageFeed(router, watches, loop, subscriptions, false);
     this.shardedMessages = new MessageFeed(router, watches, loop, subscriptions, true);
     this.notifications = new NotificationSetting(router, loop);
@@ -37,6 +38,10 @@ public final class Broker {
 
   public NotificationSetting notifications() {
     return notifications;
+  }
+
+  public SubscriberCensus census() {
+    return subscriptions.census;
   }
 
   public Channels channels() {

@@ -25,7 +25,6 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The commands of messages. A connection's {@link Subscriber} runs those without a handler. */
@@ -144,7 +143,7 @@ public final class PubSubCommands {
             BARRIER,
             RUNS_WHILE_SUBSCRIBED,
             SessionAction.UNSUBSCRIBE_FROM_SHARDED)
-        .container("PUBSUB", "Describes the subscriptions at this balancer.")
+        .container("PUBSUB", "Describes subscriptions.")
         .add(
             "PUBSUB|SHARDCHANNELS [pattern]",
             -2,
@@ -158,9 +157,9 @@ public final class PubSubCommands {
             "PUBSUB|SHARDNUMSUB [shardchannel [shardchannel ...]]",
             -2,
             NONE,
-            "Counts the subscribers of sharded channels at this balancer.",
-            (context, arguments) ->
-                numsub(context, arguments, context.channels()::shardedSubscribers),
+            "Counts the subscribers of sharded channels at all balancers.",
+            (context, arguments) -> numsub(context, arguments, true),
+            SessionAction.COUNT_SUBSCRIBERS,
             PUBSUB,
             LOADING,
             STALE)
@@ -177,8 +176,9 @@ public final class PubSubCommands {
             "PUBSUB|NUMSUB [channel [channel ...]]",
             -2,
             NONE,
-            "Counts the subscribers of channels at this balancer.",
-            (context, arguments) -> numsub(context, arguments, context.channels()::subscribers),
+            "Counts the subscribers of channels at all balancers.",
+            (context, arguments) -> numsub(context, arguments, false),
+            SessionAction.COUNT_SUBSCRIBERS,
             PUBSUB,
             LOADING,
             STALE)
@@ -242,12 +242,15 @@ public final class PubSubCommands {
   }
 
   private static Reply numsub(
-      CommandContext context, List<ByteString> arguments, ToLongFunction<ByteString> subscribers) {
+      CommandContext context, List<ByteString> arguments, boolean isSharded) {
     List<Reply> counts = new ArrayList<>();
     for (ByteString channel : arguments.subList(2, arguments.size())) {
       counts.add(Reply.bulk(channel));
       counts.add(
-          Reply.integer(context.maySubscribe(channel) ? subscribers.applyAsLong(channel) : 0));
+          Reply.integer(
+              context.maySubscribe(channel)
+                  ? context.channels().subscribersEverywhere(channel, isSharded)
+                  : 0));
     }
     return Reply.array(counts);
   }

@@ -1,6 +1,8 @@
 package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.Channels;
 import java.util.ArrayList;
@@ -22,6 +24,9 @@ final class Subscriptions implements Channels {
 
   private static final Reply SHARDED_MESSAGE = Reply.bulk("smessage");
 
+  /** What a stored count takes at most, with the two lengths. */
+  private static final int COUNT_BYTES = 12;
+
   private record Audience(Predicate<ByteString> matcher, Set<Subscriber> subscribers) {}
 
   private final Map<ByteString, Audience> channels = new LinkedHashMap<>();
@@ -32,8 +37,42 @@ final class Subscriptions implements Channels {
   private final Map<ByteString, Integer> byHead = new LinkedHashMap<>();
 
   private final Set<Subscriber> unflushed = new LinkedHashSet<>();
+
+  /** It counts those of the other balancers. */
+  final SubscriberCensus census;
+
   private long bytes;
   private int ofKeyEvents;
+
+  Subscriptions(KvService router, TaskLoop loop) {
+    census = new SubscriberCensus(router, loop, this);
+  }
+
+  /** The subscribers of each channel. Of each kind, the oldest that fit half of the bytes. */
+  synchronized Map<Topic, Integer> counts(int maxBytes) {
+    Map<Topic, Integer> counts = new LinkedHashMap<>();
+    for (Topic.Kind kind : List.of(Topic.Kind.CHANNEL, Topic.Kind.SHARDED_CHANNEL)) {
+      int room = maxBytes / 2;
+      for (Map.Entry<ByteString, Audience> each :
+          (kind == Topic.Kind.CHANNEL ? channels : sharded).entrySet()) {
+        room -= each.getKey().size() + COUNT_BYTES;
+        if (room < 0) {
+          break;
+        }
+        counts.put(new Topic(each.getKey(), kind), each.getValue().subscribers.size());
+      }
+    }
+    return counts;
+  }
+
+  /** It holds no monitor while it asks the census, which calls this class with its own. */
+  @Override
+  public long subscribersEverywhere(ByteString channel, boolean isSharded) {
+    return isSharded
+        ? shardedSubscribers(channel)
+            + census.elsewhere(new Topic(channel, Topic.Kind.SHARDED_CHANNEL))
+        : subscribers(channel) + census.elsewhere(new Topic(channel, Topic.Kind.CHANNEL));
+  }
 
   synchronized void add(Topic topic, Subscriber subscriber) {
     mapOf(topic)
@@ -153,8 +192,7 @@ final class Subscriptions implements Channels {
     return count;
   }
 
-  @Override
-  public synchronized long subscribers(ByteString channel) {
+  private synchronized long subscribers(ByteString channel) {
     Audience audience = channels.get(channel);
     return audience == null ? 0 : audience.subscribers.size();
   }

@@ -128,7 +128,7 @@ final class CommandStarter {
               behind,
               reply -> answers.answer(slot, reply, Answers.fateOf(reply)));
         }
-        case NONE, PUBLISH, PING -> startJob(invocation(spec, command));
+        case NONE, PUBLISH, COUNT_SUBSCRIBERS, PING -> startJob(invocation(spec, command));
       }
     } catch (CommandError e) {
       multi.noteFailureOf(spec);

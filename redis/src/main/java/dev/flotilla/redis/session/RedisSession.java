@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
@@ -373,7 +372,6 @@ public final class RedisSession {
     if (local || spec.has(CommandFlag.BARRIER)) {
       return started.size() == 0;
     }
-    return spec.action() != SessionAction.PUBLISH
-        || !subscriptions.holdsBack(command.get(1), this::advance);
+    return !subscriptions.holdsBack(spec, command, this::advance);
   }
 }

@@ -2,6 +2,7 @@ package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
@@ -64,14 +65,22 @@ final class SessionSubscriptions {
   }
 
   /**
-   * Holds a PUBLISH back until this balancer's earlier changes of its subscribers are done.
+   * Holds a PUBLISH back until this balancer's earlier changes of its subscribers are done, and a
+   * count of subscribers until those of the other balancers are read.
    *
    * @param askAgain runs on the loop when they are
    */
-  boolean holdsBack(ByteString channel, Runnable askAgain) {
+  boolean holdsBack(CommandSpec spec, List<ByteString> command, Runnable askAgain) {
+    boolean publishes = spec.action() == SessionAction.PUBLISH;
+    if (!publishes && spec.action() != SessionAction.COUNT_SUBSCRIBERS) {
+      return false;
+    }
     CompletableFuture<?> changes = beforePublish;
     if (changes == null) {
-      changes = context.broker().changesOf(channel);
+      changes =
+          publishes
+              ? context.broker().changesOf(command.get(1))
+              : context.broker().census().refresh();
       if (changes != null) {
         awaitedChanges++;
         Runnable onLoop =

@@ -8,8 +8,10 @@ public interface Channels {
   /** The number of subscriptions that a message reaches, by name or by pattern. */
   long receivers(ByteString channel);
 
-  /** The number of subscriptions by this very name. */
-  long subscribers(ByteString channel);
+  /**
+   * The number of subscriptions by this very name, with those last heard of from other balancers.
+   */
+  long subscribersEverywhere(ByteString channel, boolean isSharded);
 
   /** The channels that have subscriptions by name. */
   List<ByteString> names();

@@ -27,6 +27,39 @@ class ShardedChannelsTest {
   }
 
   @Test
+  void subscribersAreCountedAtAllBalancersWhileThoseLive() {
+    RedisFixture.Client there = other.connect();
+    run(there, "SSUBSCRIBE a b", "SUBSCRIBE b");
+    run(redis.connect(), "SSUBSCRIBE a");
+    Runnable shareBoth =
+        () -> {
+          redis.balancer().engine.census().share(true);
+          other.engine.census().share(true);
+          redis.advance(Duration.ofSeconds(1));
+        };
+    for (int second = 0; second < 15; second++) {
+      shareBoth.run();
+    }
+    assertThat(run(redis.connect(), "PUBSUB SHARDNUMSUB a b c", "PUBSUB NUMSUB a b"))
+        .containsExactly("[a, :2, b, :1, c, :0]", "[a, :0, b, :1]");
+
+    run(there, "SUNSUBSCRIBE b");
+    shareBoth.run();
+    assertThat(run(redis.connect(), "PUBSUB SHARDNUMSUB a b")).containsExactly("[a, :2, b, :0]");
+
+    redis.advance(Duration.ofSeconds(11));
+    assertThat(run(redis.connect(), "PUBSUB SHARDNUMSUB a")).containsExactly("[a, :1]");
+  }
+
+  @Test
+  void aBalancerThatIsAloneStoresNoCounts() {
+    run(other.connect(), "SSUBSCRIBE a");
+    other.engine.census().share(false);
+    redis.advance(Duration.ofSeconds(1));
+    assertThat(redis.groups.storedKeys("redis/{subscribers}/")).isZero();
+  }
+
+  @Test
   void theyAreApartFromOrdinaryChannels() {
     RedisFixture.Client client = other.connect();
     assertThat(run(client, "SUNSUBSCRIBE", "PSUBSCRIBE *", "SSUBSCRIBE a b"))

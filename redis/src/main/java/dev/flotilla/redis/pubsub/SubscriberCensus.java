@@ -1,0 +1,166 @@
+package dev.flotilla.redis.pubsub;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.syntax.PackedStrings;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts a channel's subscribers at all balancers, because socket.io waits for as many answers as
+ * that count says. Each balancer keeps its own counts in a key that expires, and reads those of the
+ * others when it is asked. One that is alone does neither. Thread-safe.
+ */
+public final class SubscriberCensus {
+  /** The hash tag keeps these keys in one group. */
+  private static final ByteString PREFIX = ByteString.copyFromUtf8("redis/{subscribers}/");
+
+  private static final int MAX_BALANCERS = 256;
+
+  /** So long the subscribers of a balancer that has died still count. */
+  private static final long LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final CallOptions CALL = new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
+
+  private final KvService router;
+  private final TaskLoop loop;
+  private final Subscriptions own;
+  private final MergingScan scan;
+
+  /** Empty until it has company. */
+  private ByteString key = ByteString.EMPTY;
+
+  private boolean hasCompany;
+
+  /** What its key holds; null after a write that may have failed. */
+  private @Nullable ByteString stored = ByteString.EMPTY;
+
+  private long storedNanos;
+  private boolean writing;
+  private Map<Topic, Long> ofOthers = Map.of();
+  private long readNanos;
+  private @Nullable CompletableFuture<?> reading;
+
+  SubscriberCensus(KvService router, TaskLoop loop, Subscriptions own) {
+    this.router = router;
+    this.loop = loop;
+    this.own = own;
+    this.scan = new MergingScan(router, loop.environment().ticker(), loop.environment().timer());
+    this.readNanos = loop.nanoTime() - FRESH_NANOS;
+  }
+
+  /**
+   * Stores this balancer's counts if they have changed, or will soon expire. Call it once a second.
+   *
+   * @param othersExist whether any other balancer is known
+   */
+  public synchronized void share(boolean othersExist) {
+    long now = loop.nanoTime();
+    hasCompany = othersExist && router.layout().level() >= Levels.V0_5;
+    if (now - readNanos > LIFETIME_NANOS) {
+      ofOthers = Map.of();
+    }
+    if (!hasCompany || writing) {
+      return;
+    }
+    if (key.isEmpty()) {
+      key =
+          PREFIX.concat(
+              ByteString.copyFromUtf8(Long.toHexString(loop.environment().random().nextLong())));
+    }
+    ByteString counts = pack(own.counts(KvRequest.Scan.MAX_VALUE_BYTES));
+    if (counts.equals(stored) && (counts.isEmpty() || now - storedNanos < LIFETIME_NANOS / 3)) {
+      return;
+    }
+    writing = true;
+    storedNanos = now;
+    Put.Builder put =
+        Put.newBuilder()
+            .setKey(key)
+            .setValue(counts)
+            .setTtlMillis(TimeUnit.NANOSECONDS.toMillis(LIFETIME_NANOS));
+    loop.whenDone(
+        router.execute(new KvRequest.Write(Command.newBuilder().setPut(put)), CALL),
+        (answer, _) -> wrote(answer instanceof KvAnswer.Written ? counts : null));
+  }
+
+  private synchronized void wrote(@Nullable ByteString counts) {
+    writing = false;
+    stored = counts;
+  }
+
+  /** What a count should wait for, which takes a second at most; or null. */
+  public synchronized @Nullable CompletableFuture<?> refresh() {
+    if (reading == null && hasCompany && loop.nanoTime() - readNanos >= FRESH_NANOS) {
+      CompletableFuture<Boolean> done = new CompletableFuture<>();
+      reading = done;
+      loop.whenDone(
+          scan.page(new KvRequest.Scan(KeyInterval.ofPrefix(PREFIX), MAX_BALANCERS, true), CALL),
+          (answer, _) -> {
+            take(answer);
+            done.complete(true);
+          });
+    }
+    return reading;
+  }
+
+  /** After a failure the last counts stay, for as long as their keys would. */
+  private synchronized void take(@Nullable KvAnswer answer) {
+    reading = null;
+    if (answer instanceof KvAnswer.Keys page) {
+      Map<Topic, Long> sums = new HashMap<>();
+      for (KvAnswer.Key found : page.keys()) {
+        ByteString value = found.value();
+        if (value != null && !found.name().equals(key)) {
+          addTo(sums, value);
+        }
+      }
+      ofOthers = sums;
+      readNanos = loop.nanoTime();
+    }
+  }
+
+  synchronized long elsewhere(Topic topic) {
+    return ofOthers.getOrDefault(topic, 0L);
+  }
+
+  /** Each name is followed by its count, which is negative for a sharded channel. */
+  private static ByteString pack(Map<Topic, Integer> counts) {
+    List<ByteString> strings = new ArrayList<>();
+    counts.forEach((topic, count) ->
+        Collections.addAll(
+            strings, topic.name(), Integers.format(topic.isSharded() ? -count : count)));
+    return PackedStrings.pack(strings);
+  }
+
+  private static void addTo(Map<Topic, Long> sums, ByteString packed) {
+    List<ByteString> strings;
+    try {
+      strings = PackedStrings.unpack(packed);
+    } catch (IllegalArgumentException notCounts) {
+      return; // another protocol may have written anything to the key
+    }
+    for (int i = 0; i + 1 < strings.size(); i += 2) {
+      long count = Integers.parse(strings.get(i + 1)).orElse(0);
+      Topic.Kind kind = count < 0 ? Topic.Kind.SHARDED_CHANNEL : Topic.Kind.CHANNEL;
+      sums.merge(new Topic(strings.get(i), kind), count < 0 ? -count : count, Long::sum);
+    }
+  }
+}
