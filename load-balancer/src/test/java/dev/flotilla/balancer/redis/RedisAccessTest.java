@@ -285,6 +285,8 @@ final class RedisAccessTest {
   @Test
   void onlyAnAuthenticatedConnectionMayIdle() throws IOException {
     RespSocket stranger = port.connect();
+    // Once it has an answer, its loop has noted when it came.
+    assertThat(stranger.call("PING")).startsWith("-NOAUTH");
     RespSocket anna = as("anna");
     port.pass(31);
     assertThat(stranger.read()).isEqualTo(CLOSED);

@@ -15,7 +15,7 @@ import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.PackedStrings;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -125,7 +125,7 @@ public final class SubscriberCensus {
   private synchronized void take(@Nullable KvAnswer answer) {
     reading = null;
     if (answer instanceof KvAnswer.Keys page) {
-      Map<Topic, Long> sums = new HashMap<>();
+      Map<Topic, Long> sums = new LinkedHashMap<>();
       for (KvAnswer.Key found : page.keys()) {
         ByteString value = found.value();
         if (value != null && !found.name().equals(key)) {

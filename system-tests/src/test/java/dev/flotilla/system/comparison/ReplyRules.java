@@ -37,7 +37,7 @@ final class ReplyRules {
     if (actual.isError()) {
       return actual.with(actual.text().replace("timeout is out of range", "timeout is negative"));
     }
-    return RandomCommands.unwrapped(sent).getFirst().matches("(?i)B?Z.*")
+    return RandomCommands.unwrapped(sent).getFirst().matches("(?i)B?Z.*|GEO.*")
         ? withLongScores(expected, actual)
         : actual;
   }

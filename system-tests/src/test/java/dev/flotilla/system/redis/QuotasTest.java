@@ -160,7 +160,6 @@ final class QuotasTest {
       String set = "quota set redis/2/ --bytes 50KiB --evict";
       assertThat(flotilla(1, set)).contains("have 99 KiB", "delete about 54 KiB", "--yes");
       assertThat(redis.call("INFO memory")).contains("maxmemory_policy:noeviction");
-      assertThat(redis.call("CLIENT NO-TOUCH ON")).startsWith("-ERR a quota evicts");
 
       flotilla(0, set + " --yes");
 
@@ -168,6 +167,7 @@ final class QuotasTest {
       patiently().until(() -> Integer.parseInt(redis.call("DBSIZE").substring(1)) <= 50);
       assertThat(redis.call("INFO memory")).contains("maxmemory_policy:allkeys-lru");
       assertThat(redis.call("CONFIG GET maxmemory-policy")).contains("allkeys-lru");
+      assertThat(redis.call("CLIENT NO-TOUCH ON")).startsWith("-ERR a quota evicts");
       redis.call("SELECT 0");
       assertThat(redis.call("INFO memory")).contains("maxmemory_policy:noeviction");
     }
