@@ -229,8 +229,12 @@ public record GroupRecovery(
                     uncommitted == 1 ? "entry, which is" : uncommitted + " entries, which are"));
       }
       description.add(
-          "Its last write is of %s. Any later write is LOST, even if it was acknowledged."
-              .formatted(Instant.ofEpochMilli(stateMillis)));
+          "Its last write is of %s. %s"
+              .formatted(
+                  Instant.ofEpochMilli(stateMillis),
+                  standing.hasEveryWrite()
+                      ? "No acknowledged write is lost, because half of the voters are left."
+                      : "Any later write is LOST, even if it was acknowledged."));
     }
 
     private void describeNodes() {

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param size how many voters it has, or is about to have
  * @param leader a node that leads it now
  * @param hasQuorum whether enough voters answer, with the replicas that the group has registered
+ * @param hasEveryWrite whether those that answer are known to have all that was committed
  * @param unexplained the voters that neither answer nor are given up
  */
 record GroupStanding(
@@ -29,12 +30,14 @@ record GroupStanding(
     int size,
     Optional<Integer> leader,
     boolean hasQuorum,
+    boolean hasEveryWrite,
     List<Integer> unexplained) {
 
   static GroupStanding of(ClusterSurvey survey, int group) {
     SortedMap<Integer, ReplicaStatus> replicas = survey.replicas(group);
+    ReplicaStatus newest = newestMembership(survey, group);
     List<MemberStatus> voters =
-        members(survey, group).stream().filter(MemberStatus::getVoter).toList();
+        newest.getMembersList().stream().filter(MemberStatus::getVoter).toList();
     Predicate<MemberStatus> votes = voter -> votes(voter, replicas.get(voter.getNode()));
     Predicate<MemberStatus> hasLog =
         voter ->
@@ -56,6 +59,9 @@ record GroupStanding(
             ? !voters.isEmpty() && voters.stream().allMatch(votes)
             : isMajority(voters, MemberStatus::getLeaving, hasLog.and(votes))
                 && isMajority(voters, MemberStatus::getArriving, hasLog.and(votes));
+    // Every majority includes one of a half. That also holds for the one that changes the voters.
+    boolean hasEveryWrite =
+        newest.getMembershipSettled() && 2 * voters.stream().filter(votes).count() >= voters.size();
     List<Integer> nodes = voters.stream().map(MemberStatus::getNode).toList();
     return new GroupStanding(
         survey.groupName(group),
@@ -63,12 +69,13 @@ record GroupStanding(
         (int) voters.stream().filter(voter -> !voter.getLeaving()).count(),
         leader,
         hasQuorum || leader.isPresent(),
+        hasEveryWrite,
         nodes.stream()
             .filter(node -> !survey.reports().answers(node) && !survey.lost().contains(node))
             .toList());
   }
 
-  private static List<MemberStatus> members(ClusterSurvey survey, int group) {
+  private static ReplicaStatus newestMembership(ClusterSurvey survey, int group) {
     Members recorded =
         survey.state().groups().getOrDefault(group, GroupLayout.getDefaultInstance()).getMembers();
     Comparator<ReplicaStatus> byAge =
@@ -83,10 +90,9 @@ record GroupStanding(
         .forEach(it -> inMeta.addMembersBuilder().setNode(it.getNode()).setVoter(it.getVoter()));
     return survey.replicas(group).values().stream()
         .filter(replica -> replica.getMembersCount() > 0)
-        .max(byAge)
+        .max(byAge.thenComparing(ReplicaStatus::getMembershipSettled))
         .filter(replica -> byAge.compare(replica, inMeta.build()) >= 0)
-        .orElse(inMeta.build())
-        .getMembersList();
+        .orElse(inMeta.build());
   }
 
   /** A node on an empty disk answers, but has forgotten what it acknowledged (H50). */

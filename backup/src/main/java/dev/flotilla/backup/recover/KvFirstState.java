@@ -79,7 +79,8 @@ final class KvFirstState implements FirstState {
       }
     }
     first.accept(acceptEmpty);
-    if (survey.state().level() >= Levels.V0_4) {
+    if (survey.state().level() >= Levels.V0_4
+        && !GroupStanding.of(survey, group.getId()).hasEveryWrite()) {
       first.notes.add(HALF_TRANSACTIONS);
     }
     return first;

@@ -17,6 +17,8 @@ import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.kv.KvOptions;
+import dev.flotilla.kv.KvSettings;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -28,6 +30,7 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.recovery.v1.LogPosition;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
 import dev.flotilla.proto.source.v1.BackupRecord;
+import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.replica.ReplicaCopies;
 import java.io.IOException;
 import java.time.Duration;
@@ -85,6 +88,52 @@ final class GroupRecoveryTest {
     assertThat(removedNodes()).containsExactly("n2", "n3");
     assertThat(cluster.state().members(SOURCE)).extracting(Member::getNode).hasSize(3).contains(1);
     assertThat(nodes.disk(1).list("copies")).isEmpty();
+  }
+
+  /** g1 is on n1 to n4. It loses the first two, and the next two lack so many entries. */
+  private void loseHalfOfFour(int thirdLag, int fourthLag) throws IOException {
+    KvOptions options =
+        new KvOptions(1, cluster.state().slots().ranges(SOURCE), KvSettings.DEFAULT);
+    ModelGroup group =
+        new ModelGroup(SOURCE, List.of(1, 2, 3, 4), options, new AppliedPosition(0, 0), null);
+    group.lagByNode.putAll(Map.of(1, 0, 2, 0, 3, thirdLag, 4, fourthLag));
+    group.elect();
+    cluster.groups.put(SOURCE, group);
+    nodes = new ModelNodes(cluster);
+    cluster.put("a", "1");
+    cluster.put("a", "2");
+    group.serves = false;
+    nodes.down.addAll(List.of(1, 2));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void halfOfTheVotersHaveEveryAcknowledgedWrite(int thirdLag) throws IOException {
+    loseHalfOfFour(thirdLag, 1 - thirdLag);
+
+    assertThat(nodes.recover("g1", false))
+        .contains("No acknowledged write is lost")
+        .doesNotContain("LOST", "left in part");
+    assertThat(cluster.get("a")).isEqualTo("2");
+  }
+
+  @Test
+  void aVoterOnAnEmptyDiskDoesNotCountTowardsTheHalf() throws IOException {
+    loseHalfOfFour(0, 1);
+    cluster.group(SOURCE).lagByNode.remove(3);
+
+    assertThat(nodes.recover("g1", false)).contains("Any later write is LOST", "left in part");
+    assertThat(cluster.get("a")).isEqualTo("1");
+  }
+
+  @Test
+  void nothingIsPromisedWhileTheVotersMayHaveChanged() throws IOException {
+    loseHalfOfFour(0, 0);
+    cluster.group(SOURCE).membershipSettled = false;
+
+    try (RecoveryPlan plan = nodes.plan("g1", false)) {
+      assertThat(plan.describe()).anyMatch(line -> line.contains("Any later write is LOST"));
+    }
   }
 
   private CommandResult execute(Command.Builder command) throws IOException {

@@ -41,6 +41,7 @@ final class ModelGroup {
   final SortedMap<Integer, Integer> lagByNode = new TreeMap<>();
 
   boolean serves;
+  boolean membershipSettled = true;
   private boolean hasServed;
   private final @Nullable KvOptions options;
   private final byte @Nullable [] seed;
@@ -125,7 +126,7 @@ final class ModelGroup {
             .setMembershipStatus(MembershipStatus.MEMBERSHIP_STATUS_MEMBER)
             .setMembershipTerm(origin.term())
             .setMembershipIndex(origin.index())
-            .setMembershipSettled(true);
+            .setMembershipSettled(membershipSettled);
     for (int voter : voters) {
       status
           .addMembersBuilder()
