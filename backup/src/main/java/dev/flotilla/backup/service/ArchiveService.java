@@ -1,5 +1,6 @@
 package dev.flotilla.backup.service;
 
+import dev.flotilla.backup.archive.ParallelWork;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.storage.Target;
@@ -31,11 +32,14 @@ public final class ArchiveService {
   /**
    * Reads the target, which must be reachable now.
    *
+   * @param logReads reads the groups' logs. It must not be the archive's, whose threads may all
+   *     wait for the target
    * @param spoolFolder on the agent's own disk, for this target alone
    * @param log takes lines for operators, from any task
    */
   public ArchiveService(
       WriterSession session,
+      ParallelWork logReads,
       Target spoolFolder,
       ServiceSettings settings,
       Clock clock,
@@ -52,7 +56,16 @@ public final class ArchiveService {
     start =
         (writer, reason, gaps) ->
             new GenerationArchiver(
-                writer, spoolFolder, settings, clock, progress, log, reason, gaps, this::tasks);
+                writer,
+                logReads,
+                spoolFolder,
+                settings,
+                clock,
+                progress,
+                log,
+                reason,
+                gaps,
+                this::tasks);
     current = start.in(session, session.wentBack() ? OtherHistoryException.WENT_BACK : "", 0);
     Duration cutEvery = settings.cutEvery();
     tasks =

@@ -1,6 +1,7 @@
 package dev.flotilla.backup.service;
 
 import dev.flotilla.backup.archive.Generation;
+import dev.flotilla.backup.archive.ParallelWork;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.progress.ProgressMeter;
@@ -70,6 +71,7 @@ final class GenerationArchiver {
    */
   GenerationArchiver(
       WriterSession session,
+      ParallelWork logReads,
       Target spoolFolder,
       ServiceSettings settings,
       Clock clock,
@@ -100,7 +102,13 @@ final class GenerationArchiver {
     ChainResumption resumed = ChainResumption.find(session, found, spool, otherHistory);
     collector =
         new LogCollector(
-            session, spool, resumed.end(), resumed.newestChain(), resumed.gapReason(), this::gap);
+            session,
+            logReads,
+            spool,
+            resumed.end(),
+            resumed.newestChain(),
+            resumed.gapReason(),
+            this::gap);
     if (!resumed.gapReason().isEmpty()) {
       gap(resumed.gapReason());
     }

@@ -1,6 +1,7 @@
 package dev.flotilla.backup.service;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.backup.archive.ParallelWork;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.write.BackupJob;
@@ -21,8 +22,7 @@ import dev.flotilla.proto.source.v1.CutGroup;
 import dev.flotilla.proto.source.v1.LogPage;
 import dev.flotilla.raft.request.CommandFrame;
 import java.io.IOException;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,6 +40,7 @@ final class LogCollector {
   }
 
   private final WriterSession session;
+  private final ParallelWork reads;
   private final Spool spool;
   private final Listener listener;
 
@@ -68,12 +69,14 @@ final class LogCollector {
    */
   LogCollector(
       WriterSession session,
+      ParallelWork reads,
       Spool spool,
       @Nullable ChainEnd resumed,
       String newestChain,
       String gapReason,
       Listener listener) {
     this.session = session;
+    this.reads = reads;
     this.spool = spool;
     this.end = resumed;
     this.newestChain = newestChain;
@@ -206,9 +209,8 @@ final class LogCollector {
     }
     newestChain = chain;
     begin(ChainEnd.byGroup(cut.getPositionsList()));
-    for (CutPosition at : cut.getPositionsList()) {
-      positions.put(at.getGroup(), withChecksum(at));
-    }
+    reads.forEach(
+        cut.getPositionsList(), this::withChecksum, (_, at) -> positions.put(at.getGroup(), at));
     segment.addCuts(cut);
     flush(new ChainEnd(chain, 1, positions, 0, gapReason));
   }
@@ -281,50 +283,86 @@ final class LogCollector {
     return Objects.requireNonNull(positions.get(group));
   }
 
-  /** Reads a page of each group in turn. Returns the reason if entries are gone. */
+  /**
+   * Reads a page of all groups at once, and then the next page of those that have more. So a
+   * distant cluster costs a round trip for each page of the busiest group, and not for each group.
+   * Returns the reason if entries are gone.
+   */
   private Optional<String> readLogs(Map<Integer, CutPosition> wanted, Runnable afterSegment)
       throws IOException {
-    // A group is read up to what it had applied at its first page, so that the round ends.
-    SortedMap<Integer, Long> goals = new TreeMap<>();
-    Deque<Integer> turns = new ArrayDeque<>(positions.keySet());
-    while (!turns.isEmpty() && !spool.isFull()) {
-      int group = turns.remove();
-      CutPosition atCut = wanted.get(group);
-      if (!wanted.isEmpty() && (atCut == null || atCut.getIndex() <= position(group).getIndex())) {
-        continue;
-      }
-      LogPage page;
+    Round round = new Round(afterSegment);
+    round.behind.addAll(positions.keySet());
+    while (!round.behind.isEmpty() && !round.isOver()) {
+      List<CutPosition> due =
+          round.behind.stream().map(this::position).filter(at -> isDue(at, wanted)).toList();
+      round.behind.clear();
+      reads.forEach(due, round::read, (last, answer) -> round.take(last.getGroup(), answer));
+    }
+    return Optional.ofNullable(round.gap);
+  }
+
+  private static boolean isDue(CutPosition last, Map<Integer, CutPosition> wanted) {
+    CutPosition atCut = wanted.get(last.getGroup());
+    return wanted.isEmpty() || (atCut != null && atCut.getIndex() > last.getIndex());
+  }
+
+  /** The page is empty after a failure. */
+  private record Answer(LogPage page, @Nullable SourceException failure) {}
+
+  /** One reading of the logs. Only {@link #read} runs on other threads than the collector's. */
+  private final class Round {
+    final List<Integer> behind = new ArrayList<>();
+    volatile @Nullable String gap;
+
+    /** A group is read up to what it had applied at its first page, so that the round ends. */
+    private final SortedMap<Integer, Long> goals = new TreeMap<>();
+
+    private final Runnable afterSegment;
+
+    Round(Runnable afterSegment) {
+      this.afterSegment = afterSegment;
+    }
+
+    boolean isOver() {
+      return gap != null || spool.isFull();
+    }
+
+    Answer read(CutPosition last) throws IOException {
       try {
-        page = readAfter(position(group));
+        return new Answer(isOver() ? LogPage.getDefaultInstance() : readAfter(last), null);
       } catch (SourceException e) {
-        switch (e.reason()) {
-          case COMPACTED -> {
-            return Optional.of(
-                "the nodes have compacted entries of group " + group + " that the archive lacks");
-          }
-          case UNAVAILABLE -> {
-            unread = e;
-            continue;
-          }
-          case NO_SUCH_GROUP -> {
-            continue;
-          }
-          default -> throw e;
+        return new Answer(LogPage.getDefaultInstance(), e);
+      }
+    }
+
+    void take(int group, Answer answer) throws IOException {
+      if (isOver()) {
+        return;
+      }
+      SourceException failure = answer.failure();
+      if (failure != null) {
+        switch (failure.reason()) {
+          case COMPACTED ->
+              gap =
+                  "the nodes have compacted entries of group " + group + " that the archive lacks";
+          case UNAVAILABLE -> unread = failure;
+          case NO_SUCH_GROUP -> {}
+          default -> throw failure;
         }
       }
+      LogPage page = answer.page();
       if (page.getEntriesCount() == 0) {
-        continue;
+        return;
       }
       add(group, page);
       if (position(group).getIndex() < goals.computeIfAbsent(group, _ -> page.getAppliedIndex())) {
-        turns.add(group);
+        behind.add(group);
       }
       if (segmentBytes >= BackupJob.OBJECT_BYTES) {
         flush();
         afterSegment.run();
       }
     }
-    return Optional.empty();
   }
 
   private void add(int group, LogPage page) {

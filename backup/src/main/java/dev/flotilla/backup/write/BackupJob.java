@@ -21,6 +21,7 @@ import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -266,12 +267,20 @@ public final class BackupJob {
       ObjectUpload upload)
       throws IOException {
     record Item(
-        GroupBackup.Builder group, SourceCheckpoint checkpoint, SourceCheckpoint.Part part) {}
+        int turn,
+        GroupBackup.Builder group,
+        SourceCheckpoint checkpoint,
+        SourceCheckpoint.Part part) {}
     List<Item> items = new ArrayList<>();
     for (GroupBackup.Builder group : manifest.getGroupsBuilderList()) {
       SourceCheckpoint checkpoint = Objects.requireNonNull(checkpoints.get(group.getGroup()));
-      checkpoint.parts(OBJECT_BYTES).forEach(part -> items.add(new Item(group, checkpoint, part)));
+      int turn = 0;
+      for (SourceCheckpoint.Part part : checkpoint.parts(OBJECT_BYTES)) {
+        items.add(new Item(turn++, group, checkpoint, part));
+      }
     }
+    // The groups take turns, because a connection to one distant node carries only so much.
+    items.sort(Comparator.comparingInt(Item::turn));
     progress.begin(
         "copying checkpoints", items.stream().mapToLong(item -> item.part().length()).sum());
     session

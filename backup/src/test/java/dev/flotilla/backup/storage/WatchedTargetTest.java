@@ -43,6 +43,7 @@ final class WatchedTargetTest {
     ArchiveService service =
         new ArchiveService(
             WriterSession.open(rig.cluster, archive, "test", rig.cluster),
+            ParallelWork.SERIAL,
             rig.spool,
             new ServiceSettings(
                 day, day, ArchiveRig.CUT_EVERY, Duration.ofMinutes(1), 1 << 30, true),

@@ -1,11 +1,11 @@
 package dev.flotilla.control.source;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.control.source.SourceNodes.Reads;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
 import dev.flotilla.proto.source.v1.CheckpointId;
 import dev.flotilla.proto.source.v1.FileRange;
 import dev.flotilla.proto.source.v1.OpenedCheckpoint;
-import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.function.Function;
@@ -42,7 +42,8 @@ final class GrpcCheckpoint implements SourceCheckpoint {
   }
 
   private <T> T call(Function<BackupSourceBlockingStub, T> call) throws SourceException {
-    return SourceRetries.run(purpose(), patience, _ -> call.apply(nodes.stub(address, READ)));
+    return SourceRetries.run(
+        purpose(), patience, _ -> nodes.read(address, Reads.CHECKPOINT, READ, call));
   }
 
   private String purpose() {
@@ -70,29 +71,11 @@ final class GrpcCheckpoint implements SourceCheckpoint {
 
   @Override
   public InputStream read(Part part) {
-    return new InputStream() {
-      private InputStream chunk = InputStream.nullInputStream();
-      private int fetched;
-
-      @Override
-      public int read() throws IOException {
-        return chunk().read();
-      }
-
-      @Override
-      public int read(byte[] into, int offset, int length) throws IOException {
-        return chunk().read(into, offset, length);
-      }
-
-      private InputStream chunk() throws IOException {
-        if (chunk.available() == 0 && fetched < part.length()) {
-          FileRange range = range(part, fetched, Math.min(READ_BYTES, part.length() - fetched));
-          chunk = call(node -> node.readCheckpoint(range)).getData().newInput();
-          fetched += range.getLength();
-        }
-        return chunk;
-      }
-    };
+    return new PiecewiseStream(
+        part.length(),
+        READ_BYTES,
+        Reads.CHECKPOINT.limit,
+        (from, length) -> call(node -> node.readCheckpoint(range(part, from, length))).getData());
   }
 
   @Override

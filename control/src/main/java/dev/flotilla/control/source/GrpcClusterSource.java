@@ -4,6 +4,7 @@ import static dev.flotilla.control.source.SourceRetries.unavailable;
 
 import dev.flotilla.control.source.NodeSurvey.Located;
 import dev.flotilla.control.source.SourceException.Reason;
+import dev.flotilla.control.source.SourceNodes.Reads;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
@@ -187,12 +188,14 @@ public final class GrpcClusterSource implements ClusterSource {
   /**
    * @param surveyIsNew only then is it certain that no other replica could be asked
    */
-  private LogPage page(List<Located> replicas, ReadLogRequest request, boolean surveyIsNew) {
+  private LogPage page(List<Located> replicas, ReadLogRequest request, boolean surveyIsNew)
+      throws InterruptedException {
     StatusRuntimeException failure = unavailable("no replica answers");
     @Nullable StatusRuntimeException compacted = null;
     for (Located replica : replicas) {
       try {
-        LogPage page = nodes.stub(replica.address(), CALL).readLog(request);
+        LogPage page =
+            nodes.read(replica.address(), Reads.LOG, CALL, node -> node.readLog(request));
         if (!page.getFromLeader()) {
           nodes.forget();
         }

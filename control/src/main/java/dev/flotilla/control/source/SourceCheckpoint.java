@@ -36,7 +36,9 @@ public interface SourceCheckpoint extends AutoCloseable {
   /** Computed by the node, so that a part which the caller has already need not be read. */
   ByteString sha256(Part part) throws SourceException;
 
-  /** Fetches a megabyte at a time. The stream fails with a {@link SourceException}. */
+  /**
+   * Fetches a few megabytes ahead, so close it. The stream fails with a {@link SourceException}.
+   */
   InputStream read(Part part);
 
   @Override

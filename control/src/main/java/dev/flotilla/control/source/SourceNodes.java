@@ -25,8 +25,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The connections to a cluster's nodes, and which replicas they have. Thread-safe. */
@@ -36,11 +39,31 @@ final class SourceNodes implements AutoCloseable {
   /** After the first answer, the first survey of a call waits this long for slower nodes. */
   private static final Duration GRACE = Duration.ofMillis(300);
 
+  /**
+   * How many reads of each kind one node gets at once. A node refuses more than 16 calls, and a
+   * checkpoint that it sends slowly must not hold up the log.
+   */
+  enum Reads {
+    LOG(8),
+
+    /** With a megabyte each, they fill the connection's window. */
+    CHECKPOINT(4);
+
+    final int limit;
+
+    Reads(int limit) {
+      this.limit = limit;
+    }
+  }
+
+  private record Lane(String address, Reads kind) {}
+
   private record Reply(NodeSurvey.@Nullable Answer answer, Status status) {}
 
   private final String clusterId;
   private final List<String> seeds;
   private final Network network;
+  private final Map<Lane, Semaphore> lanes = new ConcurrentHashMap<>();
   private volatile Set<String> learned = Set.of();
   private volatile @Nullable NodeSurvey last;
 
@@ -56,6 +79,20 @@ final class SourceNodes implements AutoCloseable {
 
   BackupSourceBlockingStub stub(String address, Duration timeout) {
     return BackupSourceGrpc.newBlockingStub(channel(address)).withDeadlineAfter(timeout);
+  }
+
+  /** Waits until the node has room for the call. Its timeout begins then. */
+  <T> T read(
+      String address, Reads kind, Duration timeout, Function<BackupSourceBlockingStub, T> call)
+      throws InterruptedException {
+    Semaphore room =
+        lanes.computeIfAbsent(new Lane(address, kind), _ -> new Semaphore(kind.limit, true));
+    room.acquire();
+    try {
+      return call.apply(stub(address, timeout));
+    } finally {
+      room.release();
+    }
   }
 
   /** The last survey for the first attempt of a call, and a new one for each later attempt. */

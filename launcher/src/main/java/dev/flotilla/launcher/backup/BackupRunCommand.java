@@ -2,6 +2,7 @@ package dev.flotilla.launcher.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.flotilla.backup.archive.ParallelWork;
 import dev.flotilla.backup.service.ArchiveService;
 import dev.flotilla.backup.service.ServiceSettings;
 import dev.flotilla.backup.service.ServiceTask;
@@ -50,6 +51,9 @@ final class BackupRunCommand implements Callable<Integer> {
   private static final Duration MIN_CUT_PERIOD = Duration.ofMillis(100);
   private static final Duration MAX_CUT_PERIOD = Duration.ofSeconds(30);
   private static final Duration STOP_TIME = Duration.ofSeconds(15);
+
+  /** So many groups' logs are read at once. Each takes the memory of a page. */
+  private static final int LOG_READS = 16;
 
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
   private String target = "";
@@ -118,6 +122,7 @@ final class BackupRunCommand implements Callable<Integer> {
         ArchiveService service =
             new ArchiveService(
                 session,
+                new ParallelWork(Thread::startVirtualThread, LOG_READS),
                 segments(folder, location),
                 settings,
                 new SystemClock(),

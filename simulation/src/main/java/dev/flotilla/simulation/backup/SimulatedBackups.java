@@ -171,6 +171,7 @@ public final class SimulatedBackups {
     tasks =
         new ArchiveService(
                 WriterSession.open(source, archive, "agent", clock),
+                ParallelWork.SERIAL,
                 spool,
                 settings,
                 clock,

@@ -82,7 +82,12 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/client/meta/MetaConnection", "opens real connections");
     for (String client :
         List.of(
-            "SourceNodes", "SourceRetries", "Renewal", "GrpcWriterLease", "GrpcClusterSource")) {
+            "SourceNodes",
+            "PiecewiseStream",
+            "SourceRetries",
+            "Renewal",
+            "GrpcWriterLease",
+            "GrpcClusterSource")) {
       OUTSIDE.put("dev/flotilla/control/source/" + client, "waits for a real cluster");
     }
     OUTSIDE.put("dev/flotilla/backup/storage/FolderTarget", "keeps real files");

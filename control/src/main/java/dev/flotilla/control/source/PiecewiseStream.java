@@ -1,0 +1,86 @@
+package dev.flotilla.control.source;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+
+/**
+ * Remote bytes as a stream. It asks for several pieces at once, so that they share a round trip.
+ */
+final class PiecewiseStream extends InputStream {
+  /** Called on several threads at once. */
+  interface Pieces {
+    ByteString fetch(int from, int length) throws SourceException;
+  }
+
+  private final int length;
+  private final int pieceBytes;
+  private final int width;
+  private final Pieces pieces;
+  private final Deque<FutureTask<ByteString>> coming = new ArrayDeque<>();
+  private InputStream piece = InputStream.nullInputStream();
+  private int asked;
+
+  /**
+   * @param width how many pieces are asked for and not yet begun
+   */
+  PiecewiseStream(int length, int pieceBytes, int width, Pieces pieces) {
+    this.length = length;
+    this.pieceBytes = pieceBytes;
+    this.width = width;
+    this.pieces = pieces;
+  }
+
+  @Override
+  public int read() throws IOException {
+    return piece().read();
+  }
+
+  @Override
+  public int read(byte[] into, int offset, int count) throws IOException {
+    return count == 0 ? 0 : piece().read(into, offset, count);
+  }
+
+  private InputStream piece() throws IOException {
+    if (piece.available() == 0) {
+      while (asked < length && coming.size() < width) {
+        int from = asked;
+        int count = Math.min(pieceBytes, length - from);
+        FutureTask<ByteString> fetch = new FutureTask<>(() -> pieces.fetch(from, count));
+        coming.add(fetch);
+        Thread.startVirtualThread(fetch);
+        asked += count;
+      }
+      if (!coming.isEmpty()) {
+        // A piece that has failed stays first, so that no later read skips it.
+        piece = await(coming.getFirst()).newInput();
+        coming.removeFirst();
+      }
+    }
+    return piece;
+  }
+
+  private static ByteString await(FutureTask<ByteString> fetch) throws SourceException {
+    try {
+      return fetch.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof SourceException failure) {
+        throw failure;
+      }
+      throw new IllegalStateException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SourceException(
+          SourceException.Reason.UNAVAILABLE, "Cannot read a checkpoint: interrupted.");
+    }
+  }
+
+  @Override
+  public void close() {
+    coming.forEach(fetch -> fetch.cancel(true));
+  }
+}
