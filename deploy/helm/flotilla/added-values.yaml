@@ -3,6 +3,8 @@
 pools: []
 retiredGroups: []
 tls: {certManager: false, secret: "", insecure: false}
+node:
+  zoneFromLabel: false
 balancer:
   env: []
   hostNames: []

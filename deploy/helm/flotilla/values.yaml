@@ -78,6 +78,9 @@ node:
   antiAffinity: required
   # Spreads the members of a group over these topology keys. Empty: no spreading.
   topologyKey: topology.kubernetes.io/zone
+  # The nodes of the founding groups take their zone from their pod's label of that key, and must spread over the zones.
+  # Kubernetes copies topology.kubernetes.io/zone and …/region from the machine to the pod, from 1.35 on.
+  zoneFromLabel: false
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""

@@ -86,7 +86,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: {{ . }}
-          whenUnsatisfiable: ScheduleAnyway
+          whenUnsatisfiable: {{ if and $root.Values.node.zoneFromLabel (not $nodes.pool) }}DoNotSchedule{{ else }}ScheduleAnyway{{ end }}
           labelSelector:
             matchLabels:
               {{- include "flotilla.selector" $root | nindent 14 }}
@@ -130,6 +130,12 @@ spec:
             # The rules for machines and evictions hold within this StatefulSet, so its replicas stay in it.
             - name: FLOTILLA_PLACEMENT_NODE_SET
               value: {{ $set | quote }}
+            {{- if $root.Values.node.zoneFromLabel }}
+            - name: FLOTILLA_NODE_ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: "metadata.labels['{{ required "node.zoneFromLabel needs a node.topologyKey" $root.Values.node.topologyKey }}']"
+            {{- end }}
             {{- end }}
             - name: FLOTILLA_LOG_LEVEL
               value: {{ $root.Values.node.logLevel }}
