@@ -25,6 +25,7 @@ import { address, currentPage, go, parameter, startRouter } from './router.js';
 import { hasLevel, session, showLogIn, startSession } from './session.js';
 import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
+import { drawSites } from './sites.js';
 import { SizesView } from './sizes.js';
 import { slowPage } from './slow.js';
 import { State } from './state.js';
@@ -107,6 +108,7 @@ function drawAll() {
       toast(`There is no group ${wantedGroup}.`, 'warn');
     }
     wantedGroup = null;
+    draw('sites', () => drawSites(snapshot));
     draw('nodes', () => nodes.update(snapshot));
     draw('placement', () => placement.update(snapshot));
     draw('backups', () => backups.update(snapshot));

@@ -2,6 +2,7 @@
 
 import { byId, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
 import { integer, list, NONE, size } from './format.js';
+import { bySite, siteName } from './sites.js';
 
 /** Worst first. Any other state counts as a warning. */
 const LEVEL = { dead: 'bad', suspect: 'bad', degraded: 'warn', healthy: 'ok' };
@@ -82,14 +83,29 @@ function row({ name }) {
   return { root, update };
 }
 
+function siteRow({ heading }) {
+  const title = h('th', { scope: 'colgroup', role: 'rowheader', colspan: COLUMNS.length, text: heading });
+  return { root: h('tr', { role: 'row', class: 'site-row', 'data-testid': 'site-row' }, title), update() {} };
+}
+
+/** The nodes, with a heading before those of each site. Pure. */
+function withHeadings(nodes, sites) {
+  return bySite(nodes, sites).flatMap((part) => (part.site === null ? part.nodes : [{ heading: siteName(part.site) }, ...part.nodes]));
+}
+
 export class NodesView {
   constructor() {
     byId('node-titles').append(...COLUMNS.map(([text, kind]) => h('th', { scope: 'col', role: 'columnheader', class: kind, text })));
   }
 
-  update({ nodes }) {
+  update({ nodes, sites }) {
     const sorted = worstFirst(nodes);
-    reconcile(byId('node-rows'), sorted.slice(0, MAX_ROWS), (node) => node.name, row);
+    reconcile(
+      byId('node-rows'),
+      withHeadings(sorted.slice(0, MAX_ROWS), sites),
+      (item) => item.name ?? `site ${item.heading}`,
+      (item) => (item.heading === undefined ? row(item) : siteRow(item)),
+    );
     show(byId('node-table'), nodes.length > 0);
     const hidden = nodes.length > MAX_ROWS ? `The first ${MAX_ROWS} of ${nodes.length}; flotilla nodes lists all.` : '';
     setText(byId('nodes-note'), nodes.length === 0 ? 'Not known until the group meta answers.' : hidden);

@@ -7,6 +7,7 @@ import { count, integer, micros, rate, size } from './format.js';
 import { matching } from './groups.js';
 import { nodeLevel, stateWords, worstFirst } from './nodes.js';
 import { address } from './router.js';
+import { bySite } from './sites.js';
 import { levelOf, totalRate } from './state.js';
 import { groupWord } from './verdict.js';
 
@@ -60,10 +61,13 @@ function drawTiles(kind, items, { few, most }, href, look) {
 
 export function drawOverview(snapshot) {
   drawFigures(snapshot);
-  drawTiles('nodes', worstFirst(snapshot.nodes), NODES, () => address('nodes'), (node) => {
+  const { nodes, sites } = snapshot;
+  const inSites = bySite(nodes, sites).flatMap((part) => part.nodes);
+  drawTiles('nodes', worstFirst(inSites), NODES, () => address('nodes'), (node) => {
     const isPlain = nodeLevel(node) === 'ok' && node.orders.length === 0;
-    const work = `${count(node.groups.length, 'replica')}${node.leaders > 0 ? `, leads ${node.leaders}` : ''}`;
-    return { level: nodeLevel(node), title: stateWords(node), details: [isPlain ? work : stateWords(node)] };
+    const place = sites.length > 0 ? node.zone : null;
+    const work = `${place ?? count(node.groups.length, 'replica')}${node.leaders > 0 ? `, leads ${node.leaders}` : ''}`;
+    return { level: nodeLevel(node), title: stateWords(node), details: [isPlain ? work : `${place === null ? '' : `${place}, `}${stateWords(node)}`] };
   });
   drawTiles('groups', matching(snapshot, '', false), GROUPS, (name) => address('groups', { group: utf8(name) }), (group) => ({
     level: levelOf(group, snapshot.findings),

@@ -16,6 +16,7 @@ const MAX_GROUPS = 1024;
 const MAX_MEMBERS = 64;
 const MAX_FINDINGS = 100;
 const MAX_NODES = 4096;
+const MAX_SITES = 64;
 const MAX_STEPS = 100;
 const MAX_TARGETS = 64;
 
@@ -147,6 +148,19 @@ function node(raw) {
   };
 }
 
+function site(raw) {
+  const from = object(raw);
+  return {
+    name: text(from.name) ?? '',
+    listed: from.listed === true,
+    nodes: texts(from.nodes),
+    answering: number(from.answering),
+    leaders: number(from.leaders),
+    stoppedByLoss: texts(from.stoppedByLoss),
+    majorityOf: texts(from.majorityOf),
+  };
+}
+
 function step(raw) {
   const from = object(raw);
   return {
@@ -237,6 +251,8 @@ export function normalise(raw) {
     progress: progress(from.progress),
     spareNodes: texts(from.spareNodes),
     nodes: array(from.nodes, MAX_NODES).map(node),
+    sites: array(from.sites, MAX_SITES).map(site),
+    roundTrips: array(from.roundTrips, MAX_SITES * MAX_SITES).map(object),
     placement: placement(from.placement),
     hotSlots: array(from.hotSlots, MAX_GROUPS).map(hotSlot),
     backup: backup(from.backup),

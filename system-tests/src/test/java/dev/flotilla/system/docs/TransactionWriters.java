@@ -1,0 +1,82 @@
+package dev.flotilla.system.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.FlotillaException;
+import dev.flotilla.client.Request;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
+
+/** Each writer raises several counters in one transaction, again and again. */
+final class TransactionWriters implements AutoCloseable {
+  private static final int WRITERS = 4;
+
+  /** So many that a writer has some in each group. */
+  private static final int COUNTERS = 8;
+
+  private final FlotillaClient client;
+  private final AtomicLongArray acknowledged = new AtomicLongArray(WRITERS);
+  private final List<Thread> threads;
+
+  /** Closes the client at its end. */
+  TransactionWriters(FlotillaClient client) {
+    this.client = client;
+    threads =
+        IntStream.range(0, WRITERS)
+            .mapToObj(writer -> Thread.startVirtualThread(() -> write(writer)))
+            .toList();
+  }
+
+  private static List<String> counters(int writer) {
+    return IntStream.range(0, COUNTERS).mapToObj(i -> "writer" + writer + "/" + i).toList();
+  }
+
+  private void write(int writer) {
+    Request<?>[] adds =
+        counters(writer).stream().map(key -> Request.add(key, 1)).toArray(Request<?>[]::new);
+    try {
+      while (client.execute(Request.txn(adds)).isPresent()) {
+        acknowledged.incrementAndGet(writer);
+      }
+    } catch (FlotillaException _) {
+      // The client is closed. A writer that ends earlier fails awaitMore.
+    }
+  }
+
+  List<Long> acknowledged() {
+    return IntStream.range(0, WRITERS).mapToObj(acknowledged::get).toList();
+  }
+
+  /** Waits until each writer has got some more answers. */
+  void awaitMore() {
+    List<Long> before = acknowledged();
+    await("more writes")
+        .atMost(PageSites.PATIENCE)
+        .until(() ->
+            IntStream.range(0, WRITERS).allMatch(i -> acknowledged.get(i) > before.get(i) + 10));
+  }
+
+  /** No transaction is there in part, and each writer has at least so many. */
+  void assertKept(FlotillaClient reader, List<Long> atLeast) {
+    for (int writer = 0; writer < WRITERS; writer++) {
+      List<Long> values =
+          counters(writer).stream()
+              .map(key -> Long.parseLong(reader.get(key).orElseThrow().text()))
+              .toList();
+      assertThat(values).containsOnly(values.getFirst());
+      assertThat(values.getFirst()).isBetween(atLeast.get(writer), acknowledged.get(writer) + 1);
+    }
+  }
+
+  /** Ends the writers, so that none repeats its last write in the recovered cluster. */
+  @Override
+  public void close() {
+    client.close();
+    await("the writers' end")
+        .atMost(PageSites.PATIENCE)
+        .until(() -> threads.stream().noneMatch(Thread::isAlive));
+  }
+}
