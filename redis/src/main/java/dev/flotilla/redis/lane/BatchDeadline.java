@@ -24,11 +24,15 @@ final class BatchDeadline {
    */
   private static final long LONG_REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
   private static final long OUTCOME_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  // The router uses these two on other threads.
+  // The router uses these on other threads.
   private volatile long startNanos;
   private volatile boolean refused;
+
+  /** When other commands last kept it from its keys; its start if they never did. */
+  private volatile long contendedNanos;
 
   private final KvService router;
   private boolean excused;
@@ -42,12 +46,14 @@ final class BatchDeadline {
   private BatchDeadline(KvService router, long startNanos, long deadlineNanos) {
     this.router = router;
     this.startNanos = startNanos;
+    this.contendedNanos = startNanos;
     this.deadlineNanos = deadlineNanos;
   }
 
   BatchDeadline forPiece(long nowNanos) {
     BatchDeadline piece = new BatchDeadline(router, startNanos, nowNanos + pieceNanos());
     piece.refused = refused;
+    piece.contendedNanos = contendedNanos;
     return piece;
   }
 
@@ -59,8 +65,17 @@ final class BatchDeadline {
     refused = true;
   }
 
+  void noteContention(long nowNanos) {
+    contendedNanos = nowNanos;
+  }
+
   boolean isRefusedForLong(long nowNanos) {
     return refused && ageNanos(nowNanos) >= LONG_REFUSAL_NANOS;
+  }
+
+  /** Not for long, because it may turn out to write nothing that the other batch reads. */
+  boolean mayAwaitTurn(long nowNanos) {
+    return ageNanos(nowNanos) < TURN_NANOS;
   }
 
   /** Whether it may still wait to learn the outcome of its commit. */
@@ -85,12 +100,16 @@ final class BatchDeadline {
     return nowNanos - deadlineNanos >= 0;
   }
 
-  /** Gives it more time if the setback deserves that. No other connection may suffer from it. */
-  boolean extend(Setback setback, long nowNanos) {
-    if (!setback.isContention() || ageNanos(nowNanos) >= CONTENTION_NANOS) {
+  /**
+   * Gives it more time if other commands have used its time up, so that a failover or a move which
+   * follows gets the usual patience. No other connection may suffer from it.
+   */
+  boolean extend(long nowNanos) {
+    long laterNanos = contendedNanos + Patience.nanos(router);
+    if (laterNanos - nowNanos <= 0 || ageNanos(nowNanos) >= CONTENTION_NANOS) {
       return false;
     }
-    deadlineNanos = nowNanos + Patience.nanos(router);
+    deadlineNanos = laterNanos;
     return true;
   }
 

@@ -33,6 +33,9 @@ record BatchPersistence(List<LaneBatch> batches) implements Persistence {
     for (LaneBatch batch : batches) {
       if (!batch.hasEnded()) {
         batch.timer.waited(part, group, fromNanos, toNanos);
+        if (part == TimePart.LOCK) {
+          batch.deadline.noteContention(toNanos);
+        }
       }
     }
   }

@@ -258,7 +258,10 @@ final class BatchReader {
   private KvRequest.Txn looseRead(List<Command> ops, @Nullable Claim claim) {
     boolean isFirst = !hasAskedLeaders;
     hasAskedLeaders = true;
-    return claim != null && isFirst && batch.awaitsTurn()
+    return claim != null
+            && isFirst
+            && batch.deadline.mayAwaitTurn(context.nanoTime())
+            && batch.jobs().stream().anyMatch(Job::mayWrite)
         ? KvRequest.Txn.looseReadInTurn(ops, claim)
         : KvRequest.Txn.looseRead(ops, claim);
   }

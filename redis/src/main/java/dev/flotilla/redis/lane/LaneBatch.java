@@ -37,8 +37,6 @@ final class LaneBatch {
   /** From then on a MULTI or script waits for each record, because its runs grow ever longer. */
   private static final int MAX_REPEATED_ROUNDS = 64;
 
-  private static final long MAX_TURN_NANOS = 30_000_000;
-
   private static final Logger LOG = LoggerFactory.getLogger(LaneBatch.class);
 
   private enum State {
@@ -53,7 +51,7 @@ final class LaneBatch {
 
   private final LaneContext context;
   private final BatchJobs jobs;
-  private final BatchDeadline deadline;
+  final BatchDeadline deadline;
 
   final PartTimer timer;
 
@@ -193,12 +191,6 @@ final class LaneBatch {
   /** Whether its reads claim their keys, because the lane has had a conflict lately. */
   boolean claimsKeys() {
     return jobs.lane().claims(context.nanoTime());
-  }
-
-  /** Not for long, because it may turn out to write nothing that the other batch reads. */
-  boolean awaitsTurn() {
-    return deadline.ageNanos(context.nanoTime()) < MAX_TURN_NANOS
-        && jobs.list().stream().anyMatch(Job::mayWrite);
   }
 
   @Nullable Claim claim(List<Command> reads) {
@@ -518,11 +510,14 @@ final class LaneBatch {
   private void retry(Setback setback, String reason) {
     deadline.noteRefusal();
     long now = context.nanoTime();
+    if (setback.isContention()) {
+      deadline.noteContention(now);
+    }
     if (deadline.isOver(now)) {
       if (!hasOneKey() && splitByConnection()) {
         return;
       }
-      if (!deadline.extend(setback, now)) {
+      if (!deadline.extend(now)) {
         refuse(setback, reason);
         return;
       }

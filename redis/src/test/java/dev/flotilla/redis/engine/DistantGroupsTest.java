@@ -34,6 +34,21 @@ class DistantGroupsTest {
   }
 
   @Test
+  void theWaitForALockDoesNotUseUpThePatienceForAGroup() {
+    String key = groups.keyIn(1, "a");
+    Runnable unlock = groups.lock(1, key);
+    Client client = redis.connect();
+    client.send("INCR " + key);
+    redis.advance(Duration.ofMillis(3_500));
+    unlock.run();
+    groups.set(1, Trouble.DOWN);
+    redis.advance(Duration.ofSeconds(2));
+    groups.set(1, Trouble.NONE);
+
+    assertThat(client.await()).containsExactly(Reply.integer(1));
+  }
+
+  @Test
   void aBlockedConsumerIsWoken() {
     Client consumer = redis.addBalancer().connect();
     consumer.send("BLPOP jobs 10");
