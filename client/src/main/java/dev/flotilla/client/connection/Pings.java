@@ -20,6 +20,10 @@ final class Pings {
 
   private final RoundTrip trip = new RoundTrip();
   private int answers;
+
+  /** Once proven, because a ping also waits for large requests and for a busy node. */
+  private boolean isNear;
+
   private long sentNanos;
   private volatile boolean isOpen;
   private volatile long dueNanos;
@@ -54,9 +58,10 @@ final class Pings {
     }
     trip.add(nowNanos, nowNanos - sentNanos);
     answers = Math.min(answers + 1, FIRST_PINGS + MAX_DOUBLINGS);
-    boolean isNear = trip.distanceNanos() == 0;
+    boolean looksNear = trip.distanceNanos() == 0;
+    isNear |= looksNear;
     if (isNear || answers >= FIRST_PINGS || roundTripNanos != 0) {
-      roundTripNanos = trip.nanos();
+      roundTripNanos = isNear && !looksNear ? roundTripNanos : trip.nanos();
       long pause = FIRST_PAUSE_NANOS << Math.max(0, answers - FIRST_PINGS);
       dueNanos =
           nowNanos + (isNear ? RoundTrip.PERIOD_NANOS : Math.min(pause, RoundTrip.PERIOD_NANOS));
@@ -66,6 +71,7 @@ final class Pings {
 
   /** The stream is a new one, so no answer will come. */
   void lost() {
+    isNear = false;
     isOpen = false;
   }
 }

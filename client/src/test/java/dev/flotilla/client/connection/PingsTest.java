@@ -48,6 +48,20 @@ class PingsTest {
   }
 
   @Test
+  void aNearNodeThatGetsBusyStaysNearWhileItsStreamLasts() {
+    ping(1);
+    for (int i = 0; i < 10; i++) {
+      ping(40);
+    }
+    assertThat(pings.roundTripNanos()).isEqualTo(MILLIS);
+
+    pings.lost();
+    ping(40);
+
+    assertThat(pings.roundTripNanos()).isEqualTo(40 * MILLIS);
+  }
+
+  @Test
   void aFarNodeIsAskedEverMoreSeldom() {
     assertThat(LongStream.range(0, 12).map(unused -> ping(150)))
         .containsExactly(0L, 0L, 0L, 0L, 100L, 200L, 400L, 800L, 1_600L, 3_200L, 5_000L, 5_000L);

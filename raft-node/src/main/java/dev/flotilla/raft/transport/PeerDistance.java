@@ -48,6 +48,17 @@ final class PeerDistance {
     roundTrip = new RoundTrip();
     answers = 0;
     ping();
+    if (nanos > 0) {
+      RoundTrip ofConnection = roundTrip;
+      later(() -> forgetIfSilent(ofConnection));
+    }
+  }
+
+  /** The peer may have gone back to a release that takes a pulse for a heartbeat. */
+  private synchronized void forgetIfSilent(RoundTrip ofConnection) {
+    if (roundTrip == ofConnection && answers == 0) {
+      nanos = 0;
+    }
   }
 
   /** Also replaces a ping that a broken connection has lost. */
@@ -69,16 +80,14 @@ final class PeerDistance {
       ping();
     } else {
       nanos = roundTrip.distanceNanos();
-      pingLater(answers);
+      int answersSoFar = answers;
+      later(() -> resume(answersSoFar));
     }
   }
 
-  private void pingLater(int answersSoFar) {
+  private void later(Runnable task) {
     try {
-      var _ =
-          network
-              .nextLoop()
-              .schedule(() -> resume(answersSoFar), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = network.nextLoop().schedule(task, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException networkClosed) {
       // Nobody needs the figure any more.
     }

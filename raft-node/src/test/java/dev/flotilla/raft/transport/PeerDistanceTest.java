@@ -1,0 +1,35 @@
+package dev.flotilla.raft.transport;
+
+import dev.flotilla.net.Network;
+import dev.flotilla.proto.raft.v1.MessageBatch;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+final class PeerDistanceTest {
+  @AutoClose private final Network network = new Network(1);
+  private final PeerDistance distance = new PeerDistance(network, this::send);
+  private volatile boolean answers = true;
+
+  private void send(MessageBatch batch) {
+    if (answers) {
+      var _ =
+          network
+              .nextLoop()
+              .schedule(() -> distance.onPong(batch.getPing()), 10, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  @Test
+  void aDistantPeerThatGoesBackToAReleaseWithoutPingsCountsAsNear() {
+    distance.measureAnew();
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> distance.nanos() > 0);
+
+    answers = false;
+    distance.measureAnew();
+
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> distance.nanos() == 0);
+  }
+}
