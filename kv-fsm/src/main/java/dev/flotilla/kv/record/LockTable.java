@@ -19,6 +19,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +48,11 @@ public final class LockTable {
    */
   private final Map<ByteString, List<KeyLock>> keys = new HashMap<>();
 
-  /** Only listings need an order, and keeping it up costs a twelfth of a transaction. */
+  /** Only kept while listings need it, because it costs a twelfth of a transaction. */
   private @Nullable NavigableSet<KeyLock> ordered;
+
+  /** Keeping the order through so many more changes costs as much as building it again. */
+  private int changesToKeepOrder;
 
   private int lockedKeys;
   private final NavigableSet<Locks> byAge = new TreeSet<>(BY_AGE);
@@ -102,13 +106,13 @@ public final class LockTable {
         keyBytes += entry.key().size();
       }
     }
-    ordered = null;
     byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
     lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
   }
 
   private void add(KeyLock lock) {
     lockedKeys++;
+    reorder(set -> set.add(lock));
     keys.merge(
         lock.key(),
         List.of(lock),
@@ -118,10 +122,20 @@ public final class LockTable {
   private void remove(ByteString key, SlotLock lock) {
     lockedKeys--;
     List<KeyLock> held = Objects.requireNonNull(keys.remove(key));
+    int index = held.size() == 1 ? 0 : held.stream().map(KeyLock::lock).toList().indexOf(lock);
+    reorder(set -> set.remove(held.get(index)));
     if (held.size() > 1) {
       List<KeyLock> others = new ArrayList<>(held);
-      others.remove(held.stream().map(KeyLock::lock).toList().indexOf(lock));
+      others.remove(index);
       keys.put(key, others);
+    }
+  }
+
+  private void reorder(Consumer<NavigableSet<KeyLock>> change) {
+    if (ordered != null && changesToKeepOrder-- > 0) {
+      change.accept(ordered);
+    } else {
+      ordered = null;
     }
   }
 
@@ -153,6 +167,7 @@ public final class LockTable {
       ordered = new TreeSet<>(BY_KEY);
       keys.values().forEach(ordered::addAll);
     }
+    changesToKeepOrder = lockedKeys;
     return ordered.tailSet(before(key), true);
   }
 
