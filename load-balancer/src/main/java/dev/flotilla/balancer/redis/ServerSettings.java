@@ -65,7 +65,7 @@ final class ServerSettings {
     settings.put(POLICY, "noeviction");
     settings.put(NotificationConfig.NAME, EventFlags.WHILE_UNSET);
     settings.put("port", Integer.toString(port));
-    settings.put("proto-max-bulk-len", Integer.toString(host.gate().maxValueBytes()));
+
     settings.put("save", "");
     settings.put("timeout", "0");
   }
@@ -129,8 +129,15 @@ final class ServerSettings {
             CommandTrait.NO_CLUSTER);
   }
 
+  /** Those that CONFIG SET cannot change. The limit of a value follows the cluster's. */
+  private SortedMap<String, String> fixedSettings() {
+    SortedMap<String, String> fixed = new TreeMap<>(settings);
+    fixed.put("proto-max-bulk-len", Integer.toString(host.gate().maxValueBytes()));
+    return fixed;
+  }
+
   private Reply get(RedisClient client, List<ByteString> patterns) {
-    SortedMap<String, String> all = new TreeMap<>(settings);
+    SortedMap<String, String> all = fixedSettings();
     all.putAll(slowLog.settings());
     all.put(TRACKED_KEYS, Long.toString(engine.get().trackedKeys().maxKeys()));
     SortedMap<String, String> found = new TreeMap<>();
@@ -172,7 +179,7 @@ final class ServerSettings {
                 failure(name, "argument must be an integer of 0 or more"));
         continue;
       }
-      String fixed = settings.get(name);
+      String fixed = fixedSettings().get(name);
       if (fixed == null) {
         throw Errors.quoting(
             "ERR Unknown option or number of arguments for CONFIG SET - '", pairs.get(i), "'");

@@ -55,6 +55,9 @@ final class Subscriptions implements Channels {
       int room = maxBytes / 2;
       for (Map.Entry<ByteString, Audience> each :
           (kind == Topic.Kind.CHANNEL ? channels : sharded).entrySet()) {
+        if (each.getKey().size() > maxBytes / 8) {
+          continue; // it would hide many others
+        }
         room -= each.getKey().size() + COUNT_BYTES;
         if (room < 0) {
           break;
