@@ -46,6 +46,9 @@ public final class Scenarios {
     if (profile == Profile.PLACEMENT) {
       return PlacementScenarios.draw(seed, profile);
     }
+    if (profile == Profile.SITES) {
+      return SiteScenarios.draw(seed, profile);
+    }
     if (profile == Profile.BACKUP) {
       return BackupScenarios.draw(seed, profile);
     }
@@ -224,7 +227,13 @@ public final class Scenarios {
      * As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has
      * many groups.
      */
-    PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), true);
+    PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), true),
+
+    /**
+     * Sites that are far apart, and are cut off, slowed and destroyed during transactions and
+     * moves.
+     */
+    SITES(Store.BOTH, siteFaults(), false);
 
     private final Store store;
     final Set<Fault.Kind> faults;
@@ -254,6 +263,24 @@ public final class Scenarios {
               Fault.Kind.DRAIN_NODE);
       kinds.add(Fault.Kind.STEP_TROUBLE);
       kinds.addAll(kinds(Fault.Kind.CLOCKS_AHEAD, Fault.Kind.BACKUPS_DAMAGED));
+      return kinds;
+    }
+
+    /** No disk is lost alone and no member is changed by hand, because both may break the rule. */
+    private static Set<Fault.Kind> siteFaults() {
+      Set<Fault.Kind> kinds = kinds(Fault.Kind.LONG_COOLDOWN, Fault.Kind.SITE_SLOW);
+      kinds.addAll(
+          List.of(
+              Fault.Kind.KILL,
+              Fault.Kind.POWER_LOSS,
+              Fault.Kind.PAUSE,
+              Fault.Kind.ISOLATE,
+              Fault.Kind.TRANSFER,
+              Fault.Kind.ADD_EMPTY_GROUP,
+              Fault.Kind.DRAIN_NODE,
+              Fault.Kind.MAINTENANCE,
+              Fault.Kind.COORDINATOR_DIES,
+              Fault.Kind.TXN_TROUBLE));
       return kinds;
     }
 

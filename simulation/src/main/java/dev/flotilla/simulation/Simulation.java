@@ -45,6 +45,9 @@ public final class Simulation {
   /** Several election timeouts, in which no term may grow. */
   private static final long STABLE_TERMS_NANOS = 4_000 * NANOS_PER_MILLI;
 
+  /** The final read takes one key after another, which needs this much longer between sites. */
+  private static final long DISTANT_READS_NANOS = 8_000 * NANOS_PER_MILLI;
+
   /** Time limit for replicas to reach the same index, while expiring keys still add entries. */
   private static final long LAST_ENTRIES_NANOS = 5_000 * NANOS_PER_MILLI;
 
@@ -93,6 +96,9 @@ public final class Simulation {
           scenario.services().contains(Scenario.Service.PLANNER)
               ? new SimulatedPlacement(world, meta, scenario.links())
               : null;
+      if (placement != null && SiteScenarios.hasOnlyDistance(scenario)) {
+        placement.checkThatDistanceIsHarmless();
+      }
       this.control =
           new SimulatedControlPlane(world, meta, machines.kvSettings().toProto(), placement);
       if (scenario.services().contains(Scenario.Service.QUOTAS)) {
@@ -204,6 +210,9 @@ public final class Simulation {
     workload.beginFinalRead();
     long terms = convergence.terms();
     runUntil(time.nowNanos() + STABLE_TERMS_NANOS);
+    if (world.topology().hasSites() && !workload.isFinalReadComplete()) {
+      runUntil(time.nowNanos() + DISTANT_READS_NANOS);
+    }
     if (world.violation() == null) {
       if (!workload.isFinalReadComplete()) {
         throw new Violation(

@@ -24,6 +24,10 @@
  *   <li>{@code PLACEMENT} has 4 to 9 nodes in up to three zones, which die or become slow. No
  *       change lowers the number of live voters, only sick nodes are blamed, and the plan ends
  *       even.
+ *   <li>{@code SITES} has two to four sites, 60 to 150 ms apart on links of 10 Mbit/s or more. They
+ *       are cut off, slowed and destroyed during transactions and moves. No change gives a site a
+ *       majority, leaders reach the first site that can lead, and distance alone causes no
+ *       election, suspect node or aborted move. Routers and nodes are told their round trips.
  *   <li>{@code BACKUP} has wrong clocks, damaged backups and a killed agent. Every cut restores to
  *       a gapless prefix of the writes, and a whole backup always remains. It founds no cluster on
  *       the restored states, and keeps the writer's lease outside {@code meta}; the process tests

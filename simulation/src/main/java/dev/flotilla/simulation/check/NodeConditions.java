@@ -115,6 +115,7 @@ public final class NodeConditions {
     LinkConditions links = world.network().conditions();
     return !(links.equals(normalLinks) || links.equals(LinkConditions.CALM))
         || world.network().losesPackets(node)
+        || world.network().distances().isAnySlow()
         || world.hosts().stream().anyMatch(other -> isCut(node, other.id()));
   }
 

@@ -3,9 +3,12 @@ package dev.flotilla.simulation.check;
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.text.Durations;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The settings of health and the planner in a run: minutes are seconds here. */
 public final class PlacementLimits {
@@ -38,6 +41,17 @@ public final class PlacementLimits {
           .with("max-moves", String.valueOf(MAX_MOVES));
 
   private PlacementLimits() {}
+
+  /** With the zones as sites, if they are. */
+  public static PlacementSettings placement(Topology topology) {
+    return topology.hasSites()
+        ? PLACEMENT.with(
+            "sites",
+            IntStream.rangeClosed(1, topology.zones())
+                .mapToObj(topology::zone)
+                .collect(Collectors.joining(",")))
+        : PLACEMENT;
+  }
 
   /** A setting as {@code meta} has it, which an operator may have changed. */
   public static String setting(ClusterState state, String key) {

@@ -13,6 +13,7 @@ import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -142,7 +143,7 @@ public final class StepChecker {
               .filter(node -> isKnown(node.getId(), NodeCondition.DOWN, step))
               .count();
       step.require(
-          3 * silent <= state.addresses().size(),
+          3 * silent <= state.addresses().size() || leadsToBetterSite(step),
           "only orders run while more than a third of the nodes are silent");
     }
     if (step.rule != PlacementRule.SHARE) {
@@ -154,6 +155,13 @@ public final class StepChecker {
           "a node that has just started gets nothing");
     }
     return step;
+  }
+
+  private boolean leadsToBetterSite(Started step) {
+    Topology topology = world.topology();
+    return topology.hasSites()
+        && step.rule.movesLeader()
+        && topology.site(step.to) < topology.site(step.from);
   }
 
   private void checkReplicaMove(Started step, ClusterState before, ClusterState after) {

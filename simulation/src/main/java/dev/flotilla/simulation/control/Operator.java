@@ -45,7 +45,7 @@ public final class Operator {
 
   /** The settings that faults change for a while. */
   private static final List<String> TEMPORARY_SETTINGS =
-      List.of("paused", "max-replicas", "min-uneven-bytes");
+      List.of("paused", "max-replicas", "min-uneven-bytes", "cooldown");
 
   private record Order(RouterProcess process, CompletableFuture<?> done) {}
 
@@ -66,6 +66,12 @@ public final class Operator {
 
   boolean isBusy() {
     return orders.stream().anyMatch(order -> !order.done().isDone() && !order.process().hasEnded());
+  }
+
+  /** Whether no order is on its way, and no group waits for its first election. */
+  public boolean isAtRest() {
+    return !isBusy()
+        && groups().noneMatch(spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING);
   }
 
   /** Adds a group of the kind {@code kv}. An odd number brings a draining group back instead. */

@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.control;
 
+import com.google.protobuf.MessageLite;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
@@ -75,10 +76,15 @@ public record SimulatedNodeCalls(
     Consumer<T> reply =
         value ->
             network.sendConnected(
-                node, from, () -> caller.execute(() -> answer.complete(Optional.of(value))), fail);
+                node,
+                from,
+                value instanceof MessageLite message ? message.getSerializedSize() : 0,
+                () -> caller.execute(() -> answer.complete(Optional.of(value))),
+                fail);
     network.sendConnected(
         from,
         node,
+        0,
         () -> {
           if (host.isUp() && host.startCount() == generation) {
             serve.accept(host.runtime(), reply);

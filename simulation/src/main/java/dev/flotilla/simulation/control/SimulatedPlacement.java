@@ -6,11 +6,13 @@ import dev.flotilla.control.planner.Plan;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
+import dev.flotilla.simulation.check.DistanceChecker;
 import dev.flotilla.simulation.check.Evenness;
 import dev.flotilla.simulation.check.HealthChecker;
 import dev.flotilla.simulation.check.MetaChecker;
 import dev.flotilla.simulation.check.NodeConditions;
 import dev.flotilla.simulation.check.PlacementLimits;
+import dev.flotilla.simulation.check.SiteChecker;
 import dev.flotilla.simulation.check.StepChecker;
 import dev.flotilla.simulation.check.VoterChecker;
 import dev.flotilla.simulation.world.Host;
@@ -38,6 +40,8 @@ public final class SimulatedPlacement {
   private final NodeConditions conditions;
   private final VoterChecker voters;
   private final StepChecker steps;
+  private final @Nullable SiteChecker sites;
+  private final List<Runnable> sampled = new ArrayList<>();
   private @Nullable Plan plan;
   private long plannedNanos;
   private long healedNanos;
@@ -52,7 +56,32 @@ public final class SimulatedPlacement {
     this.steps = new StepChecker(world, conditions, voters);
     meta.onChange(new HealthChecker(world, conditions)::changed);
     meta.onChange(steps::changed);
-    world.timeline().at(0, () -> conditions.start(voters::check));
+    sampled.add(voters::check);
+    sampled.add(this::forgetRemovedGroupsOfGoneNodes);
+    this.sites = world.topology().hasSites() ? new SiteChecker(world, meta) : null;
+    if (sites != null) {
+      meta.onChange(sites::changed);
+      sampled.add(sites::sample);
+    }
+    world.timeline().at(0, () -> conditions.start(() -> sampled.forEach(Runnable::run)));
+  }
+
+  /** Such a node never deletes its replica. */
+  private void forgetRemovedGroupsOfGoneNodes() {
+    for (Host host : world.hosts()) {
+      if (host.isGone()) {
+        host.groups().stream()
+            .filter(meta::isRemoved)
+            .forEach(group -> world.dismiss(host.id(), group));
+      }
+    }
+  }
+
+  /** For a run without faults. */
+  public void checkThatDistanceIsHarmless() {
+    DistanceChecker distance = new DistanceChecker(world);
+    meta.onChange(distance::changed);
+    sampled.add(distance::sample);
   }
 
   SimulatedHealth health() {
@@ -61,7 +90,7 @@ public final class SimulatedPlacement {
 
   PlacementOptions options() {
     return new PlacementOptions(
-        PlacementLimits.PLACEMENT,
+        PlacementLimits.placement(world.topology()),
         PlacementLimits.HEALTH,
         new PlacementListener() {
           @Override
@@ -69,6 +98,12 @@ public final class SimulatedPlacement {
             plan = newest;
             plannedNanos = world.timeline().nowNanos();
             world.marks().hitIf(!newest.waiting().isEmpty(), Mark.STEP_WAITED);
+            world
+                .marks()
+                .hitIf(
+                    newest.waiting().stream()
+                        .anyMatch(step -> step.waitsFor().contains("its site a majority")),
+                    Mark.STEP_WAITED_FOR_A_SITE);
           }
         });
   }
@@ -84,7 +119,8 @@ public final class SimulatedPlacement {
     if (nowNanos - healedNanos < AFTEREFFECTS_NANOS || nowNanos - plannedNanos > FRESH_NANOS) {
       return List.of("no driver has seen the cluster without faults");
     }
-    List<String> missing = new ArrayList<>(evenness(state).flaws());
+    List<String> missing =
+        new ArrayList<>(sites == null ? evenness(state).flaws() : sites.flaws(live(state)));
     if (plan != null && !plan.isEmpty()) {
       missing.add("the plan is not empty: " + plan);
     }
@@ -104,9 +140,11 @@ public final class SimulatedPlacement {
   }
 
   private Evenness evenness(ClusterState state) {
-    return new Evenness(
-        world,
-        state.addresses().keySet().stream().filter(node -> !world.host(node).isGone()).toList());
+    return new Evenness(world, live(state));
+  }
+
+  private List<Integer> live(ClusterState state) {
+    return state.addresses().keySet().stream().filter(node -> !world.host(node).isGone()).toList();
   }
 
   /** Is called more than a cooldown after nothing was missing for the first time. */

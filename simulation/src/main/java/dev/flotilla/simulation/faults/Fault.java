@@ -132,6 +132,19 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     REPLICA_LIMIT,
     /** An operator lets the planner even out the few bytes that a run has. */
     BALANCE_BYTES,
+    /** An operator sets a cooldown that is longer than the run. */
+    LONG_COOLDOWN,
+    /** The node's site is cut off from all others, with its balancers. */
+    SITE_CUT,
+    /** The link between the node's site and the site number {@code amount} breaks. */
+    SITE_LINK_CUT,
+    /** The round trips of the node's site take amount milliseconds more, and its links are thin. */
+    SITE_SLOW,
+    /**
+     * All machines of the node's site are gone for good, and new ones start after the duration. If
+     * the cluster cannot bear that, the site is cut off.
+     */
+    SITE_DEATH,
 
     // The kinds below need the backup service.
 

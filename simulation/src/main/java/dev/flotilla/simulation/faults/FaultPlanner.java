@@ -123,6 +123,35 @@ public record FaultPlanner(
     return faults;
   }
 
+  /**
+   * Draws the faults of a cluster in several sites. One of them takes a site away, often for longer
+   * than all waits of the planner.
+   */
+  public List<Fault> drawForSites(Set<Kind> allowed) {
+    List<Fault> faults = new ArrayList<>();
+    int percent = 15 * random.nextInt(4);
+    for (Kind kind : allowed) {
+      if (random.nextInt(100) < percent) {
+        Fault fault = draw(kind);
+        // The other machines are spares, which are off.
+        int node = fault.node() == 0 ? 0 : 1 + fault.node() % topology.firstNodes();
+        faults.add(
+            new Fault(
+                kind, fault.atMillis(), fault.forMillis(), node, fault.group(), fault.amount()));
+      }
+    }
+    int at = fromMillis + random.nextInt(3_000);
+    // The first site is hit most, because it has the leaders.
+    int node = random.nextBoolean() ? 1 : 1 + random.nextInt(topology.zones());
+    Kind loss = random.nextBoolean() ? Kind.SITE_CUT : Kind.SITE_DEATH;
+    faults.add(new Fault(loss, at, 500 + random.nextInt(toMillis - at - 500), node, 1, 0));
+    // Slots are moving when that happens.
+    Kind change = random.nextBoolean() ? Kind.ADD_GROUP : Kind.REMOVE_GROUP;
+    faults.add(new Fault(change, at - random.nextInt(2_000), 0, 0, 0, 2 * random.nextInt(50)));
+    faults.sort(Comparator.comparingInt(Fault::atMillis));
+    return faults;
+  }
+
   private Fault draw(Kind kind) {
     int at = fromMillis + random.nextInt(toMillis - fromMillis);
     int group = pick(topology.groups().keySet());
@@ -135,6 +164,7 @@ public record FaultPlanner(
           case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW, TARGET_DOWN -> 500 + random.nextInt(5_000);
           case AGENT_CLOCK_WRONG, BACKUPS_DAMAGED -> 2_000 + random.nextInt(5_000);
           case TXN_TROUBLE, HASTY_RESOLVERS -> 1_000 + random.nextInt(6_000);
+          case LONG_COOLDOWN, SITE_LINK_CUT, SITE_SLOW -> 1_000 + random.nextInt(9_000);
           case COORDINATOR_STALLS, DISKS_IN_RESERVE -> 50 + random.nextInt(3_500);
           default -> duration();
         };
@@ -170,6 +200,9 @@ public record FaultPlanner(
           case TXN_TROUBLE -> 2 + random.nextInt(30);
           case HASTY_RESOLVERS -> random.nextInt(300);
           case RESOLVES_HELD_IN_MOVE, DISKS_IN_RESERVE -> 0;
+          case SITE_LINK_CUT -> 1 + random.nextInt(topology.zones());
+          case SITE_SLOW -> 20 + random.nextInt(400);
+          case LONG_COOLDOWN, SITE_CUT, SITE_DEATH -> 0;
           case AGENT_KILLED -> 1 + random.nextInt(12);
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->

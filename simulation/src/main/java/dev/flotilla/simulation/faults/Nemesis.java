@@ -7,7 +7,6 @@ import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.LinkConditions;
 import dev.flotilla.simulation.world.World;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -197,16 +196,9 @@ public final class Nemesis {
     later(fault, () -> world.network().join(from, to));
   }
 
-  private List<Integer> endpoints() {
-    List<Integer> endpoints = new ArrayList<>();
-    world.hosts().forEach(host -> endpoints.add(host.id()));
-    world.balancers().forEach(balancer -> endpoints.add(balancer.id()));
-    return endpoints;
-  }
-
   /** Splits the network in two. The node {@code bridge} reaches both sides; 0 = none does. */
   private void partition(Fault fault, int bridge) {
-    List<Integer> endpoints = endpoints();
+    List<Integer> endpoints = world.endpoints();
     for (int i = 0; i < endpoints.size(); i++) {
       for (int j = 0; j < endpoints.size(); j++) {
         boolean apart = (fault.amount() >> i & 1) != (fault.amount() >> j & 1);
@@ -220,7 +212,7 @@ public final class Nemesis {
   private void strand(Fault fault, Host host) {
     Balancer companion = world.balancers().get(fault.amount() % world.balancers().size());
     burst.accept(companion);
-    for (int other : endpoints()) {
+    for (int other : world.endpoints()) {
       if (other != host.id() && other != companion.id()) {
         for (int end : List.of(host.id(), companion.id())) {
           cutFor(fault, end, other);
@@ -231,7 +223,7 @@ public final class Nemesis {
   }
 
   private void isolate(Fault fault, Host host, boolean inbound, boolean outbound) {
-    for (int other : endpoints()) {
+    for (int other : world.endpoints()) {
       if (other != host.id()) {
         if (inbound) {
           cutFor(fault, other, host.id());

@@ -62,6 +62,9 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
       case PLACEMENT_PAUSED -> set(fault, "paused", "true");
       case REPLICA_LIMIT -> set(fault, "max-replicas", String.valueOf(fault.amount()));
       case BALANCE_BYTES -> set(fault, "min-uneven-bytes", "1");
+      case LONG_COOLDOWN -> set(fault, "cooldown", "10m");
+      case SITE_CUT, SITE_LINK_CUT, SITE_SLOW, SITE_DEATH ->
+          new SiteFaults(world, operator, nemesis).inject(fault, world.topology().site(host.id()));
       default -> throw new IllegalArgumentException(fault + " needs no planner");
     }
   }

@@ -72,6 +72,12 @@ final class BalancerLink implements NodeChannel {
         isLogged ? process.rollCalls().sending(node, group, query).andThen(onReply) : onReply);
   }
 
+  /** The real stream measures this. Here it is known, which takes no message. */
+  @Override
+  public long roundTripNanos() {
+    return Math.max(1, 2 * world.network().distances().oneWayNanos(balancer, node));
+  }
+
   private void filter(Request.Builder request, Consumer<Reply> onReply) {
     Consumer<Reply> taker = isRollCall(request) ? onReply : process.atTimesLate(onReply);
     world.filter().pass(process, node, request, taker, filtered -> send(request, filtered));
@@ -103,7 +109,7 @@ final class BalancerLink implements NodeChannel {
     Runnable arrival = () -> arrive(bytes, id, sentOn);
     Runnable delivery =
         isRollCall(request) ? () -> world.host(node).rollCalls.deliver(arrival) : arrival;
-    world.network().sendConnected(balancer, node, delivery, () -> reset(sentOn));
+    world.network().sendConnected(balancer, node, bytes.size(), delivery, () -> reset(sentOn));
   }
 
   private static boolean isRollCall(RequestOrBuilder request) {
@@ -120,7 +126,8 @@ final class BalancerLink implements NodeChannel {
       world
           .timeline()
           .after(
-              REFUSAL_NANOS, () -> answer(id, unanswered(ErrorCode.ERROR_CODE_UNAVAILABLE, false)));
+              REFUSAL_NANOS + world.network().distances().oneWayNanos(node, balancer),
+              () -> answer(id, unanswered(ErrorCode.ERROR_CODE_UNAVAILABLE, false)));
       return;
     }
     RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);
@@ -230,7 +237,12 @@ final class BalancerLink implements NodeChannel {
           () ->
               world
                   .network()
-                  .sendConnected(node, balancer, () -> deliverReplies(bytes), () -> reset(sentOn)));
+                  .sendConnected(
+                      node,
+                      balancer,
+                      bytes.size(),
+                      () -> deliverReplies(bytes),
+                      () -> reset(sentOn)));
     }
 
     private void deliverReplies(ByteString bytes) {

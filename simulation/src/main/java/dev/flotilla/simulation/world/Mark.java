@@ -262,7 +262,16 @@ public enum Mark {
   STALE_SESSION_RAISED_BY_WATCH,
 
   // Sites
-  LEADER_PREFERRED;
+  LEADER_PREFERRED,
+  SITE_CUT_OFF,
+  LINK_BETWEEN_SITES_CUT,
+  SITE_SLOWED,
+  SITE_DESTROYED,
+  MOVE_WHILE_SITE_AWAY,
+  LEADERS_JUDGED_WHILE_SITE_AWAY,
+  EVACUATION_JUDGED,
+  PREFERRED_AFTER_RETURN,
+  STEP_WAITED_FOR_A_SITE;
 
   /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
   public boolean isOfMvcc() {
@@ -301,6 +310,10 @@ public enum Mark {
 
   public boolean isOfCaches() {
     return isBetween(CACHE_HIT, STALE_SESSION_RAISED_BY_WATCH);
+  }
+
+  public boolean isOfSites() {
+    return isBetween(LEADER_PREFERRED, STEP_WAITED_FOR_A_SITE);
   }
 
   private boolean isBetween(Mark first, Mark last) {

@@ -1,6 +1,8 @@
 package dev.flotilla.simulation.world;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.flotilla.proto.link.RoundTrip;
 import dev.flotilla.proto.raft.v1.BulkMessage;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.env.Transport;
@@ -31,8 +33,26 @@ final class NodePort implements Transport {
     return host.isRunning(generation) ? receiver : null;
   }
 
+  /** The real transport measures this. Here it is known, which takes no message. */
+  @Override
+  public long distanceNanos(int node) {
+    return RoundTrip.distance(2 * world.network().distances().oneWayNanos(host.id(), node));
+  }
+
   @Override
   public void send(int toNode, MessageBatch batch) {
+    sendBatch(toNode, batch, way(toNode, StreamKind.RAFT, batch));
+  }
+
+  @Override
+  public void sendPulse(int toNode, MessageBatch batch) {
+    sendBatch(
+        toNode,
+        batch,
+        delivery -> world.network().sendAlone(host.id(), toNode, _ -> delivery.run()));
+  }
+
+  private void sendBatch(int toNode, MessageBatch batch, Consumer<Runnable> way) {
     if (!host.isRunning(generation)) {
       return;
     }
@@ -40,7 +60,7 @@ final class NodePort implements Transport {
     ByteString bytes = batch.toByteString();
     send(
         toNode,
-        StreamKind.RAFT,
+        way,
         target -> {
           MessageBatch arrived = Protobufs.parse(MessageBatch.parser(), bytes);
           world.observer().arriving(world.host(toNode), arrived);
@@ -49,7 +69,15 @@ final class NodePort implements Transport {
     host.rollCalls.release();
   }
 
-  private void send(int toNode, StreamKind kind, Consumer<Receiver> onArrival) {
+  private Consumer<Runnable> way(int toNode, StreamKind kind, MessageLite message) {
+    int bytes = message.getSerializedSize();
+    return delivery -> world.network().send(host.id(), toNode, kind, bytes, delivery);
+  }
+
+  /**
+   * @param way carries a delivery across the network
+   */
+  private void send(int toNode, Consumer<Runnable> way, Consumer<Receiver> onArrival) {
     Runnable delivery =
         () -> {
           Receiver target = world.host(toNode).receiver();
@@ -57,7 +85,7 @@ final class NodePort implements Transport {
             onArrival.accept(target);
           }
         };
-    host.afterDiskDelay(generation, () -> world.network().send(host.id(), toNode, kind, delivery));
+    host.afterDiskDelay(generation, () -> way.accept(delivery));
   }
 
   @Override
@@ -69,7 +97,7 @@ final class NodePort implements Transport {
     ByteString bytes = message.toByteString();
     send(
         toNode,
-        StreamKind.BULK,
+        way(toNode, StreamKind.BULK, message),
         target -> target.onBulk(host.id(), Protobufs.parse(BulkMessage.parser(), bytes)));
     return true;
   }

@@ -38,11 +38,14 @@ public final class SimulatedNetwork {
   private final Map<Integer, Integer> packetLossPercent = new TreeMap<>();
 
   private final Marks marks;
+  private final SiteDistances distances;
   private LinkConditions conditions = LinkConditions.CALM;
   private boolean healed;
   private long cutCount;
 
-  SimulatedNetwork(Timeline timeline, DeterministicRandom random, Marks marks) {
+  SimulatedNetwork(
+      Timeline timeline, DeterministicRandom random, Marks marks, SiteDistances distances) {
+    this.distances = distances;
     this.timeline = timeline;
     this.random = random;
     this.marks = marks;
@@ -67,6 +70,10 @@ public final class SimulatedNetwork {
     return packetLossPercent.getOrDefault(endpoint, 0) > 0;
   }
 
+  public SiteDistances distances() {
+    return distances;
+  }
+
   public LinkConditions conditions() {
     return conditions;
   }
@@ -84,6 +91,7 @@ public final class SimulatedNetwork {
   public void healPermanently() {
     cuts.clear();
     packetLossPercent.clear();
+    distances.heal();
     conditions = LinkConditions.CALM;
     healed = true;
   }
@@ -93,18 +101,18 @@ public final class SimulatedNetwork {
   }
 
   /** Sends a message that may be lost, repeated or delayed. */
-  void send(int from, int to, StreamKind kind, Runnable delivery) {
+  void send(int from, int to, StreamKind kind, int bytes, Runnable delivery) {
     LinkState link = link(from, to, kind);
     long roll = roll(from, to, kind, link);
     if (hits(roll, conditions.lossPerMillion())) {
       marks.hitOnce(Mark.MESSAGE_LOST);
       return;
     }
-    deliver(from, to, link, roll, delivery);
+    deliver(from, to, link, roll, bytes, delivery);
     roll = DeterministicRandom.next(roll);
     if (hits(roll, conditions.repeatPerMillion())) {
       marks.hitOnce(Mark.MESSAGE_REPEATED);
-      deliver(from, to, link, DeterministicRandom.next(roll), delivery);
+      deliver(from, to, link, DeterministicRandom.next(roll), bytes, delivery);
     }
     roll = DeterministicRandom.next(roll);
     if (hits(roll, conditions.replayPerMillion())) {
@@ -124,7 +132,7 @@ public final class SimulatedNetwork {
    *
    * @param onReset called after the message arrived, if the connection is reset
    */
-  public void sendConnected(int from, int to, Runnable delivery, Runnable onReset) {
+  public void sendConnected(int from, int to, int bytes, Runnable delivery, Runnable onReset) {
     LinkState link = link(from, to, StreamKind.CLIENT);
     long roll = roll(from, to, StreamKind.CLIENT, link);
     long at =
@@ -132,7 +140,8 @@ public final class SimulatedNetwork {
             link.lastArrivalNanos,
             timeline.nowNanos()
                 + delay(DeterministicRandom.next(roll))
-                + retransmission(from, to, roll));
+                + retransmission(from, to, roll)
+                + distances.transmit(from, to, bytes));
     link.lastArrivalNanos = at;
     timeline.at(at, () -> arrive(from, to, delivery));
     if (hits(roll, conditions.lossPerMillion())) {
@@ -142,7 +151,8 @@ public final class SimulatedNetwork {
   }
 
   /**
-   * Sends over a connection that nothing else uses, and that has one message on its way at a time.
+   * Sends over a connection that only heartbeats use. It gets its share of a busy link between
+   * sites, so it does not queue there.
    *
    * @param delivery learns whether a packet had to be sent again
    */
@@ -150,7 +160,9 @@ public final class SimulatedNetwork {
     long purpose = ~pair(from, to);
     long roll = random.roll(purpose, links.computeIfAbsent(purpose, _ -> new LinkState()).sent++);
     long late = retransmission(from, to, roll);
-    timeline.after(delay(roll) + late, () -> arrive(from, to, () -> delivery.accept(late > 0)));
+    timeline.after(
+        delay(roll) + late + distances.oneWayNanos(from, to),
+        () -> arrive(from, to, () -> delivery.accept(late > 0)));
   }
 
   private long retransmission(int from, int to, long roll) {
@@ -163,8 +175,12 @@ public final class SimulatedNetwork {
         : 0;
   }
 
-  private void deliver(int from, int to, LinkState link, long roll, Runnable delivery) {
-    long at = timeline.nowNanos() + delay(roll) + retransmission(from, to, roll);
+  private void deliver(int from, int to, LinkState link, long roll, int bytes, Runnable delivery) {
+    long at =
+        timeline.nowNanos()
+            + delay(roll)
+            + retransmission(from, to, roll)
+            + distances.transmit(from, to, bytes);
     if (conditions.ordered()) {
       at = Math.max(at, link.lastArrivalNanos);
       link.lastArrivalNanos = at;

@@ -24,13 +24,15 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param balancers number of balancers; their ids start at {@link #FIRST_BALANCER}
  * @param zones number of zones, to which the nodes belong in turn; 0 = they name none
  * @param firstNodes how many nodes the cluster file has. The others are off until they join
+ * @param siteLinks one for each pair of zones if those are sites, and otherwise none
  */
 public record Topology(
     int nodes,
     SortedMap<Integer, SortedSet<Integer>> groups,
     int balancers,
     int zones,
-    int firstNodes) {
+    int firstNodes,
+    List<SiteLink> siteLinks) {
   /** The id of the group {@code meta}. A cluster that has it runs the control plane. */
   public static final int META = 99;
 
@@ -53,9 +55,30 @@ public record Topology(
     this(nodes, groups, balancers, 0, nodes);
   }
 
+  public Topology(
+      int nodes,
+      SortedMap<Integer, SortedSet<Integer>> groups,
+      int balancers,
+      int zones,
+      int firstNodes) {
+    this(nodes, groups, balancers, zones, firstNodes, List.of());
+  }
+
+  public boolean hasSites() {
+    return !siteLinks.isEmpty();
+  }
+
+  /**
+   * The number of an endpoint's zone, from 1, which is also the order of preference among sites; 0
+   * without zones. Balancers take the zones in turn too.
+   */
+  public int site(int endpoint) {
+    return zones == 0 ? 0 : 1 + (endpoint - (isNode(endpoint) ? 1 : FIRST_BALANCER)) % zones;
+  }
+
   /** Empty in a cluster without zones. */
   public String zone(int node) {
-    return zones == 0 ? "" : "z" + (1 + (node - 1) % zones);
+    return zones == 0 ? "" : "z" + site(node);
   }
 
   /** The node at an {@link #address}. */

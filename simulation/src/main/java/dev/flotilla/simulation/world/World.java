@@ -20,6 +20,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The environment of a run (timeline, network, hosts, balancers) and its findings so far. */
@@ -61,7 +62,8 @@ public final class World {
     this.random = new DeterministicRandom(seed);
     this.overlapsRollCalls = seed % 3 == 0;
     this.plan = plan;
-    this.network = new SimulatedNetwork(timeline, random, marks);
+    this.network =
+        new SimulatedNetwork(timeline, random, marks, new SiteDistances(plan.topology(), timeline));
     Topology topology = plan.topology();
     topology.groups().forEach((group, nodes) -> hosting.put(group, new TreeSet<>(nodes)));
     for (int id = 1; id <= topology.nodes(); id++) {
@@ -238,6 +240,11 @@ public final class World {
     return balancers;
   }
 
+  /** The ids of all nodes, and then those of the balancers. */
+  public List<Integer> endpoints() {
+    return Stream.concat(hosts.keySet().stream(), balancers.stream().map(Balancer::id)).toList();
+  }
+
   public ClusterPlan plan() {
     return plan;
   }
@@ -263,12 +270,12 @@ public final class World {
         notifyPeer(ended, other, Transport.Receiver::onPeerDisconnected);
         RouterProcess router = other.router();
         if (router != null) {
-          timeline.after(NOTICE_NANOS, () -> router.connectionLost(ended.id()));
+          timeline.after(noticeNanos(ended, other.id()), () -> router.connectionLost(ended.id()));
         }
       }
     }
     for (Balancer balancer : balancers) {
-      timeline.after(NOTICE_NANOS, () -> balancer.connectionLost(ended.id()));
+      timeline.after(noticeNanos(ended, balancer.id()), () -> balancer.connectionLost(ended.id()));
     }
   }
 
@@ -278,9 +285,13 @@ public final class World {
     notifyPeer(host(other), host(one), Transport.Receiver::onPeerDisconnected);
   }
 
+  private long noticeNanos(Host about, int recipient) {
+    return NOTICE_NANOS + network.distances().oneWayNanos(about.id(), recipient);
+  }
+
   private void notifyPeer(Host about, Host recipient, ObjIntConsumer<Transport.Receiver> notice) {
     timeline.after(
-        NOTICE_NANOS,
+        noticeNanos(about, recipient.id()),
         () -> {
           Transport.Receiver receiver = recipient.receiver();
           if (receiver != null && !network.isCut(about.id(), recipient.id())) {

@@ -8,6 +8,7 @@ import dev.flotilla.simulation.ContendedRuns;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
 import dev.flotilla.simulation.ScriptedRuns;
+import dev.flotilla.simulation.SiteRuns;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.workload.WorkloadPlan;
@@ -244,6 +245,14 @@ enum Focus {
 
   /** Slots should move while a node is down. */
   UNEVEN_BYTES(new Script(ScriptedRuns::unevenBytes)),
+
+  // The runs over several sites.
+  LAST_SITE_AWAY(new Script(SiteRuns::lastSiteAway)),
+  FIRST_SITE_AWAY(new Script(SiteRuns::firstSiteAway)),
+  FIRST_SITE_PAUSED(new Script(SiteRuns::firstSitePaused)),
+  THREE_AND_ONE(new Script(SiteRuns::threeAndOne)),
+  SECOND_SITE_LEFT_OUT(new Script(SiteRuns::secondSiteLeftOut)),
+  ONLY_DISTANCE(new Script(SiteRuns::onlyDistance)),
 
   /** Backups of a cluster whose clients write as fast as they can. */
   CUTS(new Script(ScriptedRuns::cuts)),

@@ -25,7 +25,8 @@ final class Mutants {
             TxnMutants.all(),
             RedisMutants.all(),
             QuotaMutants.all(),
-            CacheMutants.all())
+            CacheMutants.all(),
+            SiteMutants.all())
         .flatMap(List::stream)
         .toList();
   }

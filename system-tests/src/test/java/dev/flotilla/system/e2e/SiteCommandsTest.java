@@ -41,11 +41,13 @@ final class SiteCommandsTest {
             .nodes(4, "east", "central", "west")
             .group("g1", "n2, n3, n4")
             .keyspace("meta", 1002, "n1, n2, n3")
-            .with("placement: {min-uptime: 1s, sites: [west, central, east]}");
+            .with("placement: {min-uptime: 1s, sites: [west, central]}");
     try (InJvmCluster cluster = builder.inThisJvm().awaitReady()) {
       Path file = builder.file();
       String balancer = "http://" + cluster.config().balancer().advertise();
       awaitStatus(file, "west: 1 of 1 nodes answers, and 2 groups are led there");
+      assertThat(flotilla(file, "status"))
+          .contains("east (not listed): ", "n1 and n4: its zone east is not among the sites");
 
       flotilla(file, "placement pin g1");
       assertThat(flotilla(file, "placement set sites=east,central,west"))

@@ -1,0 +1,147 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.raft.core.RaftOptions;
+import dev.flotilla.raft.snapshot.SnapshotExchange;
+import dev.flotilla.simulation.faults.Fault;
+import dev.flotilla.simulation.faults.FaultPlanner;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import dev.flotilla.simulation.world.ClusterPlan;
+import dev.flotilla.simulation.world.LinkConditions;
+import dev.flotilla.simulation.world.SiteLink;
+import dev.flotilla.simulation.world.Topology;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Generates scenarios of clusters in several sites, with Raft's default timings. */
+public final class SiteScenarios {
+  /** By then the cluster is founded, and has its setting {@code sites}. */
+  private static final int FIRST_FAULT_MILLIS = 8_000;
+
+  private static final int MIN_ROUND_TRIP_MILLIS = 60;
+  private static final int MAX_ROUND_TRIP_MILLIS = 150;
+  private static final int MIN_KILOBITS_PER_SECOND = 10_000;
+  private static final int BALANCERS = 3;
+
+  /** Runs are long, and a transaction takes half a second, so clients pause much. */
+  private static final WorkloadPlan WORKLOAD =
+      new WorkloadPlan(1, 400, 16, 300, 30, 20, 30, 20, 10, 8);
+
+  private SiteScenarios() {}
+
+  /** Of four seeds, one has no fault. Redis's commands and caches come in turns of their own. */
+  static Scenario draw(long seed, Scenarios.Profile profile) {
+    SplittableRandom random = new SplittableRandom(seed);
+    Topology topology = topology(random.split());
+    int chaosMillis = FIRST_FAULT_MILLIS + 5_000 + random.nextInt(12_000);
+    List<Fault> faults =
+        new FaultPlanner(random.split(), topology, FIRST_FAULT_MILLIS, chaosMillis)
+            .drawForSites(profile.faults);
+    if (Math.floorMod(seed, 4) == 0) {
+      faults.removeIf(fault -> !isOrder(fault));
+    }
+    Scenario scenario =
+        of(seed, topology, faults, chaosMillis)
+            .with(
+                Math.floorMod(seed, 3) == 0
+                    ? Scenario.Service.REDIS
+                    : Scenario.Service.TRANSACTIONS);
+    return Math.floorMod(seed, 5) == 0 ? scenario.with(Scenario.Service.CACHES) : scenario;
+  }
+
+  /** With the planner and plain clients. */
+  public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
+    ClusterPlan drawn = ElasticScenarios.cluster(topology, new SplittableRandom(~seed));
+    // Other profiles give up a silent transfer after what are two round trips here.
+    SnapshotExchange.Options snapshots =
+        new SnapshotExchange.Options(
+            drawn.snapshots().chunkBytes(),
+            drawn.snapshots().windowChunks(),
+            0,
+            SnapshotExchange.Options.DEFAULT.stallNanos());
+    ClusterPlan cluster =
+        new ClusterPlan(
+            topology,
+            RaftOptions.DEFAULT,
+            drawn.wal(),
+            drawn.limits(),
+            snapshots,
+            drawn.driftPerMillion(),
+            drawn.maxWakeDelayNanos(),
+            drawn.restartMillis());
+    return new Scenario(
+        seed,
+        Scenario.Store.BOTH,
+        cluster,
+        LinkConditions.CALM,
+        WORKLOAD,
+        faults,
+        chaosMillis,
+        EnumSet.of(Scenario.Service.PLANNER));
+  }
+
+  /** Whether the run has sites, and nothing happens in it but moves of slots. */
+  static boolean hasOnlyDistance(Scenario scenario) {
+    return scenario.cluster().topology().hasSites()
+        && scenario.faults().stream().allMatch(SiteScenarios::isOrder);
+  }
+
+  private static boolean isOrder(Fault fault) {
+    return fault.kind() == Fault.Kind.ADD_GROUP || fault.kind() == Fault.Kind.REMOVE_GROUP;
+  }
+
+  /** Most clusters have three sites. In a third of them, the first voters ignore the sites. */
+  private static Topology topology(SplittableRandom random) {
+    int sites = new int[] {2, 3, 3, 3, 3, 4}[random.nextInt(6)];
+    int size = sites == 2 ? 4 : random.nextInt(4) == 0 ? 5 : 3;
+    int least = Math.max(sites, size);
+    int firstNodes = least + random.nextInt(7 - least);
+    boolean keepsRule = random.nextInt(3) > 0;
+    SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
+    for (int group : List.of(Topology.META, 1, 2)) {
+      SortedSet<Integer> members = new TreeSet<>();
+      while (members.size() < size) {
+        int node = 1 + random.nextInt(firstNodes);
+        long inSite = members.stream().filter(other -> (other - node) % sites == 0).count();
+        if (!keepsRule || inSite < size / 2) {
+          members.add(node);
+        }
+      }
+      groups.put(group, members);
+    }
+    return inSites(sites, firstNodes, groups, random, random.nextBoolean());
+  }
+
+  /**
+   * Each site has a spare machine for every one that it starts with.
+   *
+   * @param farthest whether every link has the longest round trip
+   */
+  public static Topology inSites(
+      int sites,
+      int firstNodes,
+      SortedMap<Integer, SortedSet<Integer>> groups,
+      SplittableRandom random,
+      boolean farthest) {
+    List<SiteLink> links = new ArrayList<>();
+    for (int one = 1; one <= sites; one++) {
+      for (int other = one + 1; other <= sites; other++) {
+        links.add(
+            new SiteLink(
+                one,
+                other,
+                farthest
+                    ? MAX_ROUND_TRIP_MILLIS
+                    : random.nextInt(MIN_ROUND_TRIP_MILLIS, MAX_ROUND_TRIP_MILLIS + 1),
+                MIN_KILOBITS_PER_SECOND << random.nextInt(7)));
+      }
+    }
+    int nodes = firstNodes + sites * Math.ceilDiv(firstNodes, sites);
+    return new Topology(nodes, groups, BALANCERS, sites, firstNodes, links);
+  }
+}

@@ -1,0 +1,84 @@
+package dev.flotilla.simulation.check;
+
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.MovePhase;
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks a run in which nothing fails: distance alone causes no election, no suspect or degraded
+ * node, and no aborted move. What follows from a step of the planner is not due to distance.
+ */
+public final class DistanceChecker {
+  /** A transfer has had all its effects after this time. */
+  private static final long AFTEREFFECTS_NANOS = 2_000_000_000L;
+
+  private final World world;
+
+  // Both by group.
+  private final Map<Integer, Long> ledTerms = new TreeMap<>();
+  private final Map<Integer, Long> lastStepNanos = new TreeMap<>();
+
+  private @Nullable ClusterState state;
+
+  public DistanceChecker(World world) {
+    this.world = world;
+  }
+
+  /** Is called regularly. */
+  public void sample() {
+    if (state == null) {
+      return;
+    }
+    for (GroupSpec spec : state.specs().values()) {
+      int group = spec.getId();
+      if (spec.hasLeaderMove()
+          || spec.hasReplicaMove()
+          || spec.getState() == GroupState.GROUP_STATE_REMOVED) {
+        lastStepNanos.put(group, world.timeline().nowNanos());
+      }
+      CoreStatus leader = world.leaderStatus(group);
+      // A first leader that is deposed before it commits has only met another candidate.
+      Long before =
+          leader == null || !leader.membershipSettled() ? null : ledTerms.put(group, leader.term());
+      if (leader != null && before != null && leader.term() > before && !hadStep(group)) {
+        throw new Violation("distance alone causes no election", "g" + group + ": " + leader);
+      }
+    }
+  }
+
+  public void changed(ClusterState before, ClusterState after) {
+    state = after;
+    after
+        .health()
+        .forEach((node, mark) -> {
+          throw new Violation(
+              "distance alone makes no node suspect or degraded",
+              "n" + node + ": " + Protobufs.oneLine(mark));
+        });
+    for (Move move : after.moves().values()) {
+      Move was = before.moves().getOrDefault(move.getSource(), Move.getDefaultInstance());
+      if (move.getPhase() == MovePhase.MOVE_PHASE_ABORTED
+          && was.getPhase() != MovePhase.MOVE_PHASE_ABORTED
+          && IntStream.of(Topology.META, move.getSource(), move.getTarget())
+              .noneMatch(this::hadStep)) {
+        throw new Violation("distance alone aborts no move", move.getProblem());
+      }
+    }
+  }
+
+  private boolean hadStep(int group) {
+    Long lastNanos = lastStepNanos.get(group);
+    return lastNanos != null && world.timeline().nowNanos() - lastNanos < AFTEREFFECTS_NANOS;
+  }
+}

@@ -1,0 +1,249 @@
+package dev.flotilla.simulation.check;
+
+import dev.flotilla.control.planner.PlacementRule;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.LeaderMove;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Checks the rules for sites: no change gives a site a majority, and leaders are in the first site
+ * that can lead. It judges by the leaders' own logs and the real faults, not by the planner's view.
+ */
+public final class SiteChecker {
+  /** Enough for an election, a new driver, the wait for a node that is back, and two transfers. */
+  private static final long PATIENCE_NANOS = 10_000_000_000L;
+
+  /** After this time without faults, the driver takes every node that runs for steady. */
+  private static final long STEADY_NANOS = 7_000_000_000L;
+
+  /** An answer may still have been on its way, and clocks drift. */
+  private static final long TOLERANCE_NANOS = 400_000_000L;
+
+  private record Voters(Set<Integer> nodes, long index, long sinceNanos) {}
+
+  private final World world;
+  private final Topology topology;
+  private final MetaChecker meta;
+  private final SiteWeather weather;
+
+  // Both by group.
+  private final Map<Integer, Voters> voters = new TreeMap<>();
+  private final Map<Integer, Long> lastLedWellNanos = new TreeMap<>();
+
+  /** By node: the last instant at which it was out of reach, and {@code meta} said so. */
+  private final Map<Integer, Long> lastSilentNanos = new TreeMap<>();
+
+  public SiteChecker(World world, MetaChecker meta) {
+    this.world = world;
+    this.topology = world.topology();
+    this.meta = meta;
+    this.weather = new SiteWeather(world);
+  }
+
+  /** Is called regularly. */
+  public void sample() {
+    weather.sample();
+    world.groups().forEach(this::checkVoters);
+    ClusterState state = meta.state();
+    if (state == null) {
+      return;
+    }
+    world.marks().hitIf(weather.away() != 0 && !state.moves().isEmpty(), Mark.MOVE_WHILE_SITE_AWAY);
+    world.groups().forEach(group -> checkLeader(state, group));
+    Host driver = world.leader(Topology.META);
+    state
+        .health()
+        .forEach((node, mark) -> {
+          if (mark.getSilentSinceMillis() != 0
+              && !weather.isReachable(node)
+              && driver != null
+              && weather.isReachable(driver.id())) {
+            lastSilentNanos.put(node, now());
+          }
+        });
+  }
+
+  private void checkVoters(int group) {
+    CoreStatus leader = world.leaderStatus(group);
+    Voters before = voters.get(group);
+    if (leader == null
+        || !leader.membershipSettled()
+        || (before != null && leader.commitIndex() < before.index)) {
+      return;
+    }
+    Set<Integer> nodes = leader.membership().voters();
+    long sinceNanos = before != null && before.nodes.equals(nodes) ? before.sinceNanos : now();
+    voters.put(group, new Voters(nodes, leader.commitIndex(), sinceNanos));
+    if (before != null) {
+      requireNoNewMajority(group, before.nodes, nodes);
+    }
+  }
+
+  private void requireNoNewMajority(
+      int group, Collection<Integer> before, Collection<Integer> after) {
+    for (int site = 1; site <= topology.zones(); site++) {
+      if (count(after, site) > Math.max(after.size() / 2, count(before, site))) {
+        throw new Violation(
+            "no planned step gives a site a majority",
+            "g%d went from %s to %s".formatted(group, before, after));
+      }
+    }
+  }
+
+  private void checkLeader(ClusterState state, int group) {
+    Host leader = world.leader(group);
+    int best = bestSite(state, group);
+    boolean isJudged = best != 0 && hasMajority(group) && hasMajority(Topology.META);
+    boolean isWell =
+        leader != null && weather.isReachable(leader.id()) && topology.site(leader.id()) <= best;
+    if (!isJudged || isWell) {
+      lastLedWellNanos.put(group, now());
+    }
+    world
+        .marks()
+        .hitIf(
+            isJudged && weather.away() != 0 && now() - weather.calmSinceNanos() > PATIENCE_NANOS,
+            Mark.LEADERS_JUDGED_WHILE_SITE_AWAY);
+    long sinceNanos =
+        Math.max(weather.calmSinceNanos(), lastLedWellNanos.getOrDefault(group, now()));
+    if (now() - sinceNanos > PATIENCE_NANOS) {
+      throw new Violation(
+          "leaders reach the first site that can lead",
+          "g%d is not led from z%d: %s".formatted(group, best, world.leaderStatus(group)));
+    }
+  }
+
+  private Set<Integer> votersOf(int group) {
+    Voters known = voters.get(group);
+    return known == null || meta.isRemoved(group) ? Set.of() : known.nodes;
+  }
+
+  private boolean hasMajority(int group) {
+    Set<Integer> nodes = votersOf(group);
+    return 2 * nodes.stream().filter(weather::isReachable).count() > nodes.size();
+  }
+
+  /** Of the voters that may lead; 0 = there is none. */
+  private int bestSite(ClusterState state, int group) {
+    return votersOf(group).stream()
+        .filter(node -> weather.isReachable(node) && !HealthChecker.isDegraded(state, node))
+        .map(node -> state.nodes().getOrDefault(node, NodeSpec.getDefaultInstance()))
+        .filter(node -> node.getState() == NodeState.NODE_STATE_ACTIVE && !node.getPaused())
+        .mapToInt(node -> topology.site(node.getId()))
+        .min()
+        .orElse(0);
+  }
+
+  /** Checks the new groups and the transfers that {@code meta} records. */
+  public void changed(ClusterState before, ClusterState after) {
+    for (GroupSpec spec : after.specs().values()) {
+      GroupSpec was = before.specs().get(spec.getId());
+      if (was == null && !PlacementLimits.setting(before, "sites").isEmpty()) {
+        requireNoNewMajority(spec.getId(), List.of(), after.hostsOf(spec.getId()));
+      } else if (was != null
+          && spec.hasLeaderMove()
+          && !spec.getLeaderMove().equals(was.getLeaderMove())) {
+        checkTransfer(before, spec);
+      }
+    }
+  }
+
+  private void checkTransfer(ClusterState state, GroupSpec spec) {
+    LeaderMove move = spec.getLeaderMove();
+    long atNanos = HostClock.timelineNanos(move.getCause().getStartedAtMillis());
+    String step = "g" + spec.getId() + ": " + Protobufs.oneLine(move);
+    if (move.getCause().getRule().equals(PlacementRule.EVACUATE.text())) {
+      Voters known = voters.get(spec.getId());
+      boolean isJudged =
+          known != null
+              && !spec.hasReplicaMove()
+              && atNanos - Math.max(known.sinceNanos, weather.calmSinceNanos()) > STEADY_NANOS;
+      world.marks().hitIf(isJudged, Mark.EVACUATION_JUDGED);
+      if (isJudged && topology.site(move.getTo()) > bestSite(state, spec.getId())) {
+        throw new Violation("an evacuation follows the order of the sites", step);
+      }
+      return;
+    }
+    if (topology.site(move.getTo()) > topology.site(move.getFrom())) {
+      throw new Violation("balancing takes no leadership to a later site", step);
+    }
+    Long silentNanos = lastSilentNanos.get(move.getTo());
+    world.marks().hitIf(silentNanos != null, Mark.PREFERRED_AFTER_RETURN);
+    if (silentNanos != null
+        && atNanos - silentNanos < PlacementLimits.MIN_UPTIME.toNanos() - TOLERANCE_NANOS) {
+      throw new Violation("a node that was silent answers for a while before it leads", step);
+    }
+  }
+
+  /**
+   * What a single step could still improve; empty at the end of a run.
+   *
+   * @param live the nodes that run and belong to the cluster
+   */
+  public List<String> flaws(List<Integer> live) {
+    List<String> flaws = new ArrayList<>();
+    for (int group : world.groups()) {
+      CoreStatus leader = world.leaderStatus(group);
+      if (leader == null) {
+        continue;
+      }
+      Set<Integer> nodes = leader.membership().voters();
+      if (!live.containsAll(nodes)) {
+        flaws.add("g%d has the voters %s among the live nodes %s".formatted(group, nodes, live));
+      }
+      for (int node : live) {
+        if (nodes.contains(node) ? leadsBetter(node, leader.leader()) : votesBetter(node, nodes)) {
+          flaws.add(
+              "g%d on %s, led by n%d, should use n%d"
+                  .formatted(group, nodes, leader.leader(), node));
+        }
+      }
+    }
+    return flaws;
+  }
+
+  private boolean leadsBetter(int node, int leader) {
+    return topology.site(node) == topology.site(leader)
+        ? leaderships(leader) - leaderships(node) >= 2
+        : topology.site(node) < topology.site(leader);
+  }
+
+  private long leaderships(int node) {
+    return world.groups().stream()
+        .filter(group -> world.host(node).equals(world.leader(group)))
+        .count();
+  }
+
+  /** Whether it could end a majority, or be the missing voter in one of the first two sites. */
+  private boolean votesBetter(int node, Set<Integer> nodes) {
+    int site = topology.site(node);
+    int half = nodes.size() / 2;
+    boolean breaksRule =
+        nodes.stream().anyMatch(voter -> count(nodes, topology.site(voter)) > half);
+    return (breaksRule && count(nodes, site) < half) || (site <= 2 && count(nodes, site) == 0);
+  }
+
+  private long count(Collection<Integer> nodes, int site) {
+    return nodes.stream().filter(node -> topology.site(node) == site).count();
+  }
+
+  private long now() {
+    return world.timeline().nowNanos();
+  }
+}

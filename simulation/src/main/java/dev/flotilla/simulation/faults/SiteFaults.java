@@ -1,0 +1,80 @@
+package dev.flotilla.simulation.faults;
+
+import dev.flotilla.simulation.control.Operator;
+import dev.flotilla.simulation.world.Host;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Topology;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntPredicate;
+
+/** Cuts, slows and destroys whole sites. */
+record SiteFaults(World world, Operator operator, Nemesis nemesis) {
+  void inject(Fault fault, int site) {
+    switch (fault.kind()) {
+      case SITE_CUT -> cutOff(fault, site);
+      case SITE_LINK_CUT -> {
+        world.marks().hitIf(site != fault.amount(), Mark.LINK_BETWEEN_SITES_CUT);
+        cut(fault, site, other -> other == fault.amount());
+      }
+      case SITE_SLOW -> {
+        world.marks().hit(Mark.SITE_SLOWED);
+        world.network().distances().slow(site, fault.amount());
+        nemesis.later(fault, () -> world.network().distances().slow(site, 0));
+      }
+      case SITE_DEATH -> destroy(fault, site);
+      default -> throw new IllegalArgumentException(fault + " is no fault of a site");
+    }
+  }
+
+  private void cutOff(Fault fault, int site) {
+    world.marks().hit(Mark.SITE_CUT_OFF);
+    cut(fault, site, _ -> true);
+  }
+
+  private void cut(Fault fault, int site, IntPredicate from) {
+    Topology topology = world.topology();
+    for (int inside : world.endpoints()) {
+      for (int outside : world.endpoints()) {
+        int other = topology.site(outside);
+        if (topology.site(inside) == site && other != site && from.test(other)) {
+          nemesis.cutFor(fault, inside, outside);
+          nemesis.cutFor(fault, outside, inside);
+        }
+      }
+    }
+  }
+
+  private void destroy(Fault fault, int site) {
+    List<Host> machines =
+        world.hosts().stream().filter(host -> world.topology().site(host.id()) == site).toList();
+    List<Host> victims = machines.stream().filter(host -> !host.isOff()).toList();
+    List<Host> spares = machines.stream().filter(host -> host.startCount() == 0).toList();
+    if (spares.size() < victims.size() || !operator.isAtRest() || !hasMajoritiesOutside(site)) {
+      cutOff(fault, site);
+      return;
+    }
+    world.marks().hit(Mark.SITE_DESTROYED);
+    victims.forEach(Host::die);
+    // Also after the faults have ended: without these, the groups would stay incomplete.
+    world.afterMillis(
+        fault.forMillis(), () -> spares.subList(0, victims.size()).forEach(Host::join));
+  }
+
+  /** The first voters of a run may break the rule, until the planner has moved them. */
+  private boolean hasMajoritiesOutside(int site) {
+    return world.groups().stream()
+        .map(world::leaderStatus)
+        .allMatch(leader ->
+            leader != null
+                && isMinority(site, leader.membership().voters())
+                && (leader.membership().outgoingVoters().isEmpty()
+                    || isMinority(site, leader.membership().outgoingVoters())));
+  }
+
+  private boolean isMinority(int site, Set<Integer> voters) {
+    return 2 * voters.stream().filter(node -> world.topology().site(node) == site).count()
+        < voters.size();
+  }
+}

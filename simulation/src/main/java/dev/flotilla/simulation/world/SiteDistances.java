@@ -1,0 +1,92 @@
+package dev.flotilla.simulation.world;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the links between sites add to a message's way. Each direction is one queue, so a snapshot
+ * delays the heartbeats behind it. Without such links, nothing is added.
+ */
+public final class SiteDistances {
+  private static final long NANOS_PER_MILLI = 1_000_000L;
+  private static final long NANOS_PER_BYTE_AT_ONE_KILOBIT = 8_000_000L;
+
+  /** Of IP, TCP and HTTP/2. */
+  private static final int HEADER_BYTES = 70;
+
+  /** A slow site's links also carry so many times less. */
+  private static final int THINNER = 20;
+
+  private static final class Direction {
+    final SiteLink link;
+    long busyUntilNanos;
+
+    Direction(SiteLink link) {
+      this.link = link;
+    }
+  }
+
+  private final Topology topology;
+  private final Timeline timeline;
+
+  /** By the sites at its start and its end; null within a site. */
+  private final @Nullable Direction[][] directions;
+
+  /** By site. */
+  private final int[] extraMillis;
+
+  SiteDistances(Topology topology, Timeline timeline) {
+    this.topology = topology;
+    this.timeline = timeline;
+    directions = new Direction[topology.zones() + 1][topology.zones() + 1];
+    extraMillis = new int[topology.zones() + 1];
+    for (SiteLink link : topology.siteLinks()) {
+      directions[link.one()][link.other()] = new Direction(link);
+      directions[link.other()][link.one()] = new Direction(link);
+    }
+  }
+
+  /** Makes the round trips of a site so much longer, and its links thin; 0 ends that. */
+  public void slow(int site, int millis) {
+    extraMillis[site] = millis;
+  }
+
+  public boolean isAnySlow() {
+    return Arrays.stream(extraMillis).anyMatch(millis -> millis > 0);
+  }
+
+  void heal() {
+    Arrays.fill(extraMillis, 0);
+  }
+
+  /** From one endpoint to another, on an idle link. */
+  long oneWayNanos(int from, int to) {
+    Direction direction = direction(from, to);
+    return direction == null
+        ? 0
+        : (direction.link.roundTripMillis() + extraMillis(direction.link)) * NANOS_PER_MILLI / 2;
+  }
+
+  /** Queues a message, and returns the time until it has crossed the link. */
+  long transmit(int from, int to, int bytes) {
+    Direction direction = direction(from, to);
+    if (direction == null) {
+      return 0;
+    }
+    long nowNanos = timeline.nowNanos();
+    long nanos =
+        (bytes + HEADER_BYTES) * NANOS_PER_BYTE_AT_ONE_KILOBIT / direction.link.kilobitsPerSecond();
+    direction.busyUntilNanos =
+        Math.max(nowNanos, direction.busyUntilNanos)
+            + (extraMillis(direction.link) > 0 ? THINNER * nanos : nanos);
+    return direction.busyUntilNanos - nowNanos + oneWayNanos(from, to);
+  }
+
+  private @Nullable Direction direction(int from, int to) {
+    return directions[topology.site(from)][topology.site(to)];
+  }
+
+  private int extraMillis(SiteLink link) {
+    return Math.max(extraMillis[link.one()], extraMillis[link.other()]);
+  }
+}
