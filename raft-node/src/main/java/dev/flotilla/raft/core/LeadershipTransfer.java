@@ -88,11 +88,18 @@ final class LeadershipTransfer {
               && progress.state != Progress.State.SNAPSHOT
               && replica.nowNanos - progress.lastContactNanos
                   < replica.options.electionTimeoutMinNanos();
-      if (eligible && (best == null || progress.matchIndex > best.matchIndex)) {
+      if (eligible && (best == null || isBetter(progress, best))) {
         best = progress;
       }
     }
     return best;
+  }
+
+  /** Of two equal logs the nearer wins, so that the leadership stays in its site if it can. */
+  private boolean isBetter(Progress one, Progress other) {
+    return one.matchIndex != other.matchIndex
+        ? one.matchIndex > other.matchIndex
+        : replica.distances.applyAsLong(one.node) < replica.distances.applyAsLong(other.node);
   }
 
   private @Nullable Progress voter(int node) {

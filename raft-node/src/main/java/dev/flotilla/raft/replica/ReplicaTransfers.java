@@ -93,15 +93,17 @@ public final class ReplicaTransfers {
   }
 
   /**
-   * Prefers a caught-up follower with a warmed-up JVM over one that has just started. 0 leaves the
-   * choice to the core.
+   * Prefers a caught-up follower with a warmed-up JVM over one that has just started, and of those
+   * the nearest. 0 leaves the choice to the core.
    */
   private int warmSuccessor(CoreStatus status) {
     List<Integer> byUptime =
         votersWithSpace(status)
             .filter(peer -> keepsUp(peer, status.lastIndex(), context.options.raft()))
             .map(PeerStatus::node)
-            .sorted(Comparator.comparingInt(node -> context.reportOf(node).uptimeMillis()))
+            .sorted(
+                Comparator.comparingInt((Integer node) -> context.reportOf(node).uptimeMillis())
+                    .thenComparingLong(node -> -context.env.transport().distanceNanos(node)))
             .toList();
     if (byUptime.isEmpty()) {
       return 0;

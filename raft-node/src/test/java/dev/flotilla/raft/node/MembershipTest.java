@@ -28,7 +28,7 @@ final class MembershipTest {
   private static final int GROUP = RuntimeCluster.GROUP;
 
   /** A change's listener: insists on one end, after which nothing comes. */
-  private static final class Change implements MemberChangeListener {
+  static final class Change implements MemberChangeListener {
     final List<ChangeMembersProgress> steps = new ArrayList<>();
 
     @Override
