@@ -23,9 +23,11 @@ import java.util.TreeSet;
 final class SiteSurvey {
   /**
    * @param working the voters that count towards a majority now
+   * @param campaigning those of them that hear no leader
    * @param leader 0 = none
    */
-  private record Voters(String group, List<Integer> all, Set<Integer> working, int leader) {}
+  private record Voters(
+      String group, List<Integer> all, Set<Integer> working, Set<Integer> campaigning, int leader) {}
 
   private final ClusterState state;
   private final NodeReports reports;
@@ -56,6 +58,7 @@ final class SiteSurvey {
 
   private void findVoters() {
     Map<Integer, Set<Integer>> working = new TreeMap<>();
+    Map<Integer, Set<Integer>> campaigning = new TreeMap<>();
     Map<Integer, ReplicaStatus> leaders = new TreeMap<>();
     reports
         .nodes()
@@ -66,6 +69,9 @@ final class SiteSurvey {
                 || role == Role.ROLE_FOLLOWER
                 || role == Role.ROLE_CANDIDATE) {
               working.computeIfAbsent(replica.getGroup(), _ -> new TreeSet<>()).add(node);
+            }
+            if (role == Role.ROLE_CANDIDATE) {
+              campaigning.computeIfAbsent(replica.getGroup(), _ -> new TreeSet<>()).add(node);
             }
             if (role == Role.ROLE_LEADER) {
               leaders.merge(
@@ -90,6 +96,7 @@ final class SiteSurvey {
                 Names.ofGroup(state, group),
                 all,
                 working.getOrDefault(group, Set.of()),
+                campaigning.getOrDefault(group, Set.of()),
                 leader.getLeader()));
       }
     }
@@ -100,9 +107,12 @@ final class SiteSurvey {
     List<String> stopped = new ArrayList<>();
     List<String> majorities = new ArrayList<>();
     for (Voters voters : groups) {
+      // A voter may answer us, and yet be cut off from a leader that would outlive the site.
+      boolean leaderIsLeft = voters.leader != 0 && !nodes.contains(voters.leader);
       long left =
           voters.all.stream()
               .filter(node -> voters.working.contains(node) && !zoneOf(node).equals(name))
+              .filter(node -> !leaderIsLeft || !voters.campaigning.contains(node))
               .count();
       if (2 * left <= voters.all.size()) {
         stopped.add(voters.group);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.operations.RefusedChange.Kind;
 import dev.flotilla.control.state.StateChange;
+import dev.flotilla.proto.admin.v1.Role;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
@@ -107,6 +108,21 @@ class SiteOperationsTest {
     assertThat(sites().get(1).stoppedByLoss()).containsExactly("g1", "meta");
     assertThat(sites().get(1).majorityOf()).isEmpty();
     assertThat(sites().get(2).survivesLoss()).isTrue();
+  }
+
+  /** The link from east to central is down, and the caller, in west, reaches both. */
+  @Test
+  void aVoterThatDoesNotHearItsLeaderIsNoReserveForThatLeader() {
+    set("east,central,west").join();
+    cluster.troubles.put(
+        2,
+        status ->
+            status
+                .getReplicasBuilderList()
+                .forEach(replica -> replica.setRole(Role.ROLE_CANDIDATE).clearLeader()));
+
+    assertThat(sites().get(2).stoppedByLoss()).containsExactly("g1", "meta");
+    assertThat(sites().get(0).stoppedByLoss()).as("n2 and n3 would elect").containsExactly("g2");
   }
 
   @Test
