@@ -339,6 +339,41 @@ final class Brakes {
         : FREE;
   }
 
+  /** Without sites, this asks only for the node's uptime. */
+  Optional<String> readyToLead(DraftGroup group, DraftNode node) {
+    return draft.sites.applies()
+        ? steady(node).or(() -> deposed(group, node)).or(() -> behind(group, node))
+        : steady(node);
+  }
+
+  /** A link that fails for a second at a time causes elections, but no silence that is marked. */
+  private Optional<String> deposed(DraftGroup group, DraftNode node) {
+    ReplicaStatus replica = group.replicas.get(node.id);
+    long leftMillis =
+        replica != null && replica.hasSinceDeposedMillis()
+            ? minUptimeMillis - replica.getSinceDeposedMillis()
+            : 0;
+    return leftMillis > 0
+        ? holds(
+            "%s lost the leadership lately; %s to go (min-uptime)", node.name, words(leftMillis))
+        : FREE;
+  }
+
+  /**
+   * A distant voter may catch up from the log for minutes, and a transfer to it would hold the
+   * group's writes in vain. One that keeps up has at least been sent what is committed.
+   */
+  private static Optional<String> behind(DraftGroup group, DraftNode node) {
+    ReplicaStatus leader = group.report;
+    boolean isBehind =
+        leader != null
+            && leader.getPeersList().stream()
+                .anyMatch(
+                    peer ->
+                        peer.getNode() == node.id && peer.getNextIndex() < leader.getCommitIndex());
+    return isBehind ? holds("%s is catching up with %s", node.name, group.name) : FREE;
+  }
+
   /** Bytes come and go, so they must stay uneven for a while. */
   Optional<String> staysUneven(DraftGroup group) {
     long sinceMillis = group.spec.getUnevenSinceMillis();

@@ -48,7 +48,7 @@ final class LeaderRules {
             ? from.name + " is degraded: " + from.health.mark().getReason()
             : from.name + " is paused";
     Optional<DraftNode> target =
-        group.voters.stream().filter(node -> Brakes.canLead(group, node)).min(bestLeaderFirst());
+        group.voters.stream().filter(node -> Brakes.canLead(group, node)).min(bestLeaderFirst(group));
     if (target.isPresent()) {
       // Held here, the step would keep the rule prefer from making it.
       Optional<String> brake =
@@ -60,9 +60,9 @@ final class LeaderRules {
     }
   }
 
-  private Comparator<DraftNode> bestLeaderFirst() {
+  private Comparator<DraftNode> bestLeaderFirst(DraftGroup group) {
     return Comparator.comparing((DraftNode node) -> Brakes.isSick(node))
-        .thenComparing(node -> brakes.steady(node).isPresent())
+        .thenComparing(node -> brakes.readyToLead(group, node).isPresent())
         .thenComparingInt(node -> node.rank)
         .thenComparingInt(node -> node.led.size())
         .thenComparingInt(node -> node.id);
@@ -90,13 +90,13 @@ final class LeaderRules {
         draft.presentVoters(group).stream()
             .filter(node -> node.rank < from.rank)
             .filter(node -> !Brakes.isSick(node) && Brakes.canLead(group, node))
-            .min(bestLeaderFirst())
+            .min(bestLeaderFirst(group))
             .orElse(null);
     if (to == null) {
       return false;
     }
     String reason = "the site %s comes before that of %s".formatted(to.spec.getZone(), from.name);
-    Optional<String> notYet = brakes.steady(to).or(() -> brakes.transferPause(group, to));
+    Optional<String> notYet = brakes.readyToLead(group, to).or(() -> brakes.transferPause(group, to));
     if (notYet.isPresent()) {
       // Counted as done, it would keep the site that leads meanwhile from being balanced.
       draft.addBlocked(PlacementRule.PREFER, group, from, reason, notYet.get());

@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.NodeHealth;
 import dev.flotilla.control.health.Score;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
@@ -16,6 +18,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -127,6 +132,41 @@ class SitesPlannerTest {
     NodeReports late = cluster.reports();
     late.nodes().put(1, before.nodes().get(1));
     assertThat(cluster.plan(late).due()).as("its last report is from before").isEmpty();
+  }
+
+  private List<String> stepsWhen(int node, Consumer<ReplicaStatus.Builder> change) {
+    NodeReports reports = cluster.reports();
+    NodeStatus.Builder status = reports.nodes().get(node).toBuilder();
+    change.accept(status.getReplicasBuilder(0));
+    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>(reports.nodes());
+    nodes.put(node, status.build());
+    return cluster.plan(new NodeReports(nodes)).due().stream().map(ModelCluster::text).toList();
+  }
+
+  /** An outage of a second causes an election, but is too short to count as a silence. */
+  @Test
+  void aLeaderThatWasVotedOutWaitsAMinuteAndTheSecondSiteLeadsMeanwhile() {
+    cluster.addNodes("a", "b", "c").addGroup(3, 1, 2);
+
+    assertThat(stepsWhen(1, replica -> replica.setSinceDeposedMillis(59_000)))
+        .containsExactly("prefer g1 3>2");
+    assertThat(stepsWhen(1, replica -> replica.setSinceDeposedMillis(60_000)))
+        .containsExactly("prefer g1 3>1");
+  }
+
+  @Test
+  void aVoterThatStillCatchesUpFromTheLogGetsNoLeadership() {
+    cluster.addNodes("a", "b", "c").addGroup(2, 1, 3);
+
+    assertThat(stepsWhen(2, leader -> hasSent(leader, 40))).isEmpty();
+    assertThat(stepsWhen(2, leader -> hasSent(leader, 100))).containsExactly("prefer g1 2>1");
+  }
+
+  private static void hasSent(ReplicaStatus.Builder leader, long index) {
+    leader
+        .setCommitIndex(100)
+        .getPeersBuilderList()
+        .forEach(peer -> peer.setMatchIndex(index - 10).setNextIndex(index + 1));
   }
 
   @Test

@@ -109,6 +109,10 @@ final class StatusReport {
         .transfers
         .sinceAskedNanos()
         .ifPresent(nanos -> status.setSinceTransferMillis(nanos / NANOS_PER_MILLI));
+    replica
+        .transfers
+        .sinceDeposedNanos()
+        .ifPresent(nanos -> status.setSinceDeposedMillis(nanos / NANOS_PER_MILLI));
     if (failure != null) {
       status.setFailure(failure);
     }

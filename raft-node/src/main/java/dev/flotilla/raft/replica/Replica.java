@@ -457,6 +457,7 @@ public final class Replica implements Effects {
       if (led) {
         requests.leadershipLost(applyQueue.target());
         snapshots.leadershipLost();
+        transfers.leadershipLost();
       }
       events.role(changed, context.nowNanos);
     }

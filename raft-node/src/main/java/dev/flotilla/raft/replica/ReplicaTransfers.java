@@ -35,6 +35,7 @@ public final class ReplicaTransfers {
   private long nextNanos;
 
   private OptionalLong askedNanos = OptionalLong.empty();
+  private OptionalLong deposedNanos = OptionalLong.empty();
 
   ReplicaTransfers(ReplicaContext context, Replica replica) {
     this.context = context;
@@ -53,9 +54,22 @@ public final class ReplicaTransfers {
 
   /** The time since a transfer was last asked for, so that balancing does not undo it at once. */
   public OptionalLong sinceAskedNanos() {
-    return askedNanos.isEmpty()
-        ? askedNanos
-        : OptionalLong.of(context.nowNanos - askedNanos.getAsLong());
+    return since(askedNanos);
+  }
+
+  /** The time since this replica last lost its leadership without a transfer. */
+  public OptionalLong sinceDeposedNanos() {
+    return since(deposedNanos);
+  }
+
+  private OptionalLong since(OptionalLong nanos) {
+    return nanos.isEmpty() ? nanos : OptionalLong.of(context.nowNanos - nanos.getAsLong());
+  }
+
+  void leadershipLost() {
+    if (sinceAskedNanos().orElse(Long.MAX_VALUE) > context.options.raft().transferTimeoutNanos()) {
+      deposedNanos = OptionalLong.of(context.nowNanos);
+    }
   }
 
   /** Calls every waiter once. One that is added during the calls waits for the next transfer. */

@@ -88,6 +88,26 @@ final class FailoverTest {
 
   /** H25: while the leader's disk hangs, no heartbeat leaves, and somebody else takes over. */
   @Test
+  void aLeaderReportsThatItWasDeposedButNotAfterATransfer() throws IOException {
+    try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
+      int first = cluster.awaitLeader(GROUP);
+      cluster
+          .nodes
+          .get(first)
+          .assembly()
+          .transferLeadership(TransferLeadershipRequest.getDefaultInstance());
+      int second = cluster.awaitLeaderOtherThan(first);
+      cluster.network.isolate(second);
+      cluster.awaitNewLeaderWhile(second);
+      cluster.network.heal();
+      cluster.run(2_000);
+
+      assertThat(cluster.replica(first, GROUP).hasSinceDeposedMillis()).isFalse();
+      assertThat(cluster.replica(second, GROUP).getSinceDeposedMillis()).isBetween(1L, 5_000L);
+    }
+  }
+
+  @Test
   void aLeaderWhoseDiskHangsIsReplacedWhileItHangs() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
       cluster.write("set a 1");

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 final class SiteMutants {
   private static final int SEEDS = 6;
   private static final String PREFER_BRAKES =
-      "brakes.steady(to).or(() -> brakes.transferPause(group, to))";
+      "brakes.readyToLead(group, to).or(() -> brakes.transferPause(group, to))";
 
   private SiteMutants() {}
 
