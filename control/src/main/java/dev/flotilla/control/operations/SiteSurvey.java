@@ -27,7 +27,11 @@ final class SiteSurvey {
    * @param leader 0 = none
    */
   private record Voters(
-      String group, List<Integer> all, Set<Integer> working, Set<Integer> campaigning, int leader) {}
+      String group,
+      List<Integer> all,
+      Set<Integer> working,
+      Set<Integer> campaigning,
+      int leader) {}
 
   private final ClusterState state;
   private final NodeReports reports;

@@ -368,9 +368,8 @@ final class Brakes {
     boolean isBehind =
         leader != null
             && leader.getPeersList().stream()
-                .anyMatch(
-                    peer ->
-                        peer.getNode() == node.id && peer.getNextIndex() < leader.getCommitIndex());
+                .anyMatch(peer ->
+                    peer.getNode() == node.id && peer.getNextIndex() < leader.getCommitIndex());
     return isBehind ? holds("%s is catching up with %s", node.name, group.name) : FREE;
   }
 

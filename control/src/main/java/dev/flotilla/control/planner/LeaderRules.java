@@ -48,7 +48,9 @@ final class LeaderRules {
             ? from.name + " is degraded: " + from.health.mark().getReason()
             : from.name + " is paused";
     Optional<DraftNode> target =
-        group.voters.stream().filter(node -> Brakes.canLead(group, node)).min(bestLeaderFirst(group));
+        group.voters.stream()
+            .filter(node -> Brakes.canLead(group, node))
+            .min(bestLeaderFirst(group));
     if (target.isPresent()) {
       // Held here, the step would keep the rule prefer from making it.
       Optional<String> brake =
@@ -96,7 +98,8 @@ final class LeaderRules {
       return false;
     }
     String reason = "the site %s comes before that of %s".formatted(to.spec.getZone(), from.name);
-    Optional<String> notYet = brakes.readyToLead(group, to).or(() -> brakes.transferPause(group, to));
+    Optional<String> notYet =
+        brakes.readyToLead(group, to).or(() -> brakes.transferPause(group, to));
     if (notYet.isPresent()) {
       // Counted as done, it would keep the site that leads meanwhile from being balanced.
       draft.addBlocked(PlacementRule.PREFER, group, from, reason, notYet.get());

@@ -43,10 +43,10 @@ final class NearSuccessorTest {
   @Test
   void soItDoesAfterARestartInTheOtherSite() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 4, 1).startAll()) {
+      cluster.clock.advanceMillis(60_000); // after a minute, all count as equally warm
       int leader = cluster.awaitLeader(GROUP);
       List<Integer> followers = followers(cluster, leader);
       separate(cluster, List.of(leader, followers.getFirst()), followers.subList(1, 3));
-      cluster.run(65_000); // after a minute, all count as equally warm
       cluster.kill(followers.get(1));
       cluster.start(followers.get(1));
       cluster.run(2_000);
