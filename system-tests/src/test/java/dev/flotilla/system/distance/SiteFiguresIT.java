@@ -95,6 +95,7 @@ final class SiteFiguresIT {
   }
 
   private void printLatencies(SiteCluster cluster) throws Exception {
+    SiteLatencies.in(cluster, EAST); // only warms the JVMs up
     List<Map<String, Double>> sites = new ArrayList<>();
     for (String site : cluster.sites().names()) {
       sites.add(SiteLatencies.in(cluster, site));
