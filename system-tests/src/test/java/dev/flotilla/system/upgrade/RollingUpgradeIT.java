@@ -2,9 +2,12 @@ package dev.flotilla.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.Release;
+import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -12,6 +15,7 @@ import java.net.ConnectException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -30,10 +34,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class RollingUpgradeIT {
   @TempDir Path temp;
   @AutoClose private UpgradedCluster cluster;
+  @AutoClose private RedisOrders orders;
 
   /**
    * At level 5, transactions and Redis's commands work with a balancer of either release on nodes
-   * of either, and all that they leave can be used after going back.
+   * of either, and all that they leave can be used after going back. At the end, every order of a
+   * Redis client is read, also from each backup of the earlier release.
    */
   @Test
   void fromRelease04ForwardBackForwardAndFinalize() throws Exception {
@@ -43,8 +49,10 @@ final class RollingUpgradeIT {
     awaitBalancer("g5");
     String token = addUser();
     String url = "http://" + cluster.balancerAddress();
-    var redis =
-        new RedisCollections(cluster.config().balancer().redis().listen().port(), "ann", token);
+    int port = cluster.config().balancer().redis().listen().port();
+    var redis = new RedisCollections(port, "ann", token);
+    orders = new RedisOrders(port, "ann", token);
+    List<Backup> backups = new ArrayList<>();
     try (ClientApplication oldDirect = everyOperation(old, cluster.grpcAddress(1));
         ClientApplication newDirect = everyOperation(Release.THIS, cluster.grpcAddress(1));
         ClientApplication oldWithToken = everyOperation(old, url, token);
@@ -58,10 +66,12 @@ final class RollingUpgradeIT {
           stage -> {
             http.awaitBalancer();
             redis.growAndCheck();
+            orders.awaitProgress();
             transactions.assertWorks();
             retries.beginAndRepeatAll(stage);
           };
       assertAllWorks.accept("old");
+      backups.add(backUp(old, "old"));
 
       // On Kubernetes, the balancers are upgraded before the nodes.
       cluster.restartBalancer(Release.THIS);
@@ -84,6 +94,7 @@ final class RollingUpgradeIT {
       cluster.roll();
       cluster.assertRunning("5");
       assertAllWorks.accept("back");
+      backups.add(backUp(old, "back"));
       cluster.run(0, "verify", "--timeout", "2m");
 
       cluster.install(Release.THIS);
@@ -97,7 +108,44 @@ final class RollingUpgradeIT {
       assertAllWorks.accept("finalized");
     }
     cluster.stopLoad();
+    int stored = orders.stop();
+    assertThat(orders.readAll(port)).isEqualTo(stored);
     assertEndsWholeAndRefuses(old);
+    cluster.processes().forEach(ServerProcess::kill);
+    for (Backup backup : backups) {
+      assertRestores(backup);
+    }
+  }
+
+  /** A backup under load, and how many orders it must and may have. */
+  private record Backup(Path target, int fewestOrders, int mostOrders) {}
+
+  private Backup backUp(Release release, String name) throws Exception {
+    Path target = temp.resolve("backup-" + name);
+    int before = orders.awaitProgress();
+    Release.Ran ran =
+        release.run("backup", "create", target.toString(), "-c", cluster.file().toString());
+    assertThat(ran.exitCode()).as(ran.output()).isZero();
+    return new Backup(target, before, orders.awaitProgress());
+  }
+
+  private void assertRestores(Backup backup) throws IOException {
+    ClusterBuilder builder =
+        ClusterBuilder.in(Files.createTempDirectory(temp, "restored"))
+            .named("upgraded")
+            .withoutBootstrap()
+            .nodes(1)
+            .group("g1", "n1")
+            .redisPort();
+    String file = builder.file().toString();
+    try (InJvmCluster restored = builder.inThisJvm()) {
+      CommandRun run = CommandRun.quick();
+      assertThat(run.run("restore", backup.target().toString(), "--open", "-c", file))
+          .as(run::err)
+          .isZero();
+      assertThat(orders.readAll(restored.config().balancer().redis().listen().port()))
+          .isBetween(backup.fewestOrders(), backup.mostOrders());
+    }
   }
 
   /**
