@@ -52,7 +52,9 @@ public record Scenario(
     /** The balancers read through caches, and more clients check those. */
     CACHES,
     /** Redis's reads find no cache, which would leave few of them to the ordinary path. */
-    ORDINARY_READS
+    ORDINARY_READS,
+    /** More of Redis's clients subscribe to channels, and track keys. */
+    LISTENERS
   }
 
   public Scenario {

@@ -56,10 +56,16 @@ public final class Scenarios {
       return TxnScenarios.draw(seed, Scenario.Service.TRANSACTIONS);
     }
     if (profile == Profile.REDIS) {
-      return TxnScenarios.draw(seed, Scenario.Service.REDIS);
+      Scenario drawn = TxnScenarios.draw(seed, Scenario.Service.REDIS);
+      // Notifications change how all commands are written, so half of the runs have none.
+      return new SplittableRandom(~seed).nextBoolean()
+          ? drawn.with(Scenario.Service.LISTENERS)
+          : drawn;
     }
     if (profile == Profile.QUOTAS) {
-      return draw(seed, Math.floorMod(seed, 3) == 0 ? Profile.TRANSACTIONS : Profile.REDIS)
+      return TxnScenarios.draw(
+              seed,
+              Math.floorMod(seed, 3) == 0 ? Scenario.Service.TRANSACTIONS : Scenario.Service.REDIS)
           .with(Scenario.Service.QUOTAS);
     }
     if (profile == Profile.CACHES) {

@@ -111,7 +111,8 @@ public final class Simulation {
       }
       RedisWorkload redis =
           scenario.services().contains(Scenario.Service.REDIS)
-              ? elastic.addRedis(scenario.workload())
+              ? elastic.addRedis(
+                  scenario.workload(), scenario.services().contains(Scenario.Service.LISTENERS))
               : null;
       if (redis != null && scenario.services().contains(Scenario.Service.ORDINARY_READS)) {
         redis.readOrdinarily();

@@ -43,6 +43,7 @@ class RedisSimulationTest {
                     ContendedRuns.absentParticipant(seed),
                     ContendedRuns.cuts(seed)))
             .map(ContendedRuns::ofRedis)
+            .map(run -> run.seed() == 2 ? run.with(Scenario.Service.LISTENERS) : run)
             .toList()
             .parallelStream()
             .map(Simulation::run)
@@ -58,7 +59,8 @@ class RedisSimulationTest {
 
   @Test
   void theSameSeedGivesTheSameRun() {
-    Scenario scenario = ContendedRuns.ofRedis(ContendedRuns.busy(1));
+    Scenario scenario =
+        ContendedRuns.ofRedis(ContendedRuns.busy(1)).with(Scenario.Service.LISTENERS);
     assertThat(Simulation.run(scenario).traceHash())
         .isEqualTo(Simulation.run(scenario).traceHash());
   }

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What one Redis would hold for a few keys. It shares no code with the engine.
  *
- * @param keys a string is a list of one element. A hash has {@code field=value}, and a sorted set
- *     its members, which sort as their scores do. No list is empty.
+ * @param keys a string is a list of one element. A hash has {@code field=value}, and a set its
+ *     members in order. Those of a sorted set sort as their scores do. No list is empty.
  */
 record RedisModel(TreeMap<String, List<String>> keys) {
   RedisModel() {
@@ -97,6 +97,12 @@ record RedisModel(TreeMap<String, List<String>> keys) {
     int before = all.size();
     all.addAll(members);
     return store(key, List.copyOf(all)) - before;
+  }
+
+  /** Returns how many were there. */
+  int removeMembers(String key, List<String> members) {
+    List<String> all = elements(key);
+    return all.size() - store(key, all.stream().filter(it -> !members.contains(it)).toList());
   }
 
   @Nullable String field(String key, String name) {

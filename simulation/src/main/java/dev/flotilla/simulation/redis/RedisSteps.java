@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Draws steps on the keys of a {@link Shelf}. No value is written twice. */
 final class RedisSteps {
-  /** So many that they do not fit into a hash's root. */
+  /** So many that they do not fit into the root of a hash or a set. */
   private static final int FIELDS = 28;
 
   private static final List<String> GROUPS = List.of("g", "g", "g", "h");
@@ -64,6 +64,7 @@ final class RedisSteps {
                 push(shelf.lists.getFirst(), 12),
                 addMembers(shelf, 8),
                 putFields(shelf, 0, FIELDS - 4),
+                addToSet(shelf.set, members(0, FIELDS - 4)),
                 createGroup(shelf.stream, GROUPS.getFirst())));
     for (String consumer : CONSUMERS) {
       steps.add(addEntry(shelf.stream));
@@ -156,7 +157,7 @@ final class RedisSteps {
     return switch (random.nextInt(10)) {
       case 0, 1, 2, 3 -> onStrings(shelf);
       case 4, 5 -> onLists(shelf);
-      case 6 -> onHash(shelf);
+      case 6 -> random.nextBoolean() ? onHash(shelf) : onSet(shelf.set);
       case 7 -> onSortedSet(shelf);
       default -> onStream(shelf.stream);
     };
@@ -264,6 +265,29 @@ final class RedisSteps {
           read(
               String.join(" ", "HMGET", key, one, other),
               model -> Arrays.asList(model.field(key, one), model.field(key, other)),
+              List.of(key));
+    };
+  }
+
+  private static List<String> members(int first, int count) {
+    return IntStream.range(first, first + count).mapToObj(i -> "~m" + i).toList();
+  }
+
+  private static RedisStep addToSet(String key, List<String> members) {
+    return write("SADD " + key + " " + String.join(" ", members), it -> it.addSorted(key, members));
+  }
+
+  private RedisStep onSet(String key) {
+    List<String> members = members(random.nextInt(FIELDS - 2), 1 + random.nextInt(3));
+    String words = key + " " + String.join(" ", members);
+    return switch (random.nextInt(3)) {
+      case 0 -> addToSet(key, members);
+      case 1 -> write("SREM " + words, model -> model.removeMembers(key, members));
+      default ->
+          read(
+              "SMISMEMBER " + words,
+              model ->
+                  members.stream().map(it -> model.elements(key).contains(it) ? 1 : 0).toList(),
               List.of(key));
     };
   }

@@ -35,6 +35,7 @@ public final class RedisWorkload {
   private final List<SimulatedPort> ports = new ArrayList<>();
   private final List<Shelf> shelves = new ArrayList<>();
   private final CounterSessions counters;
+  private final ListeningSessions listeners;
   private int connections;
   private boolean readsOrdinarily;
 
@@ -47,6 +48,7 @@ public final class RedisWorkload {
             world,
             world.randomStream(26_101, 0),
             stale -> ports.get(random.nextInt(ports.size())).connectForLong(stale));
+    this.listeners = new ListeningSessions(world, world.randomStream(26_102, 0), ports);
   }
 
   /** Has all reads go to the leaders. Call it before the first. */
@@ -58,6 +60,17 @@ public final class RedisWorkload {
   public void count() {
     followRestarts();
     counters.begin();
+  }
+
+  /** Has the {@link ListeningSessions} subscribe, read or publish. */
+  public void announce() {
+    followRestarts();
+    listeners.begin();
+  }
+
+  /** What subscribers and tracking clients are still to be told. */
+  public List<String> unheard() {
+    return listeners.unheard();
   }
 
   /** Opens a connection, and sends it a pipeline or a WATCH with its MULTI. */
@@ -149,25 +162,31 @@ public final class RedisWorkload {
     }
   }
 
-  /** If the EXEC succeeds, the watched key must still have had the value that was read. */
+  /**
+   * If the EXEC succeeds, the watched key must still have had the value that was read. But WATCH
+   * misses an absent key that is created and deleted again, so that value may have come and gone,
+   * unless it was there before the WATCH.
+   */
   private void watchAndWrite(SimulatedPort.Link link, Shelf shelf) {
     String watched = steps.pick(shelf.strings);
     RedisStep write = RedisSteps.multi(List.of(steps.set(steps.pick(shelf.strings))));
     exchange(
         link,
-        List.of("WATCH " + watched, "GET " + watched),
+        List.of("GET " + watched, "WATCH " + watched, "GET " + watched),
         read -> {
-          if (read.size() < 2
+          if (read.size() < 3
               || read.stream().anyMatch(it -> it.startsWith("-"))
               || shelf.isFull()) {
             return;
           }
+          boolean wasThere = read.getFirst().equals(read.getLast());
           RedisStep exec =
               new RedisStep(
                   RedisStep.Kind.WRITE,
                   write.lines(),
                   model ->
                       read.getLast().equals(String.valueOf(model.get(watched)))
+                              || (!wasThere && model.get(watched) == null)
                           ? write.effect().apply(model)
                           : "the watched key " + watched + " is no longer " + read.getLast(),
                   List.of());
@@ -192,7 +211,10 @@ public final class RedisWorkload {
   /** Whether every command has its reply or has lost its connection, and has left its lane. */
   public boolean isIdle() {
     followRestarts();
-    return connections == 0 && counters.isIdle() && ports.stream().allMatch(SimulatedPort::isIdle);
+    return connections == 0
+        && counters.isIdle()
+        && listeners.isIdle()
+        && ports.stream().allMatch(SimulatedPort::isIdle);
   }
 
   /** Call it when all groups have leaders and no locks. */

@@ -46,6 +46,7 @@ final class Shelf {
   final String counter;
   final List<String> lists;
   final String hash;
+  final String set;
   final String sortedSet;
   final String stream;
   final String expiring;
@@ -58,6 +59,7 @@ final class Shelf {
     counter = prefix + "counter";
     lists = List.of(prefix + "list", prefix + "queue");
     hash = prefix + "hash";
+    set = prefix + "set";
     sortedSet = prefix + "sorted";
     stream = prefix + "stream";
     expiring = prefix + "expiring";
@@ -65,7 +67,7 @@ final class Shelf {
 
   /** The keys that the model knows. */
   List<String> keys() {
-    return Stream.of(strings, lists, List.of(counter, hash, sortedSet, stream))
+    return Stream.of(strings, lists, List.of(counter, hash, set, sortedSet, stream))
         .flatMap(List::stream)
         .toList();
   }

@@ -11,6 +11,7 @@ import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
+import dev.flotilla.redis.pubsub.EventFlags;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.read.SingleLoop;
@@ -24,6 +25,7 @@ import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionHome;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.session.SessionPeer.Fate;
+import dev.flotilla.redis.tracking.TrackingMode;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
@@ -32,6 +34,7 @@ import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -52,6 +55,7 @@ final class SimulatedPort {
 
   private final SplittableRandom clients;
   private final List<Link> waiting = new ArrayList<>();
+  private boolean isSetting;
 
   SimulatedPort(
       World world,
@@ -101,6 +105,33 @@ final class SimulatedPort {
     return new Link(readsStale, true);
   }
 
+  /** The same in RESP3, with CLIENT TRACKING ON. */
+  Link connectToListen() {
+    Link link = new Link(clients.nextBoolean(), true);
+    link.version = RespVersion.RESP3;
+    TrackingMode mode =
+        new TrackingMode(
+            TrackingMode.Choice.ALL_READS,
+            new TreeSet<>(ByteString.unsignedLexicographicalComparator()),
+            false);
+    process.execute(() -> {
+      var _ = link.session.tracking().turnOn(mode, null);
+    });
+    return link;
+  }
+
+  /** Whether it sends these keyspace notifications. If not, it sets them for the cluster. */
+  boolean notifies(EventFlags wanted) {
+    boolean isSet = engine.notifications().is(wanted);
+    if (!isSet && !isSetting) {
+      isSetting = true;
+      process.execute(() -> {
+        var _ = engine.notifications().change(wanted).thenRun(() -> isSetting = false);
+      });
+    }
+    return isSet;
+  }
+
   /** Tells the clients of a process that has ended that their connections are broken. */
   void breakLinks() {
     List.copyOf(waiting).forEach(Link::finish);
@@ -121,6 +152,13 @@ final class SimulatedPort {
     private Consumer<List<Reply>> done = _ -> {};
     private int expected;
     private boolean inPipeline;
+    private RespVersion version = RespVersion.RESP2;
+    private boolean isClosed;
+
+    /** What has answered no command, and how much of it has come before the last reply. */
+    final List<Reply> pushes = new ArrayList<>();
+
+    int pushesBeforeReply;
 
     private Link(boolean readsStale, boolean lasts) {
       this.session = engine.open(new SessionHome(reads, EngineAccess.SAME_LOOP, readsStale), this);
@@ -133,7 +171,7 @@ final class SimulatedPort {
     void send(List<String> lines, Consumer<List<Reply>> onReplies) {
       replies = new ArrayList<>();
       done = onReplies;
-      if (process.hasEnded()) {
+      if (isBroken()) {
         finish();
         return;
       }
@@ -150,6 +188,18 @@ final class SimulatedPort {
           process.after(clients.nextInt(MAX_PATIENCE_NANOS), session::endInput);
         }
       });
+    }
+
+    boolean isBroken() {
+      return isClosed || process.hasEnded();
+    }
+
+    void close() {
+      isClosed = true;
+      process.execute(session::close);
+      if (waiting.contains(this)) {
+        finish();
+      }
     }
 
     private void submit(List<String> lines) {
@@ -169,6 +219,7 @@ final class SimulatedPort {
     @Override
     public void reply(Reply reply, Fate fate) {
       replies.add(reply);
+      pushesBeforeReply = pushes.size();
     }
 
     @Override
@@ -183,7 +234,7 @@ final class SimulatedPort {
 
     @Override
     public void flush() {
-      if (replies.size() == expected) {
+      if (replies.size() == expected && waiting.contains(this)) {
         finish();
       }
     }
@@ -195,7 +246,7 @@ final class SimulatedPort {
 
     @Override
     public RespVersion version() {
-      return RespVersion.RESP2;
+      return version;
     }
 
     @Override
@@ -217,7 +268,7 @@ final class SimulatedPort {
 
     @Override
     public void push(Reply reply) {
-      throw new UnsupportedOperationException();
+      pushes.add(reply);
     }
 
     @Override
@@ -227,7 +278,7 @@ final class SimulatedPort {
 
     @Override
     public void disconnect(Subscriber.Fault fault) {
-      throw new UnsupportedOperationException();
+      close();
     }
 
     @Override

@@ -19,6 +19,7 @@ import dev.flotilla.redis.tree.StreamGroups;
 import dev.flotilla.redis.tree.TreeCopy;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeList;
+import dev.flotilla.redis.tree.TreeMembers;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.view.Item;
@@ -87,6 +88,7 @@ final class StoredTrees implements KeyView {
               .map(field -> field.name().toStringUtf8() + "=" + RedisText.of(field.value()))
               .sorted()
               .toList();
+      case SET -> TreeMembers.open(this, key).all().stream().map(RedisText::of).sorted().toList();
       case ZSET ->
           TreeZSet.open(this, key).range(0, Long.MAX_VALUE).stream()
               .map(scored -> RedisText.of(scored.member()))

@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +95,7 @@ public final class ElasticWorkload extends Workload {
     clients.add(quotas);
   }
 
-  public RedisWorkload addRedis(WorkloadPlan plan) {
+  public RedisWorkload addRedis(WorkloadPlan plan, boolean withListeners) {
     SplittableRandom random = world.randomStream(25_001, 0);
     RedisWorkload added = new RedisWorkload(world, random.split());
     for (int i = 0; i < plan.clients() + MORE_REDIS_CLIENTS; i++) {
@@ -102,6 +103,9 @@ public final class ElasticWorkload extends Workload {
     }
     for (int i = 0; i < MORE_REDIS_CLIENTS && world.hasCaches(); i++) {
       repeat(added::count, KvWorkload.EAGER, random.split());
+    }
+    if (withListeners) {
+      repeat(added::announce, plan, random.split());
     }
     redis = added;
     return added;
@@ -122,7 +126,7 @@ public final class ElasticWorkload extends Workload {
   public List<String> unfinished() {
     if (redis != null) {
       return redis.isIdle()
-          ? kv.transactions.unfinished()
+          ? Stream.concat(redis.unheard().stream(), kv.transactions.unfinished().stream()).toList()
           : List.of("Redis commands are still under way");
     }
     return transactions == null ? List.of() : transactions.unfinished();
