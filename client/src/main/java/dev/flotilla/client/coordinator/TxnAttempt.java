@@ -106,6 +106,10 @@ final class TxnAttempt {
     return others.isEmpty() ? commit() : prepare(others);
   }
 
+  boolean hasLocked() {
+    return !maybeLocked.isEmpty();
+  }
+
   boolean isInDoubt() {
     return inDoubt;
   }

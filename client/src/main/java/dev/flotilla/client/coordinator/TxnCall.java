@@ -29,6 +29,12 @@ import org.jspecify.annotations.Nullable;
  * <p>An attempt begins when the one before has ended, so its fields need no lock.
  */
 final class TxnCall {
+  /**
+   * An attempt that has given its locks up leaves the keys free until the one that waits for them
+   * has asked again. Between sites, that takes far longer than the usual pause.
+   */
+  private static final int YIELD_ROUND_TRIPS = 3;
+
   private final Coordinator coordinator;
   private final StepRouter router;
   private final TxnPlan plan;
@@ -150,7 +156,7 @@ final class TxnCall {
                 turn.leaveSharedKeys();
               }
               if (ending.repeatable()) {
-                repeat(ending);
+                repeat(ending, attempt.hasLocked());
               } else if (plan.isLoose() && isTooLarge(ending.answer())) {
                 afterRead(new LooseRead(router, plan, deadline, false).run());
               } else {
@@ -166,11 +172,11 @@ final class TxnCall {
         && cause.code() == FailureCode.TOO_LARGE;
   }
 
-  private void repeat(Ending last) {
+  private void repeat(Ending last, boolean hadLocks) {
     ballot = Math.clamp(last.fence() + 1, ballot, TxnLimits.MAX_BALLOT);
     var unused =
         deadline
-            .pause()
+            .pause(hadLocks ? YIELD_ROUND_TRIPS : 0)
             .thenAccept(hasTime -> {
               if (hasTime) {
                 queue();

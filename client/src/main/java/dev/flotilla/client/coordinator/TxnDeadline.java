@@ -102,6 +102,11 @@ final class TxnDeadline {
    * far. It varies, so that two transactions that are in each other's way do not meet again.
    */
   CompletableFuture<Boolean> pause() {
+    return pause(0);
+  }
+
+  /** The same, for so many round trips longer where the nodes are distant. */
+  CompletableFuture<Boolean> pause(int roundTrips) {
     if (coordinator.isClosed()) {
       return CompletableFuture.completedFuture(false);
     }
@@ -112,10 +117,9 @@ final class TxnDeadline {
     long wanted = usual / 2 + coordinator.random.nextLong(usual);
     long patience = patienceNanos();
     pausedNanos += wanted;
+    long total = wanted + roundTrips * router.distanceNanos();
     CompletableFuture<Boolean> over = new CompletableFuture<>();
-    router
-        .timer()
-        .after(Math.min(wanted, patience), () -> over.complete(resume(wanted < patience)));
+    router.timer().after(Math.min(total, patience), () -> over.complete(resume(total < patience)));
     return over;
   }
 }

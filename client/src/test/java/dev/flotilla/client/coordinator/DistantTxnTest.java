@@ -54,6 +54,18 @@ class DistantTxnTest extends TxnScene {
   }
 
   @Test
+  void aYoungerAttemptLeavesItsKeysFreeUntilTheOlderOneHasAskedAgain() {
+    var unused = txn(add(X), add(Y));
+    answerLate("prepare", 2, ok(1).addLocks(lock(Y, 5)));
+    answerLate("commit", 1, lockedBy(X, OLDER));
+    answerLate("resolve", 2, ok());
+    pass(100);
+    assertThat(sent()).isEmpty();
+
+    take("prepare", 2);
+  }
+
+  @Test
   void aSnapshotWaitsForALockBeforeItTakesItsOwn() {
     var unused = txn(get(X));
     answerLate(
