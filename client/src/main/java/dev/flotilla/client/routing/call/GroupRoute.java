@@ -38,6 +38,7 @@ final class GroupRoute {
   final Distance distance;
   final LeaderFinder finder;
   final NearReplica near;
+  final QuietPolls polls = new QuietPolls();
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong inFlightBytes = new AtomicLong();
   private final AtomicInteger staleTurn = new AtomicInteger();

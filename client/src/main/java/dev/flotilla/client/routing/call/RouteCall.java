@@ -269,6 +269,7 @@ final class RouteCall<A extends GroupAnswer> {
   private void onApplied(int sent, GroupRoute group, Leader from, Reply reply) {
     if (isStaleRead()) {
       group.answeredStale(from.node(), reply.getIndex());
+      pollEnded(reply.getIndex());
     } else if (reply.getTerm() > from.term()) {
       router.leaders.learn(group.id, new Leader(from.node(), reply.getTerm()));
     }
@@ -440,6 +441,7 @@ final class RouteCall<A extends GroupAnswer> {
       // The leader may be frozen, or partitioned from its group but not from this client. The
       // attempt is abandoned only if there is a leader of a newer term: a slow disk is no reason to
       // send everything twice.
+      group.polls.leaderChecked();
       group.finder.find(() -> onSuspicionChecked(suspected));
     }
   }
@@ -455,6 +457,14 @@ final class RouteCall<A extends GroupAnswer> {
       }
     }
     retry(suspected, true, RetryReason.NODE_LOST, "the leader was deposed");
+  }
+
+  private void pollEnded(long index) {
+    if (request.op() == Op.MVCC_WATCH
+        && group.polls.ended(index, router.now())
+        && router.leaders.get(group.id) != null) {
+      group.finder.find(() -> {});
+    }
   }
 
   // ---- completing ----
@@ -534,6 +544,7 @@ final class RouteCall<A extends GroupAnswer> {
     }
     long took = router.now() - startNanos;
     FailureCode finalCode = unknown ? FailureCode.TIMEOUT : code;
+    pollEnded(0);
     boolean noAnswer =
         switch (finalCode) {
           case NO_LEADER, TIMEOUT, UNAVAILABLE -> true;

@@ -43,7 +43,7 @@ final class Waiting {
   private static final long SUSPECT_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Replaces both intervals above for a long poll, which is expected to wait. */
-  private static final long POLL_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  static final long POLL_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final @Nullable RetryReason reason;
   private final String detail;

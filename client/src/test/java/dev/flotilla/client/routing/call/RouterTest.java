@@ -18,6 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The way to a leader: finding one, following it, doing without. */
 final class RouterTest extends RouterScene {
@@ -221,6 +223,46 @@ final class RouterTest extends RouterScene {
     time.pass(Duration.ofMillis(4_500));
     assertThat(news).isNotCompleted();
     assertThat(nodes.probesAt).hasSize(3 * 4);
+  }
+
+  /** Node 1 is cut off from its group at index 6. The watch either waits briefly, or not at all. */
+  @ParameterizedTest
+  @ValueSource(longs = {7, 6})
+  void shortPollsLeaveADeposedLeaderThatStillAnswers(long minIndex) {
+    warmUp(1, 3);
+    nodes.applyUpTo(1, 6);
+    nodes.applyUpTo(2, 9);
+    nodes.lead(GROUP, 2, 4);
+    for (int i = 0; i < 10; i++) {
+      pollFor300Millis(minIndex);
+    }
+
+    assertThat(pollFor300Millis(minIndex))
+        .isInstanceOfSatisfying(
+            MvccAnswer.Read.class, read -> assertThat(read.index()).isEqualTo(9));
+  }
+
+  @Test
+  void pollsThatBringNewsCheckNoLeader() {
+    warmUp(1, 3);
+    nodes.probesAt.clear();
+    for (long index = 1; index <= 10; index++) {
+      nodes.applyUpTo(1, index);
+      pollFor300Millis(index);
+      pollFor300Millis(index);
+    }
+
+    assertThat(nodes.probesAt).isEmpty();
+  }
+
+  private MvccAnswer pollFor300Millis(long minIndex) {
+    Query query = Query.getDefaultInstance();
+    CompletableFuture<MvccAnswer> answer =
+        router.execute(
+            new MvccRequest.Read(GROUP, query, Consistency.STALE, minIndex, false),
+            new CallOptions(300_000_000, null));
+    time.pass(Duration.ofMillis(301));
+    return answer.getNow(null);
   }
 
   // ---- reads that need no leader ----
