@@ -139,7 +139,10 @@ final class RedisImportTest {
     assertSame(
         "DBSIZE", "GET \u00ff\r\n", "GET empty", "GET key500", "TTL key500", "LRANGE list 0 -1");
     assertSame("SCARD set", "SISMEMBER set m2500", "HLEN hash", "HMGET hash f1 f2500");
-    assertSame("ZRANGE scores 0 -1 WITHSCORES", "ZRANGE ranks 0 -1 WITHSCORES", "LLEN wide");
+    // Redis 7.0 prints the same scores with more digits.
+    assertThat(target.call("ZRANGE scores 0 -1 WITHSCORES"))
+        .isEqualTo("*8 $3 low $4 -inf $1 \u00ff $3 0.1 $3 far $6 1e+300 $4 high $3 inf");
+    assertSame("ZRANGE ranks 0 -1 WITHSCORES", "LLEN wide");
     assertSame("XRANGE events - +", "XRANGE log - +", "TYPE drained", "LINDEX wide 19");
     assertSame("XADD log 7-* c 4", "XADD drained 9-* c 4");
     assertThat(target.call("TTL hash")).matches(":(1[789]\\d\\d|200\\d)");
