@@ -3,7 +3,6 @@ package dev.flotilla.bench.large;
 import dev.flotilla.bench.bulk.BulkKeys;
 import dev.flotilla.bench.report.LargePage;
 import dev.flotilla.bench.report.LargeResult;
-import dev.flotilla.bench.report.ResultFiles;
 import dev.flotilla.bench.server.Machine;
 import dev.flotilla.bench.server.Processes;
 import dev.flotilla.bench.testbed.BenchWorkspace;
@@ -25,14 +24,12 @@ import picocli.CommandLine.Option;
       "Checks one large group against the memory of its processes.",
       "Loads it, kills and restarts it, reads it back and copies it to a new member: first with a tenth of the keys, then with all.",
       "Exit code 1 if a key is wrong, a process ends or exceeds its memory, or a phase needs more than ten times the processor time for ten times the keys.",
-      "A run of at least 10 million keys on three replicas is stored in docs/internals/benchmarks. With --against, the builds run one after the other and nothing is stored."
+      "With --against, the builds run one after the other."
     })
 public final class LargeBenchmark extends Benchmark {
-  private static final int STORED_KEYS = 10_000_000;
-  private static final int STORED_REPLICAS = 3;
 
   @Option(names = "--keys", description = "From 1,000 to a billion.")
-  private int keys = STORED_KEYS;
+  private int keys = 10_000_000;
 
   @Option(
       names = "--value-bytes",
@@ -42,7 +39,7 @@ public final class LargeBenchmark extends Benchmark {
   private int valueBytes = 100;
 
   @Option(names = "--replicas", description = "From 1 to 5, without the new member.")
-  private int replicas = STORED_REPLICAS;
+  private int replicas = 3;
 
   @Option(
       names = "--hard-cap",
@@ -69,23 +66,9 @@ public final class LargeBenchmark extends Benchmark {
   private void check(Testbed testbed) throws IOException, InterruptedException {
     LargeResult result = runPhases(testbed);
     print(LargePage.section(result));
-    if (keys >= STORED_KEYS
-        && replicas == STORED_REPLICAS
-        && against == null
-        && !testbed.isClosed()) {
-      ResultFiles files = new ResultFiles(workspace.root());
-      files.store(result);
-      files.render();
-    }
+
     if (!result.violations().isEmpty()) {
       throw new IOException(String.join("; ", result.violations()));
-    }
-  }
-
-  @Override
-  protected void report() throws IOException {
-    if (render) {
-      new ResultFiles(workspace.root()).render();
     }
   }
 

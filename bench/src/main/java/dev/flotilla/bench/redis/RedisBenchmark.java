@@ -83,6 +83,9 @@ public final class RedisBenchmark extends Benchmark {
       description = "Leaves out the rivals, and the parts that the chosen ones are compared with.")
   private boolean alone;
 
+  @Option(names = "--no-baselines", description = "Leaves out those parts, but not the rivals.")
+  private boolean noBaselines;
+
   @Option(
       names = "--cluster",
       paramLabel = "DIRECTORY",
@@ -158,7 +161,7 @@ public final class RedisBenchmark extends Benchmark {
     Set<RedisPart> parts = EnumSet.noneOf(RedisPart.class);
     for (RedisPart part : Arrays.stream(RedisPart.values()).filter(this::isChosen).toList()) {
       parts.add(part);
-      parts.addAll(alone ? List.of() : part.baselines());
+      parts.addAll(alone || noBaselines ? List.of() : part.baselines());
     }
     return parts;
   }

@@ -8,19 +8,12 @@ import dev.flotilla.bench.report.LargeResult.Step;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
 
 /** Writes the results of {@code bench/large/run}. */
 public final class LargePage {
   private static final double MIB = 1 << 20;
 
   private LargePage() {}
-
-  static String sections(List<LargeResult> results) {
-    return results.isEmpty()
-        ? "No run has been stored.\n"
-        : results.stream().map(LargePage::section).collect(Collectors.joining("\n"));
-  }
 
   /** One run's conditions, figures and verdict. */
   public static String section(LargeResult result) {

@@ -1,11 +1,11 @@
 package dev.flotilla.bench.report;
 
 import static dev.flotilla.bench.report.MarkdownText.figure;
-import static dev.flotilla.bench.report.MarkdownText.format;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -29,27 +29,41 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
       List.of(
           Headline.besideEtcd("HTTP, writes", ReleasePart.CLIENTS, Experiment.HTTP_WRITES),
           Headline.besideEtcd("HTTP, reads", ReleasePart.CLIENTS, Experiment.HTTP_READS),
-          Headline.besideValkey("Redis's clients, SET", RedisRow.SET),
-          Headline.besideValkey("Redis's clients, GET", RedisRow.GET),
-          Headline.besideValkey("BullMQ, jobs", RedisRow.JOBS),
+          Headline.besideValkey("Redis, SET", RedisRow.SET),
+          Headline.besideValkey("Redis, GET from the cache", RedisRow.GET),
+          Headline.besideValkey("Redis, GET beyond the cache", RedisRow.GET_UNCACHED),
+          Headline.besideValkey("Redis, GET that may be 100 ms old", RedisRow.GET_STALE),
+          Headline.besideValkey("Redis, a queue on a stream", RedisRow.STREAM),
+          Headline.besideValkey("Redis, BullMQ's jobs", RedisRow.JOBS),
           Headline.besideEtcd("etcd's clients, put", ReleasePart.CLIENTS, Experiment.GRPC_PUTS),
           Headline.besideEtcd("etcd's clients, range", ReleasePart.CLIENTS, Experiment.GRPC_RANGES),
           Headline.besideEtcd(
               "transactions, transfers", ReleasePart.TRANSACTIONS, Experiment.TXN_TRANSFERS));
 
   String page() {
-    List<String> sections = new ArrayList<>();
-    for (ReleasePart part : ReleasePart.values()) {
-      StoredRun run = runs.get(part);
-      if (run != null) {
-        String method =
-            format(
-                "These are the results of `bench/run %s` with commit `%s`.%s",
-                String.join(" ", part.arguments()), run.conditions().commit(), rivals(run));
-        sections.add(TurnsPage.briefSection(run, part.heading, method));
-      }
+    if (runs.isEmpty()) {
+      return NO_RESULTS + "\n";
     }
-    return sections.isEmpty() ? NO_RESULTS + "\n" : String.join("\n", sections);
+    MarkdownText text = new MarkdownText();
+    text.paragraph(
+        "`bench/run release` measured %s on %s. Servers and clients shared one machine with %s. Flotilla ran on %s, with `memory` at %s.",
+        ofAllParts(conditions -> "commit `" + conditions.commit() + "`"),
+        ofAllParts(StoredRun.Conditions::date),
+        ofAllParts(StoredRun.Conditions::machine),
+        ofAllParts(StoredRun.Conditions::java),
+        ofAllParts(StoredRun.Conditions::memory));
+    new TreeMap<>(runs).forEach((part, run) -> section(text, part, run));
+    return text.toString();
+  }
+
+  private static void section(MarkdownText text, ReleasePart part, StoredRun run) {
+    text.paragraph("## %s", part.heading);
+    text.paragraph(
+        "The command was `bench/run %s`, at `%s`.%s",
+        String.join(" ", part.arguments()), run.conditions().commit(), rivals(run));
+    // A failover has no rate, so it gets a sentence instead of a table.
+    TurnsPage.briefTables(text, run.with(Experiment.FAILOVER, List.of()));
+    failover(text, run);
   }
 
   private static String rivals(StoredRun run) {
@@ -61,19 +75,30 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     return programs.isEmpty() ? "" : " Beside it ran " + String.join(" and ", programs) + ".";
   }
 
+  private static void failover(MarkdownText text, StoredRun run) {
+    run.spread(Experiment.FAILOVER, Subject.FLOTILLA, Sample::seconds)
+        .ifPresent(seconds ->
+            text.paragraph(
+                "After `kill -9` of a leader, its group writes again after %s s (median of %d kills; %s to %s s).",
+                figure(seconds.median()),
+                run.samples(Experiment.FAILOVER, Subject.FLOTILLA).count(),
+                figure(seconds.lowest()),
+                figure(seconds.highest())));
+  }
+
   String readme() {
     if (runs.isEmpty()) {
       return NO_RESULTS + "\n";
     }
     MarkdownText text = new MarkdownText();
     text.paragraph(
-        "`bench/run release` measured %s. Warm servers and their clients share one machine with %s, and the system that waits is paused. 64 requests are in flight, values have 128 bytes, and both sides fsync each write on a majority. Figures are medians, and brackets hold the lowest and the highest round.",
+        "`bench/run release` measured %s, with warm servers that take turns on one machine with %s and 64 requests in flight. The ratio divides the two medians, and brackets hold that of the worst and the best round.",
         ofAllParts(conditions -> "commit `" + conditions.commit() + "`"),
         ofAllParts(conditions -> conditions.machine().replaceAll(" \\(.*", "")));
     text.table(2, "operations a second", "rival", "Flotilla", "the rival", "ratio");
     HEADLINES.forEach(headline -> row(text, headline));
     scaling(text);
-    TargetsPage.failover(run(ReleasePart.CLIENTS)).ifPresent(line -> text.paragraph("%s", line));
+    failover(text, run(ReleasePart.CLIENTS));
     return text.toString();
   }
 
@@ -91,7 +116,15 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         turns(headline.part, headline.experiment, Subject.FLOTILLA, headline.variant);
     List<Sample> theirs =
         turns(headline.part, headline.experiment, headline.rival, headline.variant);
-    text.row(headline.title, headline.rival.title(), rate(ours), rate(theirs), ratio(ours, theirs));
+    String name = headline.rival.title();
+    String version =
+        run(headline.part).conditions().versions().getOrDefault(name.toLowerCase(Locale.ROOT), "");
+    text.row(
+        headline.title,
+        (name + " " + version).strip(),
+        rate(ours),
+        rate(theirs),
+        ratio(ours, theirs));
   }
 
   private void scaling(MarkdownText text) {
@@ -116,7 +149,7 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   }
 
   private static String ratio(List<Sample> turns, List<Sample> against) {
-    return Spread.ofRatios(turns, against, Sample::perSecond).map(Spread::text).orElse("–");
+    return Spread.ofMedians(turns, against, Sample::perSecond).map(Spread::text).orElse("–");
   }
 
   private List<Sample> turns(

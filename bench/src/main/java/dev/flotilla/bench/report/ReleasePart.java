@@ -5,10 +5,19 @@ import java.util.Locale;
 
 /** One of the benchmarks that {@code bench/run release} runs in a row. */
 public enum ReleasePart {
-  CLIENTS("HTTP, etcd's clients and failover", "--only http,grpc,failover --aside", "targets"),
-  REDIS("The Redis port", "redis --warmup 150 --seconds 3", "redis"),
-  TRANSACTIONS("Transactions", "transactions", "transactions"),
-  SCALE("Groups on nodes of their own", "growth --only scale --warmup 120", "growth/scale"),
+  CLIENTS("HTTP, etcd's clients and failover", "--only http,grpc,failover --rounds 5", "targets"),
+  REDIS(
+      "The Redis port",
+      "redis --only set,hset,pipeline,lpush,zadd,get,get-pipeline,get-uncached,get-stale,bullmq,stream,failover --no-baselines --rivals valkey --warmup 150 --rounds 5 --seconds 3",
+      "redis"),
+  TRANSACTIONS(
+      "Transactions",
+      "transactions --only writes,transfers --rivals etcd --warmup 80 --rounds 5 --seconds 3",
+      "transactions"),
+  SCALE(
+      "Groups on nodes of their own",
+      "growth --only scale --warmup 120 --rounds 3 --seconds 5",
+      "growth/scale"),
   GROWTH(
       "Moves, backups, many groups and light load",
       "growth --only start,light,idle,groups,move,backup,archive,export --keys 300000 --warmup 75 --seconds 4",
@@ -24,6 +33,11 @@ public enum ReleasePart {
     this.heading = heading;
     this.arguments = arguments;
     this.folder = folder;
+  }
+
+  /** The others run only if they are named, because the README quotes nothing of them. */
+  public boolean isDefault() {
+    return this != GROWTH;
   }
 
   /** Of {@code bench/run}. */

@@ -1,12 +1,10 @@
 package dev.flotilla.bench.report;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -26,17 +24,16 @@ public record ResultFiles(Path root) {
 
   private static final String README = "README.md";
   private static final String PAGE = "docs/internals/benchmarks.md";
-  private static final String LARGE_PAGE = "docs/internals/benchmarks/large.md";
-  private static final String RELEASE_PAGE = "docs/internals/benchmarks/release.md";
+
   private static final String FOLDER = "docs/internals/benchmarks";
-  private static final String TARGETS = "targets.jsonl";
+
   private static final JsonMapper JSON =
       JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();
 
   /** Copies the pages to another root, so that a trial leaves the manual alone. */
   public ResultFiles copyTo(Path other) throws IOException {
     Files.createDirectories(other.resolve(FOLDER));
-    for (String page : List.of(README, PAGE, LARGE_PAGE, RELEASE_PAGE)) {
+    for (String page : List.of(README, PAGE)) {
       Files.copy(root.resolve(page), other.resolve(page), StandardCopyOption.REPLACE_EXISTING);
     }
     return new ResultFiles(other);
@@ -44,11 +41,6 @@ public record ResultFiles(Path root) {
 
   public Path page() {
     return root.resolve(PAGE);
-  }
-
-  public StoredRun read() throws IOException {
-    Path file = root.resolve(FOLDER).resolve(TARGETS);
-    return Files.exists(file) ? read(file) : StoredRun.NONE;
   }
 
   /** The first line of the file has the conditions, and each further one a sample. */
@@ -63,10 +55,6 @@ public record ResultFiles(Path root) {
     return new StoredRun(conditions, samples);
   }
 
-  public void store(StoredRun run) throws IOException {
-    store(run, root.resolve(FOLDER).resolve(TARGETS));
-  }
-
   public static void store(StoredRun run, Path file) throws IOException {
     StringBuilder lines = new StringBuilder(JSON.writeValueAsString(run.conditions())).append('\n');
     run.samples().forEach(sample -> lines.append(JSON.writeValueAsString(sample)).append('\n'));
@@ -77,16 +65,8 @@ public record ResultFiles(Path root) {
     store(run, fileOf(part));
   }
 
-  /** Replaces an earlier run with the same memory and cap. */
-  public void store(LargeResult result) throws IOException {
-    String name =
-        "large-"
-            + result.setup().memoryMib()
-            + (result.setup().hardCap() ? "-capped" : "")
-            + ".json";
-    replace(
-        root.resolve(FOLDER).resolve(name),
-        JSON.writerWithDefaultPrettyPrinter().writeValueAsString(result) + "\n");
+  public void delete(ReleasePart part) throws IOException {
+    Files.deleteIfExists(fileOf(part));
   }
 
   /** Writes all pages from the stored results. */
@@ -96,20 +76,11 @@ public record ResultFiles(Path root) {
     }
   }
 
-  /** Which targets the stored results meet. */
-  public String verdicts() throws IOException {
-    return new TargetsPage(read()).verdicts();
-  }
-
   /** What each page should hold. */
   Map<Path, String> rendered() throws IOException {
-    TargetsPage targets = new TargetsPage(read());
+
     ReleasePage release = new ReleasePage(readRelease());
-    return Map.ofEntries(
-        filled(PAGE, targets.page()),
-        filled(README, release.readme()),
-        filled(RELEASE_PAGE, release.page()),
-        filled(LARGE_PAGE, LargePage.sections(readLarge())));
+    return Map.ofEntries(filled(PAGE, release.page()), filled(README, release.readme()));
   }
 
   private Map.Entry<Path, String> filled(String name, String generated) throws IOException {
@@ -136,20 +107,6 @@ public record ResultFiles(Path root) {
 
   private Path fileOf(ReleasePart part) {
     return root.resolve(FOLDER).resolve("release-" + part + ".jsonl");
-  }
-
-  private List<LargeResult> readLarge() throws IOException {
-    List<LargeResult> results = new ArrayList<>();
-    try (DirectoryStream<Path> files =
-        Files.newDirectoryStream(root.resolve(FOLDER), "large-*.json")) {
-      for (Path file : files) {
-        results.add(parse(file, Files.readString(file), LargeResult.class));
-      }
-    }
-    results.sort(
-        Comparator.comparingInt((LargeResult result) -> result.setup().memoryMib())
-            .thenComparing(result -> result.setup().hardCap()));
-    return results;
   }
 
   private static <T> T parse(Path file, String json, Class<T> type) throws IOException {

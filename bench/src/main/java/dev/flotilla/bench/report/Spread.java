@@ -42,6 +42,17 @@ public record Spread(double median, double lowest, double highest) {
                         theirs -> figure.applyAsDouble(ours) / figure.applyAsDouble(theirs))));
   }
 
+  /** As {@link #ofRatios}, but its middle is what a reader gets who divides the two medians. */
+  static Optional<Spread> ofMedians(
+      List<Sample> turns, List<Sample> against, ToDoubleFunction<Sample> figure) {
+    return ofRatios(turns, against, figure)
+        .map(rounds ->
+            new Spread(
+                of(turns, figure).median / of(against, figure).median,
+                rounds.lowest,
+                rounds.highest));
+  }
+
   String text() {
     return "%s (%s–%s)"
         .formatted(

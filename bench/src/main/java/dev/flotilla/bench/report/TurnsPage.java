@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** Writes the turns of any benchmark as tables, and compares those of two builds. */
 public final class TurnsPage {
   /** Of the columns that {@link #figures} fills. */
-  static final List<String> HEADS =
+  private static final List<String> HEADS =
       List.of(
           "turns",
           "a second",
@@ -27,34 +27,41 @@ public final class TurnsPage {
           "others",
           "failed");
 
+  private static final String RATIO = "rate against the first row";
+
   /** They help to judge a run, but a reader of the manual does not compare them. */
   private static final Set<String> RAW_ONLY =
       Set.of(
-          "others", "client's processor, µs", "compilers, % of a core", "p99.9, ms", "slowest, ms");
-
-  private static final String RATIO = "rate against the first row";
+          "turns",
+          "written, bytes",
+          "others",
+          RATIO,
+          "client's processor, µs",
+          "compilers, % of a core",
+          "p99.9, ms",
+          "slowest, ms");
 
   private TurnsPage() {}
 
   /** A table for each experiment, with a row for each of its entrants. */
   public static String section(StoredRun run) {
-    return section(
-        run, "Flotilla `" + run.conditions().commit() + "`", "", UnaryOperator.identity());
+    StoredRun.Conditions conditions = run.conditions();
+    MarkdownText text = new MarkdownText();
+    text.paragraph("## Flotilla `%s`", conditions.commit());
+    text.paragraph(
+        "Measured on %s. Servers and load generators share one machine: %s, with %s. Flotilla's `memory` is %s. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.",
+        conditions.date(), conditions.machine(), conditions.java(), conditions.memory());
+    tables(text, run, UnaryOperator.identity());
+    return text.toString();
   }
 
   /** For the manual, whose tables have only the columns that a reader compares. */
-  static String briefSection(StoredRun run, String heading, String method) {
-    return section(run, heading, method, TurnsPage::withoutDullColumns);
+  static void briefTables(MarkdownText text, StoredRun run) {
+    tables(text, run, TurnsPage::withoutDullColumns);
   }
 
-  private static String section(
-      StoredRun run, String heading, String method, UnaryOperator<List<List<String>>> columns) {
-    StoredRun.Conditions conditions = run.conditions();
-    MarkdownText text = new MarkdownText();
-    text.paragraph("## %s", heading);
-    text.paragraph(
-        "%s Measured on %s. Servers and load generators share one machine: %s, with %s. Flotilla's `memory` is %s. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.",
-        method, conditions.date(), conditions.machine(), conditions.java(), conditions.memory());
+  private static void tables(
+      MarkdownText text, StoredRun run, UnaryOperator<List<List<String>>> columns) {
     long disturbed = run.samples().stream().filter(Sample::wasDisturbed).count();
     if (disturbed > 0) {
       text.paragraph(
@@ -68,7 +75,6 @@ public final class TurnsPage {
         table.stream().skip(1).forEach(row -> text.row(row.toArray(String[]::new)));
       }
     }
-    return text.toString();
   }
 
   /** The heads, and then a row for each entrant. */
@@ -103,7 +109,7 @@ public final class TurnsPage {
     String head = column.getFirst();
     boolean isEmpty =
         column.stream().skip(1).allMatch(cell -> cell.equals("–") || cell.equals("0"));
-    return RAW_ONLY.contains(head) || (isEmpty && (HEADS.contains(head) || head.equals(RATIO)));
+    return RAW_ONLY.contains(head) || (isEmpty && HEADS.contains(head));
   }
 
   /** Each figure of one build, divided by that of the other. */
@@ -136,7 +142,7 @@ public final class TurnsPage {
   }
 
   /** Of one entrant. */
-  static List<String> figures(List<Sample> turns) {
+  private static List<String> figures(List<Sample> turns) {
     Spread p99 = Spread.of(turns, Sample::p99Millis);
     boolean hasUsage = Spread.of(turns, Sample::cpuMicros).highest() > 0;
     return List.of(
@@ -167,6 +173,10 @@ public final class TurnsPage {
   private static String detail(List<Sample> turns, String name) {
     ToDoubleFunction<Sample> figure = sample -> sample.detail(name);
     Spread spread = Spread.of(turns, figure);
+    if (spread.highest() == 0
+        && turns.stream().allMatch(turn -> turn.details().containsKey(name))) {
+      return "0";
+    }
     boolean isResult = name.equals(GrowthTurn.TO_FULL_SPEED) || name.equals(GrowthTurn.CORE);
     return isResult && spread.median() > 0 ? spread.text() : median(turns, figure);
   }

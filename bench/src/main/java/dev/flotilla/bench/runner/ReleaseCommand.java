@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
     name = "release",
     sortOptions = false,
     description = {
-      "Runs the benchmarks of the README one after the other, and writes its table and docs/internals/benchmarks/release.md.",
+      "Runs the benchmarks of the README one after the other, and writes its table and docs/internals/benchmarks.md. It takes about half an hour.",
       "A part that fails keeps its former results, and the exit code is then 1."
     })
 final class ReleaseCommand implements Callable<Integer> {
@@ -35,8 +35,12 @@ final class ReleaseCommand implements Callable<Integer> {
       names = "--only",
       split = ",",
       paramLabel = "PART",
-      description = "Repeats these parts, and keeps the others: ${COMPLETION-CANDIDATES}.")
+      description =
+          "Repeats these parts, and keeps the others: ${COMPLETION-CANDIDATES}. The last does not run by default.")
   private List<ReleasePart> only = List.of();
+
+  @Option(names = "--render", description = "Only writes the pages from the stored results.")
+  private boolean render;
 
   @SuppressWarnings("unused") // picocli reads it
   @Option(
@@ -70,8 +74,17 @@ final class ReleaseCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     ResultFiles manual = new ResultFiles(root);
+    if (render) {
+      manual.render();
+      return ExitCode.OK;
+    }
     List<String> failed = new ArrayList<>();
     for (ReleasePart part : only.isEmpty() ? List.of(ReleasePart.values()) : only) {
+      if (only.isEmpty() && !part.isDefault()) {
+        manual.delete(part); // its figures are those of an earlier commit
+        manual.render();
+        continue;
+      }
       Path results =
           root.resolve("bench/target/results").resolve(part.folder).resolve("results.jsonl");
       Files.deleteIfExists(results);

@@ -1,8 +1,7 @@
 package dev.flotilla.bench.targets;
 
-import dev.flotilla.bench.report.ResultFiles;
 import dev.flotilla.bench.report.StoredRun;
-import dev.flotilla.bench.server.Machine;
+import dev.flotilla.bench.report.TargetsPage;
 import dev.flotilla.bench.server.PlainServers;
 import dev.flotilla.bench.server.Starter;
 import dev.flotilla.bench.testbed.BenchWorkspace;
@@ -26,11 +25,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 
-/** The targets for speed, whose results are those of the manual. */
+/** The targets for the speed of HTTP, etcd's API and the Java client. */
 @Command(
     name = "bench/run",
     description = {
-      "Measures the targets for speed, stores the results in docs/internals/benchmarks, and writes docs/internals/benchmarks.md. The commands below measure other things.",
+      "Measures the targets for the speed of HTTP, etcd's API and the Java client. The commands below measure other things, and release writes the manual's figures.",
       "It takes 35 to 60 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is a result."
     })
 public final class TargetsBenchmark extends Benchmark {
@@ -48,7 +47,7 @@ public final class TargetsBenchmark extends Benchmark {
     RIVALS,
     FAILOVER,
     START,
-    /** Runs only if it is named, and is no part of the manual. */
+    /** Runs only if it is named. */
     COST;
 
     /** The systems that it takes over from the parts before it. */
@@ -67,17 +66,17 @@ public final class TargetsBenchmark extends Benchmark {
       split = ",",
       paramLabel = "PART",
       description =
-          "Repeats these parts, and keeps the other results, which must be of the same code: size, batches, groups, stream, http, grpc, kubernetes, rivals, failover, start. The part cost, the processor time of a SET and a GET, runs only if it is named and leaves the manual alone.",
+          "These parts only: size, batches, groups, stream, http, grpc, kubernetes, rivals, failover, start. The part cost, the processor time of a SET and a GET, runs only if it is named.",
       showDefaultValue = CommandLine.Help.Visibility.NEVER)
   private List<Part> only = List.of();
 
   @Option(
       names = "--quick",
-      description =
-          "Tries the parts with one short round and few keys, and writes to bench/target/trial. Its figures mean nothing.")
+      description = "Tries the parts with one short round and few keys. Its figures mean nothing.")
   private boolean quick;
 
-  @Option(names = "--aside", description = "Prints the results, and leaves the manual alone.")
+  @SuppressWarnings("unused") // only release writes the manual, but scripts may still pass it
+  @Option(names = "--aside", hidden = true)
   private boolean aside;
 
   @Option(
@@ -160,69 +159,13 @@ public final class TargetsBenchmark extends Benchmark {
     return programs;
   }
 
-  /** A page never mixes the figures of two commits, or of two settings. */
-  @Override
-  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
-    StoredRun empty = super.begin(testbed);
-    if (quick || !writesPages()) {
-      return empty;
-    }
-    Machine.commit(workspace.root()); // fails without a history: the manual names its commit
-    StoredRun stored = pages().read();
-    if (only.isEmpty() || stored.samples().isEmpty()) {
-      return empty;
-    }
-    StoredRun.Conditions before = stored.conditions();
-    require(
-        Machine.hasCodeOf(workspace.root(), before.commit())
-            && before.memory().equals(memory)
-            && before.machine().equals(Machine.hardware()),
-        "--only: the stored results are of commit %s with --memory %s on %s. Measure all parts."
-            .formatted(before.commit(), before.memory(), before.machine()));
-    Map<String, String> versions = new TreeMap<>(before.versions());
-    versions.putAll(empty.conditions().versions());
-    return new StoredRun(
-        new StoredRun.Conditions(
-            before.commit(), before.date(), before.machine(), Machine.java(), memory, versions),
-        stored.samples());
-  }
-
-  /** The manual's pages have no place for a second build, nor for the part cost. */
-  private boolean writesPages() {
-    return !aside && against == null && !only.contains(Part.COST);
-  }
-
-  /** Those of the manual, or a copy of them. */
-  private ResultFiles pages() throws IOException {
-    ResultFiles manual = new ResultFiles(workspace.root());
-    return quick ? manual.copyTo(workspace.root().resolve("bench/target/trial")) : manual;
-  }
-
   @Override
   protected Path folder() {
     return workspace.root().resolve("bench/target/results/targets");
   }
 
   @Override
-  protected void store(StoredRun results, Path file) throws IOException {
-    if (writesPages()) {
-      ResultFiles pages = pages();
-      pages.store(results);
-      pages.render();
-    } else {
-      super.store(results, file);
-    }
-  }
-
-  @Override
-  protected void report() throws IOException {
-    if (writesPages()) {
-      ResultFiles pages = pages();
-      pages.render();
-      print(pages.verdicts());
-      written(pages.page());
-    } else {
-      super.report();
-    }
+  protected String remarks(StoredRun run) {
+    return TargetsPage.targets(run);
   }
 }

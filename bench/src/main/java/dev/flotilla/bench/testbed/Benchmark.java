@@ -48,7 +48,7 @@ public abstract class Benchmark implements Callable<Integer> {
       names = "--against",
       paramLabel = "CHECKOUT",
       description =
-          "Another built checkout, which gets the same load in turns with this one. May be given twice. Prints the ratios, and leaves the manual alone.")
+          "Another built checkout, which gets the same load in turns with this one. May be given twice. Prints the ratios.")
   protected @Nullable List<Path> against;
 
   @Option(
@@ -57,7 +57,7 @@ public abstract class Benchmark implements Callable<Integer> {
       description = "The setting of each of Flotilla's processes.")
   protected String memory = "1GiB";
 
-  @Option(names = "--render", description = "Only writes the pages from the stored results.")
+  @Option(names = "--render", description = "Only prints the results of the last run.")
   protected boolean render;
 
   @Option(names = "--base-port", paramLabel = "PORT", description = "Base for all loopback ports.")

@@ -2,6 +2,7 @@ package dev.flotilla.bench.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,16 +35,16 @@ final class ResultFilesTest {
   @Test
   void theManualShowsTheStoredResults() throws IOException {
     assertThat(MANUAL.rendered())
-        .hasSize(4)
+        .hasSize(2)
         .allSatisfy((page, text) ->
             assertThat(page)
                 .content(StandardCharsets.UTF_8)
-                .as("%s; run bench/run --render", page)
+                .as("%s; run bench/run release --render", page)
                 .isEqualTo(text));
   }
 
   @Test
-  void aRatioIsTheMedianOfEachRoundsRatio() throws IOException {
+  void aRatioIsTheMedianOfEachRoundsRatio() {
     // The ratio of the medians would be 4, and miss.
     String page =
         page(
@@ -53,7 +56,7 @@ final class ResultFilesTest {
 
     assertThat(page)
         .contains("| form writes, against etcd's JSON | 5.00 (4.00–6.00) | ≥ 5 | met |")
-        .contains("| writes, HTTP | Flotilla | 3 × 4 s | 800 (500–1,800) |")
+        .contains("| Flotilla | 3 × 4 s | 800 (500–1,800) |")
         .contains("| form reads, against etcd's JSON | – | ≥ 8 | not measured |");
   }
 
@@ -82,47 +85,46 @@ final class ResultFilesTest {
         .content()
         .contains(
             "commit `abc12345` and commit `def67890`",
-            "| HTTP, writes | etcd | 800 | 200 | 5.00 (4.00–6.00) |",
-            "| HTTP, reads | etcd | – | – | – |",
+            "| HTTP, writes | etcd 3.4.23 | 800 | 200 | 4.00 (4.00–6.00) |",
+            "| HTTP, reads | etcd 3.4.23 | – | – | – |",
             "| transactions, transfers | etcd | 300, with failures | 200 |");
   }
 
   @Test
-  void theManualHasRatiosButNoTargets() throws IOException {
-    page(against(Experiment.GRPC_PUTS, 0, new double[] {200}, new double[] {100}));
+  void theManualHasFiguresButNoTargets() throws IOException {
+    ResultFiles files = MANUAL.copyTo(folder);
+    files.store(
+        ReleasePart.CLIENTS,
+        against(Experiment.GRPC_PUTS, 0, new double[] {200}, new double[] {100}));
+    files.render();
 
-    assertThat(new ResultFiles(folder).page())
+    assertThat(files.page())
         .content()
-        .contains("| puts over etcd's gRPC, against etcd | 2.00")
-        .doesNotContain("missed", "1f050935");
+        .contains("| Flotilla | 200 (200–200) |", "| etcd | 100 (100–100) |")
+        .doesNotContain("missed");
   }
 
   @Test
-  void onlyARunWithoutPausesIsSaidToFavourFlotilla() throws IOException {
-    for (double idleCores : new double[] {0, 0.07}) {
-      Sample turn =
-          new Sample(
-              Experiment.HTTP_WRITES,
-              Subject.ETCD,
-              1,
-              4,
-              9,
-              1,
-              1,
-              0,
-              1,
-              1,
-              idleCores,
-              "",
-              Map.of());
-      String page = page(EMPTY.plus(List.of(turn)));
+  void dividingTheFiguresOfARowInTheReadmeGivesItsRatio() throws IOException {
+    List<MatchResult> rows =
+        Pattern.compile("\\| ([\\d,]+) \\| ([\\d,]+) \\| ([\\d.]+) \\(")
+            .matcher(Files.readString(MANUAL.root().resolve("README.md")))
+            .results()
+            .toList();
 
-      assertThat(page.contains("were not paused")).isEqualTo(idleCores > 0);
-    }
+    assertThat(rows)
+        .hasSizeGreaterThan(5)
+        .allSatisfy(row ->
+            assertThat(number(row, 1) / number(row, 2))
+                .isCloseTo(number(row, 3), withinPercentage(10)));
+  }
+
+  private static double number(MatchResult row, int group) {
+    return Double.parseDouble(row.group(group).replace(",", ""));
   }
 
   @Test
-  void aTurnThatWaitingServersDisturbedDoesNotMeetATarget() throws IOException {
+  void aTurnThatWaitingServersDisturbedDoesNotMeetATarget() {
     List<Sample> samples =
         new ArrayList<>(
             against(Experiment.HTTP_WRITES, 0, new double[] {400}, new double[] {100}).samples());
@@ -148,11 +150,11 @@ final class ResultFilesTest {
     }
 
     assertThat(page(EMPTY.with(Experiment.HTTP_WRITES, samples)))
-        .contains("| 4.50 (4.00–4.50) | ≥ 5 | missed |", "| writes, HTTP | etcd | 1 × 4 s |");
+        .contains("| 4.50 (4.00–4.50) | ≥ 5 | missed |", "| etcd | 1 × 4 s |");
   }
 
   @Test
-  void aRateMissesBelowItsTargetAndALatencyAbove() throws IOException {
+  void aRateMissesBelowItsTargetAndALatencyAbove() {
     assertThat(page(against(Experiment.HTTP_READS, 0, new double[] {790}, new double[] {100})))
         .contains("| ≥ 8 | missed |");
     assertThat(page(against(Experiment.OPEN_LOOP, 0, new double[] {60}, new double[] {100})))
@@ -162,7 +164,7 @@ final class ResultFilesTest {
   }
 
   @Test
-  void aFailedRequestMissesTheTarget() throws IOException {
+  void aFailedRequestMissesTheTarget() {
     assertThat(page(against(Experiment.HTTP_READS, 1, new double[] {900}, new double[] {100})))
         .contains("| ≥ 8 | missed: requests failed |");
   }
@@ -174,12 +176,13 @@ final class ResultFilesTest {
     List<Sample> writes =
         against(Experiment.HTTP_WRITES, 0, new double[] {7}, new double[] {1}).samples();
     StoredRun first = against(Experiment.HTTP_WRITES, 0, new double[] {5, 5}, new double[] {1, 1});
-    ResultFiles files = MANUAL.copyTo(folder);
+    Path file = folder.resolve("results.jsonl");
 
-    files.store(first.with(Experiment.HTTP_READS, reads).with(Experiment.HTTP_WRITES, writes));
+    ResultFiles.store(
+        first.with(Experiment.HTTP_READS, reads).with(Experiment.HTTP_WRITES, writes), file);
 
-    assertThat(files.read().conditions()).isEqualTo(EMPTY.conditions());
-    assertThat(files.read().samples()).hasSize(4).containsAll(reads).containsAll(writes);
+    assertThat(ResultFiles.read(file).conditions()).isEqualTo(EMPTY.conditions());
+    assertThat(ResultFiles.read(file).samples()).hasSize(4).containsAll(reads).containsAll(writes);
   }
 
   @Test
@@ -201,12 +204,12 @@ final class ResultFilesTest {
 
   @Test
   void storedResultsAreWrittenAgainAsTheyAre() throws IOException {
-    Path copy = folder.resolve("targets.jsonl");
+    Path stored = MANUAL.root().resolve("docs/internals/benchmarks/release-redis.jsonl");
+    Path copy = folder.resolve("copy.jsonl");
 
-    ResultFiles.store(MANUAL.read(), copy);
+    ResultFiles.store(ResultFiles.read(stored), copy);
 
-    assertThat(copy)
-        .hasSameBinaryContentAs(MANUAL.root().resolve("docs/internals/benchmarks/targets.jsonl"));
+    assertThat(copy).hasSameBinaryContentAs(stored);
   }
 
   @Test
@@ -218,12 +221,9 @@ final class ResultFilesTest {
         .hasMessageContaining("odd.jsonl");
   }
 
-  /** The manual's page, and what the run prints. */
-  private String page(StoredRun run) throws IOException {
-    ResultFiles files = MANUAL.copyTo(folder);
-    files.store(run);
-    files.render();
-    return Files.readString(files.page()) + files.verdicts();
+  /** What the run prints. */
+  private static String page(StoredRun run) {
+    return TurnsPage.section(run) + TargetsPage.targets(run);
   }
 
   /** Each figure stands for both the rate and the latency of a round. */

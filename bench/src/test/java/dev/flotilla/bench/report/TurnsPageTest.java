@@ -36,10 +36,20 @@ final class TurnsPageTest {
 
   @Test
   void theManualLeavesOutEmptyColumnsButNoFailure() {
-    assertThat(TurnsPage.briefSection(run("abc", turn(1, "one", 100, 0, 0)), "Title", ""))
-        .contains("| turns | a second | p50, ms | p99, ms | scrapes |");
-    assertThat(TurnsPage.briefSection(run("abc", turn(1, "one", 100, 0, 3)), "Title", ""))
-        .contains("| p99, ms | failed | scrapes |");
+    assertThat(brief(turn(1, "one", 100, 0, 0)))
+        .contains("posts | a second | p50, ms | p99, ms | scrapes |");
+    assertThat(brief(turn(1, "one", 100, 0, 3))).contains("| p99, ms | failed | scrapes |");
+  }
+
+  @Test
+  void aDetailThatIsZeroIsAResult() {
+    assertThat(brief(turn(0, "one", 100, 0, 0))).contains("(2.00–2.00) | 0 |");
+  }
+
+  private static String brief(Sample turn) {
+    MarkdownText text = new MarkdownText();
+    TurnsPage.briefTables(text, run("abc", turn));
+    return text.toString();
   }
 
   @Test

@@ -53,9 +53,23 @@ final class ReleaseCommandTest {
 
     assertThat(exitCode).isEqualTo(ExitCode.SOFTWARE);
     assertThat(told.toString()).contains("release --only redis");
-    assertThat(root.resolve("docs/internals/benchmarks/release.md"))
+    assertThat(root.resolve("docs/internals/benchmarks.md"))
         .content()
         .containsSubsequence("## The Redis port", "`former`", "## Transactions", "`latest`");
+  }
+
+  @Test
+  void aWholeRunLeavesNoFiguresOfAPartThatItSkips() throws IOException {
+    ResultFiles manual = new ResultFiles(Path.of("..")).copyTo(root);
+    manual.store(ReleasePart.GROWTH, resultsOf("former"));
+    manual.render();
+    assertThat(manual.page()).content().contains("`former`");
+
+    new CommandLine(new ReleaseCommand(root, _ -> ExitCode.SOFTWARE))
+        .setErr(new PrintWriter(new StringWriter()))
+        .execute();
+
+    assertThat(manual.page()).content().doesNotContain("`former`");
   }
 
   private static StoredRun resultsOf(String commit) {
