@@ -62,6 +62,17 @@ class PingsTest {
   }
 
   @Test
+  void aQuickAnswerOnTheLastStreamDoesNotMakeTheNextOneNear() {
+    ping(1);
+    pings.lost();
+    for (int i = 0; i < 20; i++) {
+      ping(150);
+    }
+
+    assertThat(pings.roundTripNanos()).isEqualTo(150 * MILLIS);
+  }
+
+  @Test
   void aFarNodeIsAskedEverMoreSeldom() {
     assertThat(LongStream.range(0, 12).map(unused -> ping(150)))
         .containsExactly(0L, 0L, 0L, 0L, 100L, 200L, 400L, 800L, 1_600L, 3_200L, 5_000L, 5_000L);

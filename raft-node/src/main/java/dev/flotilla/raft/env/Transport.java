@@ -36,6 +36,11 @@ public interface Transport extends AutoCloseable {
     return 0;
   }
 
+  /** Whether the node is distant, and runs a release that knows pulses. Thread-safe. */
+  default boolean takesPulses(int node) {
+    return distanceNanos(node) > 0;
+  }
+
   void send(int toNode, MessageBatch batch);
 
   /** Sends a small batch to a distant node, if possible without waiting behind other batches. */

@@ -56,7 +56,7 @@ public final class PeerOutbox {
   }
 
   public void addKeepAlive(int node) {
-    if (isDistant(node)) {
+    if (takesPulses(node)) {
       pulsesTo(node).setKeepAlive(true);
     } else {
       immediate.computeIfAbsent(node, peer -> new Pending()).batch.setKeepAlive(true);
@@ -86,8 +86,8 @@ public final class PeerOutbox {
     }
   }
 
-  boolean isDistant(int node) {
-    return transport.distanceNanos(node) > 0;
+  boolean takesPulses(int node) {
+    return transport.takesPulses(node);
   }
 
   /** It leaves once all writes so far are durable, as an answer must. */

@@ -46,7 +46,7 @@ final class ReplicaSender {
 
   void send(Effect.Send send) {
     Message message = send.message();
-    if (message.isPulse() && peers.isDistant(message.to())) {
+    if (message.isPulse() && peers.takesPulses(message.to())) {
       peers.addPulse(group, message, incarnation);
       return;
     }
@@ -70,7 +70,7 @@ final class ReplicaSender {
       nextPulseNanos = context.nowNanos + context.options.raft().electionTimeoutMinNanos() / 4;
       pulsedRound = heartbeat.round();
     }
-    if (heartbeat.round() == pulsedRound && peers.isDistant(heartbeat.to())) {
+    if (heartbeat.round() == pulsedRound && peers.takesPulses(heartbeat.to())) {
       peers.addPulse(group, heartbeat.asPulse(), incarnation);
     }
   }

@@ -304,6 +304,12 @@ public final class GrpcTransport implements Transport {
   }
 
   @Override
+  public boolean takesPulses(int node) {
+    Peer peer = peers.get(node);
+    return peer != null && peer.takesPulses();
+  }
+
+  @Override
   public boolean sendBulk(int toNode, BulkMessage message) {
     Peer peer = peers.get(toNode);
     PeerLink<BulkMessage> link = peer == null ? null : peer.bulk();

@@ -102,14 +102,14 @@ final class Peer {
       sendPulse(MessageBatch.newBuilder().setPong(batch.getPing()).build());
     } else if (batch.getPong() != 0) {
       distance.onPong(batch.getPong());
-      if (isDistant() && !pulses.isUp()) {
+      if (takesPulses() && !pulses.isUp()) {
         dialers.forEach(dialer -> dialer.linkDown(pulses));
       }
     }
   }
 
-  private boolean isDistant() {
-    return distance.nanos() > 0;
+  boolean takesPulses() {
+    return distance.takesPulses();
   }
 
   /** Starts dialing, or changes the address. */
@@ -129,7 +129,7 @@ final class Peer {
             new PeerDialer<BulkMessage>(
                 bulk, () -> true, dialsFirst, address, network, cluster, random),
             new PeerDialer<MessageBatch>(
-                pulses, this::isDistant, dialsFirst, address, network, cluster, random));
+                pulses, this::takesPulses, dialsFirst, address, network, cluster, random));
     dialers.forEach(PeerDialer::start);
   }
 

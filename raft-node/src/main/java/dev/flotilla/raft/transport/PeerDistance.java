@@ -22,6 +22,7 @@ final class PeerDistance {
   private final Network network;
   private final Consumer<MessageBatch> sender;
   private volatile long nanos;
+  private volatile boolean isSilent;
 
   // Guarded by this.
   private RoundTrip roundTrip = new RoundTrip();
@@ -43,6 +44,11 @@ final class PeerDistance {
     return nanos;
   }
 
+  /** Whether the peer is distant, and has not failed to answer on its present connection. */
+  boolean takesPulses() {
+    return nanos > 0 && !isSilent;
+  }
+
   /** There is a new connection, maybe to another place. */
   synchronized void measureAnew() {
     roundTrip = new RoundTrip();
@@ -50,14 +56,17 @@ final class PeerDistance {
     ping();
     if (nanos > 0) {
       RoundTrip ofConnection = roundTrip;
-      later(() -> forgetIfSilent(ofConnection));
+      later(() -> noteSilence(ofConnection));
     }
   }
 
-  /** The peer may have gone back to a release that takes a pulse for a heartbeat. */
-  private synchronized void forgetIfSilent(RoundTrip ofConnection) {
+  /**
+   * The peer may have gone back to a release that takes a pulse for a heartbeat. Or it is only
+   * slow, so it keeps its distance, and with it the log that it needs.
+   */
+  private synchronized void noteSilence(RoundTrip ofConnection) {
     if (roundTrip == ofConnection && answers == 0) {
-      nanos = 0;
+      isSilent = true;
     }
   }
 
@@ -72,6 +81,7 @@ final class PeerDistance {
       return;
     }
     awaited = 0;
+    isSilent = false;
     long now = System.nanoTime();
     roundTrip.add(now, now - sentNanos);
     if (roundTrip.distanceNanos() == 0) {

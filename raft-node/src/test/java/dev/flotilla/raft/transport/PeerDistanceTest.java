@@ -1,5 +1,7 @@
 package dev.flotilla.raft.transport;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 import java.time.Duration;
@@ -23,13 +25,18 @@ final class PeerDistanceTest {
   }
 
   @Test
-  void aDistantPeerThatGoesBackToAReleaseWithoutPingsCountsAsNear() {
+  void aDistantPeerThatAnswersNoPingGetsNoPulsesButStaysDistant() {
     distance.measureAnew();
     Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> distance.nanos() > 0);
 
     answers = false;
     distance.measureAnew();
 
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> distance.nanos() == 0);
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> !distance.takesPulses());
+    assertThat(distance.nanos()).as("which decides whether its log is kept").isPositive();
+
+    answers = true;
+    distance.ping();
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(distance::takesPulses);
   }
 }

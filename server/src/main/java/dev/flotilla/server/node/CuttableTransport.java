@@ -68,6 +68,11 @@ public final class CuttableTransport implements Transport {
   }
 
   @Override
+  public boolean takesPulses(int node) {
+    return network.takesPulses(node);
+  }
+
+  @Override
   public boolean sendBulk(int toNode, BulkMessage message) {
     return !isCut.test(toNode) && network.sendBulk(toNode, message);
   }
