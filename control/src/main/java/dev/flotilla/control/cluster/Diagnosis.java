@@ -47,6 +47,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   private static final long RECENT_MILLIS = 5_000;
   private static final int MAX_NAMED = 4;
+  private static final Wording ITS_LEADER = Wording.of("{its|their} leader ");
   private static final String FREE_SPACE = "free space outside the node's folder";
 
   public Diagnosis {
@@ -135,11 +136,12 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
                 Severity.WARN,
                 List.of(move.source(), move.target()),
                 List.of(move.source()),
-                "its move of slots to "
-                    + move.target()
-                    + " does not end"
-                    + (move.trouble().isEmpty() ? "" : ": " + move.trouble()),
-                "remove the cause, and the move goes on by itself",
+                Wording.of("{its move|their moves} of slots to ")
+                    .then(move.target())
+                    .then(Wording.of(" {does|do} not end"))
+                    .then(move.trouble().isEmpty() ? "" : ": " + move.trouble()),
+                Wording.of(
+                    "remove the cause, and the {move goes on by itself|moves go on by themselves}"),
                 List.of("flotilla groups"),
                 Runbook.MOVE_STUCK,
                 view.atMillis() - 1_000 * move.seconds()));
@@ -159,10 +161,12 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Severity.WARN,
               List.of(locks.group()),
               List.of(locks.group()),
-              "a transaction has kept keys locked for 10 s or more",
+              Wording.plain("a transaction has kept keys locked for 10 s or more"),
               down.isEmpty()
-                  ? "check that its leader reaches the leaders of all other groups"
-                  : "bring back " + list(down, "and") + ", which may have to decide it",
+                  ? Wording.of(
+                      "check that {its leader reaches|their leaders reach} the leaders of all other groups")
+                  : Wording.plain(
+                      "bring back " + list(down, "and") + ", which may have to decide it"),
               List.of(),
               Runbook.LOCK_STUCK,
               view.atMillis() - locks.oldestLockMillis()));
@@ -187,12 +191,23 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     }
 
     private String reservation() {
-      List<String> subjects =
-          findings.stream().flatMap(finding -> finding.subjects().stream()).distinct().toList();
+      List<String> needy =
+          subjects(findings.stream().filter(each -> !MaintenanceFindings.isCatchUp(each)));
+      if (needy.isEmpty() && !findings.isEmpty()) {
+        List<String> nodes = subjects(findings.stream());
+        return ", and "
+            + list(nodes, "and")
+            + (nodes.size() == 1 ? " is" : " are")
+            + " catching up.";
+      }
       return ", but "
-          + list(subjects, "and")
-          + (subjects.size() == 1 ? " needs" : " need")
+          + list(needy, "and")
+          + (needy.size() == 1 ? " needs" : " need")
           + " attention.";
+    }
+
+    private static List<String> subjects(Stream<Finding> findings) {
+      return findings.flatMap(finding -> finding.subjects().stream()).distinct().toList();
     }
 
     /** Explains why a group accepts no writes. */
@@ -206,10 +221,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         add(
             group,
             byAll
-                ? "no balancer reaches its leader " + hidden.name()
-                : "its leader "
-                    + hidden.name()
-                    + " does not answer here, but its followers hear it",
+                ? Wording.of("no balancer reaches {its|their} leader ").then(hidden.name())
+                : ITS_LEADER
+                    .then(hidden.name())
+                    .then(Wording.of(" does not answer here, but {its|their} followers hear it")),
             "check the network from "
                 + (byAll ? "the balancers" : "here")
                 + " to "
@@ -222,20 +237,23 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         boolean stuck = view.atMillis() - group.sinceMillis() >= ELECTION_MILLIS;
         add(
             group,
-            group.answeringVoters() + (stuck ? ", but elect no leader" : " and elect a leader"),
+            Wording.plain(
+                group.answeringVoters()
+                    + (stuck ? ", but elect no leader" : " and elect a leader")),
             stuck
                 ? "check the network between them, and their disks"
                 : "wait, that takes a second or two",
             List.of("flotilla members " + group.name()),
             Runbook.NO_LEADER_SEEN);
       } else if (leader.node().status().getDiskFull()) {
-        String cause = "the disk of its leader " + leader.node().name() + " is full";
+        Wording cause =
+            Wording.plain("the disk of ").then(ITS_LEADER).then(leader.node().name() + " is full");
         add(group, cause, FREE_SPACE, List.of(), Runbook.DISK_FULL);
       } else {
         String reason = leader.replica().getOutOfService();
         add(
             group,
-            "its leader " + leader.node().name() + (reason.isEmpty() ? " begins" : " " + reason),
+            ITS_LEADER.then(leader.node().name() + (reason.isEmpty() ? " begins" : " " + reason)),
             "wait; if it lasts, look at the log of " + leader.node().name(),
             List.of(),
             Runbook.NO_LEADER);
@@ -261,7 +279,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (stopped.size() < lacking && isEmpty()) {
         add(
             group,
-            "no node that answers holds any data",
+            Wording.plain("no node that answers holds any data"),
             "if the cluster is new, run flotilla init, and if every disk is lost, see flotilla restore",
             List.of(),
             Runbook.NO_LEADER);
@@ -270,7 +288,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (stopped.size() < lacking) {
         add(
             group,
-            "too few voters hold its data",
+            Wording.of("too few voters hold {its|their} data"),
             "if they lost it, keep every disk as it is, and see flotilla recover",
             List.of(recover),
             Runbook.NO_LEADER);
@@ -284,7 +302,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         remedy += ", or if that data is lost for good, see flotilla recover";
         commands.add(recover);
       }
-      add(group, group.answeringVoters(), remedy, commands, Runbook.NO_LEADER);
+      add(group, Wording.plain(group.answeringVoters()), remedy, commands, Runbook.NO_LEADER);
     }
 
     /** Whether nodes answer, and none has ever had an entry that a recovery could start from. */
@@ -322,7 +340,12 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               .map(Group::leader)
               .anyMatch(leader -> leader != null && leader.node().equals(node));
       if (node.status().getDiskFull() && !leads) {
-        add(node, List.of(), "its disk is full", FREE_SPACE, Runbook.DISK_FULL);
+        add(
+            node,
+            List.of(),
+            Wording.of("{its disk is|their disks are} full"),
+            new Wording(FREE_SPACE, "free space outside the nodes' folders"),
+            Runbook.DISK_FULL);
       }
       sick.ifPresent(findings::add);
     }
@@ -342,8 +365,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         add(
             node,
             names(groups),
-            node.problem() + " here, but its leader hears it",
-            "check the network from here to " + node.address(),
+            Wording.plain(node.problem())
+                .then(Wording.of(" here, but {its leader hears it|their leaders hear them}")),
+            Wording.plain("check the network from here to " + node.address()),
             Runbook.NODE_DOWN);
         return;
       }
@@ -376,8 +400,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Severity.WARN,
               groups,
               List.of(node),
-              cause,
-              "start " + node + ", or if it is gone for good, see flotilla nodes remove",
+              Wording.plain(cause),
+              Wording.plain(
+                  "start " + node + ", or if it is gone for good, see flotilla nodes remove"),
               List.of("flotilla node " + node, "flotilla nodes remove " + node + " --dry-run"),
               Runbook.NODE_DOWN,
               sinceMillis));
@@ -409,42 +434,45 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           add(
               member.node(),
               List.of(group.name()),
-              "its replica of " + group.name() + " stopped: " + member.problem(),
-              "save its log, then restart it",
+              Wording.of("{its replica|their replicas} of ")
+                  .then(group.name() + " stopped: " + member.problem()),
+              Wording.of("save {its log|their logs}, then restart {it|them}"),
               Runbook.REPLICA_FAILED);
         } else if (member.node().answers() && !member.state().isActive()) {
           add(
               member.node(),
               List.of(group.name()),
-              "it has lost its data of " + group.name(),
-              "wait until the leader has sent it again",
+              Wording.of("{it has lost its|they have lost their} data of ").then(group.name()),
+              Wording.of("wait until the leader has sent {it|the data} again"),
               Runbook.FOLLOWER_SILENT);
         } else if (lag != null && lag >= FAR_BEHIND && member.node().answers()) {
           add(
               member.node(),
               List.of(group.name()),
-              "it is far behind the leader of " + group.name(),
-              "wait; if it does not catch up, compare its disk and load with the others",
+              Wording.of("{it is|they are} far behind the leader of ").then(group.name()),
+              Wording.of(
+                  "wait; if {it does|they do} not catch up, compare {its disk|their disks} and load with the others"),
               Runbook.FOLLOWER_LAGGING);
         }
       }
     }
 
     private void add(
-        Group group, String cause, String remedy, List<String> commands, Runbook runbook) {
+        Group group, Wording cause, String remedy, List<String> commands, Runbook runbook) {
       findings.add(
           new Finding(
               hasData(group) ? Severity.BAD : Severity.WARN,
               List.of(group.name()),
               List.of(group.name()),
               cause,
-              remedy,
+              Wording.plain(remedy),
               commands,
               runbook,
               group.sinceMillis()));
     }
 
-    private void add(Node node, List<String> groups, String cause, String remedy, Runbook runbook) {
+    private void add(
+        Node node, List<String> groups, Wording cause, Wording remedy, Runbook runbook) {
       findings.add(
           new Finding(
               Severity.WARN,
@@ -471,6 +499,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
                     union(one.subjects(), other.subjects()),
                     one.cause(),
                     one.remedy(),
+                    one.ofSeveral(),
                     one.commands(),
                     one.runbook(),
                     Math.min(one.sinceMillis(), other.sinceMillis())));

@@ -9,8 +9,9 @@ import java.util.List;
  * @param severity {@code BAD}: clients fail now. {@code WARN}: none fails yet
  * @param groups names of the affected groups; may be empty
  * @param subjects names of the groups or nodes that the cause is about
- * @param cause as in {@code 1 of 3 voters answers}
- * @param remedy as in {@code start n2 or n4}
+ * @param cause of one subject, as in {@code 1 of 3 voters answers}
+ * @param remedy for one subject, as in {@code start n2 or n4}
+ * @param ofSeveral the cause and the remedy in the plural
  * @param commands to paste, for a cluster in {@code ./flotilla-data}; may be empty
  * @param sinceMillis estimated wall-clock time when the problem started
  */
@@ -20,6 +21,7 @@ public record Finding(
     List<String> subjects,
     String cause,
     String remedy,
+    String ofSeveral,
     List<String> commands,
     Runbook runbook,
     long sinceMillis) {
@@ -30,9 +32,32 @@ public record Finding(
     commands = List.copyOf(commands);
   }
 
+  Finding(
+      Severity severity,
+      List<String> groups,
+      List<String> subjects,
+      Wording cause,
+      Wording remedy,
+      List<String> commands,
+      Runbook runbook,
+      long sinceMillis) {
+    this(
+        severity,
+        groups,
+        subjects,
+        cause.one(),
+        remedy.one(),
+        cause.several() + "; " + remedy.several(),
+        commands,
+        runbook,
+        sinceMillis);
+  }
+
   /** As in {@code g1: 1 of 3 voters answers; start n2 or n4}. */
   public String text() {
-    return Diagnosis.list(subjects, "and") + ": " + cause + "; " + remedy;
+    return Diagnosis.list(subjects, "and")
+        + ": "
+        + (subjects.size() > 1 ? ofSeveral : cause + "; " + remedy);
   }
 
   /** A section of {@code docs/operate/runbook.md}. */

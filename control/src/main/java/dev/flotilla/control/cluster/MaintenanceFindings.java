@@ -4,13 +4,16 @@ import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterView.Group;
 import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
+import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Finding.Runbook;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.proto.admin.v1.BackupTargetStatus;
 import dev.flotilla.proto.admin.v1.BalancerStatus;
+import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.health.v1.FailingTask;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -27,6 +30,12 @@ final class MaintenanceFindings {
   private static final int CATCH_UP_FACTOR = 8;
 
   private static final int STURDY_VOTERS = 3;
+
+  /** A leader speaks to a learner many times a second. One that is silent for so long is stuck. */
+  private static final long SILENT_MILLIS = 10_000;
+
+  private static final Wording CATCHING_UP =
+      Wording.of("{it is|they are} catching up, and will then vote");
 
   private final ClusterView view;
   private final List<Finding> findings = new ArrayList<>();
@@ -48,6 +57,11 @@ final class MaintenanceFindings {
     return all.findings;
   }
 
+  /** Whether the finding only tells of nodes that catch up by themselves. */
+  static boolean isCatchUp(Finding finding) {
+    return finding.cause().equals(CATCHING_UP.one());
+  }
+
   /** A cluster in which no group does better is taken to be meant so, as one on a laptop is. */
   private void examineMargins() {
     List<Group> groups =
@@ -57,19 +71,78 @@ final class MaintenanceFindings {
     List<Group> sturdy =
         groups.stream().filter(group -> group.voters().size() >= STURDY_VOTERS).toList();
     for (Group group : groups) {
-      int voters = group.voters().size();
-      if (voters < STURDY_VOTERS && !sturdy.isEmpty()) {
-        add(
-            group,
-            "with " + count(voters, "voter") + " it survives the loss of no node",
-            "add voters until it has three",
-            Runbook.GROUP_FRAGILE);
+      if (group.voters().size() < STURDY_VOTERS && !sturdy.isEmpty()) {
+        examineFewVoters(group);
       }
     }
     examinePlaces(sturdy, "on the machine ", "machines", node -> host(node.address()));
     if (view.sites().isEmpty()) {
       examinePlaces(sturdy, "in the zone ", "zones", this::zoneOf);
     }
+  }
+
+  private void examineFewVoters(Group group) {
+    int voters = group.voters().size();
+    List<Member> coming = comingVoters(group);
+    List<String> stuck =
+        coming.stream()
+            .filter(MaintenanceFindings::isStuck)
+            .map(each -> each.node().name())
+            .toList();
+    if (voters + coming.size() - stuck.size() >= STURDY_VOTERS) {
+      for (Member member : coming) {
+        if (!isStuck(member)) {
+          findings.add(
+              new Finding(
+                  Severity.WARN,
+                  List.of(group.name()),
+                  List.of(member.node().name()),
+                  CATCHING_UP,
+                  Wording.plain("nothing needs doing"),
+                  List.of(),
+                  Runbook.FOLLOWER_SILENT,
+                  0));
+        }
+      }
+      return;
+    }
+    String first =
+        stuck.isEmpty()
+            ? ""
+            : "see why "
+                + Diagnosis.list(stuck, "and")
+                + (stuck.size() == 1 ? " does" : " do")
+                + " not catch up, or ";
+    add(
+        group,
+        Wording.plain("with " + count(voters, "voter"))
+            .then(Wording.of(" {it survives|each they survive} the loss of no node")),
+        Wording.plain(first).then(Wording.of("add voters until {it|each} has three")),
+        Runbook.GROUP_FRAGILE);
+  }
+
+  /**
+   * The learners that become further voters once they have caught up. The leader makes such a
+   * learner of a voter that has lost its data.
+   */
+  private static List<Member> comingVoters(Group group) {
+    return group.members().stream()
+        .map(Member::replica)
+        .max(Comparator.comparingLong(ReplicaStatus::getMembershipIndex))
+        .stream()
+        .flatMap(newest -> newest.getMembersList().stream())
+        .filter(listed -> listed.getPromote() && listed.getReplaces() == 0)
+        .flatMap(listed -> group.member(listed.getNode()).stream())
+        .filter(member -> !group.voters().contains(member))
+        .toList();
+  }
+
+  private static boolean isStuck(Member learner) {
+    Long sinceContact = learner.sinceContactMillis();
+    return !learner.node().answers()
+        || learner.state() == State.FAILED
+        || learner.node().status().getDiskFull()
+        || (sinceContact != null && sinceContact >= SILENT_MILLIS);
   }
 
   /**
@@ -87,8 +160,8 @@ final class MaintenanceFindings {
       if (own.size() == 1 && !own.getFirst().isEmpty()) {
         add(
             group,
-            "all its voters are " + where + own.getFirst(),
-            "move two of them to other " + plural,
+            Wording.of("all {its|their} voters are ").then(where + own.getFirst()),
+            Wording.of("move two {of them|voters of each} to other ").then(plural),
             Runbook.GROUP_FRAGILE);
       }
     }
@@ -121,9 +194,13 @@ final class MaintenanceFindings {
     if (aheadMillis >= TIME_AHEAD_MILLIS) {
       add(
           group,
-          "its time is " + about(aheadMillis) + " ahead of its nodes' clocks, so keys expire late",
-          "check the clocks; if they are right, that ends by itself in "
-              + about(CATCH_UP_FACTOR * aheadMillis),
+          Wording.of(
+              "{its|their} time is "
+                  + about(aheadMillis)
+                  + " ahead of {its|their} nodes' clocks, so keys expire late"),
+          Wording.plain(
+              "check the clocks; if they are right, that ends by itself in "
+                  + about(CATCH_UP_FACTOR * aheadMillis)),
           Runbook.TIME_AHEAD);
     }
   }
@@ -136,12 +213,13 @@ final class MaintenanceFindings {
       add(
           "the target " + name,
           target.hasRestorableAgeMillis()
-              ? "its newest restorable point is more than "
-                  + about(target.getLimitMillis())
-                  + " old"
-              : "it has no backup that can be restored",
-          (target.getContinuous() ? "see to flotilla backup run" : "take a backup")
-              + ", or if you have given it up, see flotilla backup retire",
+              ? Wording.of(
+                      "{its newest restorable point is|their newest restorable points are} more than ")
+                  .then(about(target.getLimitMillis()) + " old")
+              : Wording.of("{it has|they have} no backup that can be restored"),
+          Wording.of(
+              (target.getContinuous() ? "see to flotilla backup run" : "take a backup")
+                  + ", or if you have given {it|them} up, see flotilla backup retire"),
           Runbook.BACKUP_OLD);
     }
   }
@@ -158,8 +236,10 @@ final class MaintenanceFindings {
     for (FailingTask task : tasks) {
       add(
           process,
-          "its task " + task.getName() + " keeps failing: " + task.getProblem(),
-          "remove the cause, which its log shows; the task is repeated",
+          Wording.of("{its|their} task ")
+              .then(task.getName() + " keeps failing: " + task.getProblem()),
+          Wording.of(
+              "remove the cause, which {its log shows|their logs show}; the task is repeated"),
           Runbook.TASK_FAILING);
     }
   }
@@ -182,12 +262,12 @@ final class MaintenanceFindings {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 
-  private void add(Group group, String cause, String remedy, Runbook runbook) {
+  private void add(Group group, Wording cause, Wording remedy, Runbook runbook) {
     List<String> name = List.of(group.name());
     findings.add(new Finding(Severity.WARN, name, name, cause, remedy, List.of(), runbook, 0));
   }
 
-  private void add(String subject, String cause, String remedy, Runbook runbook) {
+  private void add(String subject, Wording cause, Wording remedy, Runbook runbook) {
     findings.add(
         new Finding(
             Severity.WARN, List.of(), List.of(subject), cause, remedy, List.of(), runbook, 0));

@@ -24,16 +24,18 @@ final class QuotaFindings {
             warning(
                 subject,
                 quota.evicts()
-                    ? "its eviction has fallen far behind, so it refuses writes that add bytes"
-                    : "it is full, and refuses writes that add bytes",
-                quota.evicts() ? "write less, or add groups" : "delete keys, or raise it",
+                    ? "{its|their} eviction has fallen far behind, so {it refuses|they refuse} writes that add bytes"
+                    : "{it is full, and refuses|they are full, and refuse} writes that add bytes",
+                quota.evicts()
+                    ? "write less, or add groups"
+                    : "delete keys, or raise {it|the quotas}",
                 Runbook.QUOTA_FULL));
       } else if (!quota.evicts() && quota.percent() >= NEARLY_FULL_PERCENT) {
         findings.add(
             warning(
                 subject,
-                "at least " + NEARLY_FULL_PERCENT + " % of it are used",
-                "delete keys, or raise it",
+                "at least " + NEARLY_FULL_PERCENT + " % of {it|each} are used",
+                "delete keys, or raise {it|the quotas}",
                 Runbook.QUOTA_NEARLY_FULL));
       }
     }
@@ -49,8 +51,16 @@ final class QuotaFindings {
     return findings;
   }
 
+  /** The cause and the remedy are patterns of {@link Wording#of}. */
   private static Finding warning(String subject, String cause, String remedy, Runbook runbook) {
     return new Finding(
-        Severity.WARN, List.of(), List.of(subject), cause, remedy, List.of(), runbook, 0);
+        Severity.WARN,
+        List.of(),
+        List.of(subject),
+        Wording.of(cause),
+        Wording.of(remedy),
+        List.of(),
+        runbook,
+        0);
   }
 }

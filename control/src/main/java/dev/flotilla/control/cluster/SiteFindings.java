@@ -24,9 +24,11 @@ final class SiteFindings {
                 Severity.WARN,
                 site.majorityOf(),
                 site.majorityOf(),
-                SiteRule.describe(site.name())
-                    + " holds a majority of the voters, so its loss may lose writes",
-                "move a voter to another site, or see why the planner does not",
+                Wording.plain(
+                    SiteRule.describe(site.name())
+                        + " holds a majority of the voters, so its loss may lose writes"),
+                Wording.of(
+                    "move a voter{| of each} to another site, or see why the planner does not"),
                 List.of("flotilla placement"),
                 Runbook.SITE_HOLDS_MAJORITY,
                 0));
@@ -39,12 +41,15 @@ final class SiteFindings {
                 List.of(),
                 site.nodes(),
                 (hasName
-                        ? "its zone " + site.name() + " is not among the sites"
-                        : "it names no zone")
-                    + ", so the planner gives it no replica",
+                        ? Wording.of("{its|their} zone ")
+                            .then(site.name() + " is not among the sites")
+                        : Wording.of("{it names|they name} no zone"))
+                    .then(Wording.of(", so the planner gives {it|them} no replica")),
                 hasName
-                    ? "correct its zone, or add that with flotilla placement set sites="
-                    : "give it the zone of its site, and restart it",
+                    ? Wording.of(
+                        "correct {its|their} zone, or add that with flotilla placement set sites=")
+                    : Wording.of(
+                        "give {it the zone of its site|them the zones of their sites}, and restart {it|them}"),
                 List.of(),
                 Runbook.SITE_NOT_LISTED,
                 0));

@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.Finding.Runbook;
 import dev.flotilla.proto.admin.v1.BackupStatus;
+import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
@@ -354,6 +355,86 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aFindingOfSeveralNodesIsInThePlural() {
+    group(1, 1, 1, 2, 3, 4, 5);
+    answer(1, 2, 3, 4, 5);
+    for (int node : List.of(2, 3)) {
+      nodes.get(node).setDiskFull(true);
+      nodes.get(node).getReplicasBuilder(0).setRole(Role.ROLE_FAILED).setFailure("it is a bug");
+    }
+    assertThat(texts())
+        .containsExactly(
+            "n2 and n3: their replicas of g1 stopped: it is a bug;"
+                + " save their logs, then restart them",
+            "n2 and n3: their disks are full; free space outside the nodes' folders");
+
+    answer(1, 2, 3, 4, 5);
+    for (int node : nodes.keySet()) {
+      nodes
+          .get(node)
+          .setUptimeMillis(60_000)
+          .getHealthBuilder()
+          .setPausedShare(node > 3 ? 0.6f : 0);
+    }
+    assertThat(texts())
+        .singleElement()
+        .asString()
+        .startsWith("n4 and n5: their processes are paused or get no CPU 60 % of the time; look");
+  }
+
+  @Test
+  void aFindingOfSeveralGroupsIsInThePlural() {
+    group(1, 1, 1, 2);
+    group(2, 1, 1, 2);
+    group(3, 1, 3, 4, 5);
+    answer(1, 2, 3, 4, 5);
+    nodes.get(1).setDiskFull(true);
+    assertThat(texts())
+        .containsExactly(
+            "g1 and g2: the disk of their leader n1 is full; free space outside the node's folder",
+            "g1 and g2: with 2 voters each they survive the loss of no node;"
+                + " add voters until each has three");
+  }
+
+  /** As the leader of g1 reports it once n3 has come back with an empty folder. */
+  private void demoteThirdNode(long sinceContactMillis) {
+    ReplicaStatus.Builder leader = nodes.get(1).getReplicasBuilder(0).setMembershipIndex(5);
+    for (int node = 1; node <= 3; node++) {
+      leader.addMembers(
+          MemberStatus.newBuilder()
+              .setNode(node)
+              .setAddress("a:" + node)
+              .setVoter(node != 3)
+              .setPromote(node == 3));
+    }
+    leader.addPeersBuilder().setNode(3).setSinceContactMillis(sinceContactMillis);
+  }
+
+  @Test
+  void aWipedNodeThatCatchesUpNeedsNothingUnlessItIsStuck() {
+    group(1, 1, 1, 2, 3);
+    group(2, 1, 1, 2, 4);
+    answer(1, 2, 3, 4);
+    demoteThirdNode(30);
+    assertThat(texts())
+        .containsExactly("n3: it is catching up, and will then vote; nothing needs doing");
+    assertThat(diagnosis().conclusion())
+        .isEqualTo("Every group takes writes, and n3 is catching up.");
+
+    String stuck =
+        "g1: with 2 voters it survives the loss of no node;"
+            + " see why n3 does not catch up, or add voters until it has three";
+    nodes.get(3).setDiskFull(true);
+    assertThat(texts()).contains(stuck);
+    answer(1, 2, 3, 4);
+    demoteThirdNode(60_000);
+    assertThat(texts()).containsExactly(stuck);
+    answer(1, 2, 4);
+    demoteThirdNode(30);
+    assertThat(texts()).containsExactly(stuck);
+  }
+
+  @Test
   void aGroupOnOneMachineIsNamedIfAnotherSurvivesTheLossOfOne() {
     group(1, 1, 1, 2, 3);
     List<GroupView.Member> spread =
@@ -417,8 +498,8 @@ final class DiagnosisTest {
         node.addBalancersBuilder().setAddress("/10.0.0.9:4000" + id).addFailingTasks(task));
     assertThat(texts())
         .containsExactly(
-            "n2 and the balancer on 10.0.0.9: its task sweep keeps failing: no disk;"
-                + " remove the cause, which its log shows; the task is repeated");
+            "n2 and the balancer on 10.0.0.9: their task sweep keeps failing: no disk;"
+                + " remove the cause, which their logs show; the task is repeated");
   }
 
   @Test

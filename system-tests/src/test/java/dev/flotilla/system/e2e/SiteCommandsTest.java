@@ -47,7 +47,7 @@ final class SiteCommandsTest {
       String balancer = "http://" + cluster.config().balancer().advertise();
       awaitStatus(file, "west: 1 of 1 nodes answers, and 2 groups are led there");
       assertThat(flotilla(file, "status"))
-          .contains("east (not listed): ", "n1 and n4: its zone east is not among the sites");
+          .contains("east (not listed): ", "n1 and n4: their zone east is not among the sites");
 
       flotilla(file, "placement pin g1");
       assertThat(flotilla(file, "placement set sites=east,central,west"))

@@ -89,7 +89,7 @@ final class WarningsIT {
   @Test
   @Order(1)
   void aTaskThatKeepsFailingIsShownEverywhereUntilItEnds() throws Exception {
-    String cause = "its task sweep keeps failing: no disk";
+    String cause = "task sweep keeps failing: no disk";
     try (PeriodicTask task = Tasks.PROCESS.named("sweep")) {
       task.repeat(
           Duration.ofMillis(200),
@@ -98,7 +98,7 @@ final class WarningsIT {
           });
       soon(() ->
           assertThat(command(directory, "status"))
-              .contains("n3 and the balancer on 127.0.0.1: " + cause));
+              .contains("n3 and the balancer on 127.0.0.1: their " + cause));
       assertThat(LiveScrape.of(cluster.config()).targets())
           .allSatisfy(target ->
               assertThat(target.text())
@@ -118,7 +118,8 @@ final class WarningsIT {
     FailingTask task = FailingTask.newBuilder().setName("supervisor").setProblem("a bug").build();
     soon(() -> {
       FailureRelay.send(cluster.config(), List.of(task));
-      assertThat(command(directory, "status")).contains("its task supervisor keeps failing: a bug");
+      assertThat(command(directory, "status"))
+          .contains("their task supervisor keeps failing: a bug");
     });
   }
 
