@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.ValueReader;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.ValueLimits;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;
@@ -54,6 +55,8 @@ public final class Gate {
   /** The highest possible until the cluster's is known, because the groups enforce theirs too. */
   private volatile int maxValueBytes;
 
+  private volatile boolean knowsValueLimit;
+
   /** Usage by caller name, kept while it has connections or rate state. Guarded by itself. */
   private final Map<String, Usage> usages = new HashMap<>();
 
@@ -72,6 +75,7 @@ public final class Gate {
     this.values = new ValueReader(service, System::nanoTime);
     this.limits = limits;
     this.maxValueBytes = limits.maxValueBytes();
+    this.knowsValueLimit = !limits.followsCluster();
     this.requests = new RequestBudget(limits.maxOperations());
     this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
     this.watchMemory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
@@ -97,10 +101,23 @@ public final class Gate {
     return maxValueBytes;
   }
 
+  public boolean knowsValueLimit() {
+    return knowsValueLimit;
+  }
+
+  /**
+   * The limit for values that the groups do not check, such as the elements of a collection. It is
+   * the lowest possible until the cluster's is known.
+   */
+  public int certainValueBytes() {
+    return knowsValueLimit ? maxValueBytes : ValueLimits.EARLIER_BYTES;
+  }
+
   /** Takes the limit of a value that the cluster has recorded. */
   public void learnValueLimit(int bytes) {
     if (limits.followsCluster()) {
       maxValueBytes = Math.min(bytes, limits.maxValueBytes());
+      knowsValueLimit = true;
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
@@ -16,6 +17,8 @@ final class CommandIntake {
       Reply.error("LOADING the balancer has not loaded the access rules yet");
   private static final Reply NO_MEMORY =
       Reply.error("TRYAGAIN the balancer has no memory for the command");
+  private static final Reply NO_LIMIT =
+      Reply.error("TRYAGAIN the balancer has not read the cluster's limit of a value yet");
   private static final Reply TOO_BUSY = Reply.error("TRYAGAIN too many operations are in flight");
 
   private final RedisConnection connection;
@@ -120,6 +123,9 @@ final class CommandIntake {
     if (!hasMemory(inTurn)) {
       return giveUp(NO_MEMORY, now);
     }
+    if (command != null && awaitsValueLimit(command.spec, words.words())) {
+      return giveUp(NO_LIMIT, now);
+    }
     if (command != null && needsPlace(command.spec) && !share.countAs(RequestKind.OPERATION)) {
       return giveUp(TOO_BUSY, now);
     }
@@ -137,6 +143,18 @@ final class CommandIntake {
     client.used(command, now);
     client.session().submit(command == null ? null : command.spec, words.words());
     return true;
+  }
+
+  /**
+   * A short command can also make a large value, as a script does, so a new balancer holds every
+   * write. Later it holds only the large ones, because clients must not depend on the group meta.
+   */
+  private boolean awaitsValueLimit(CommandSpec command, List<ByteString> words) {
+    Gate gate = clients.host().gate();
+    return !gate.knowsValueLimit()
+        && (command.mayWrite() || command.action() == SessionAction.PUBLISH)
+        && (clients.isNew()
+            || words.stream().mapToLong(ByteString::size).sum() > gate.certainValueBytes());
   }
 
   /** Whether it counts among the operations in flight. */

@@ -54,7 +54,7 @@ final class CommandService {
                 clients.engineLock(),
                 workers,
                 host.watches()),
-            host.gate()::maxValueBytes,
+            host.gate()::certainValueBytes,
             clients.metrics());
     clients.loops().forEach(loop -> readPaths.put(loop, engine.readPath(loop)));
     clients.engineLock().execute(engine.notifications()::refresh);

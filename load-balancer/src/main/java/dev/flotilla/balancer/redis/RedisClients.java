@@ -99,8 +99,11 @@ final class RedisClients {
 
   /** Whether the balancer is so new that it may yet learn the cluster's level and access rules. */
   boolean isStarting() {
-    return !(host.hasLevel(Levels.V0_4) && hasRules())
-        && uptimeNanos() < host.gate().limits().maxTimeout().toNanos();
+    return !(host.hasLevel(Levels.V0_4) && hasRules()) && isNew();
+  }
+
+  boolean isNew() {
+    return uptimeNanos() < host.gate().limits().maxTimeout().toNanos();
   }
 
   boolean hasRules() {

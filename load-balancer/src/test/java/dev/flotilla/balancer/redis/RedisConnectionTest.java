@@ -343,6 +343,43 @@ final class RedisConnectionTest {
     assertThat(List.of(first.read(), second.read())).containsExactly("$-1", "$-1");
   }
 
+  @Test
+  void aLargeElementWaitsForTheClustersLimitAndIsThenRefusedForNow() throws Exception {
+    port.followsValueLimit = true;
+    String push = "RPUSH list " + MEBIBYTE + MEBIBYTE;
+    RespSocket client = port.connect();
+    Future<String> refused = threads.submit(() -> client.call(push));
+    await(() -> {
+      port.pass(1);
+      return refused.isDone();
+    });
+    assertThat(refused.get())
+        .isEqualTo("-TRYAGAIN the balancer has not read the cluster's limit of a value yet");
+    assertThat(port.writtenKeys()).isZero();
+
+    RespSocket other = port.connect();
+    assertThat(other.call("SET a b")).isEqualTo("+OK");
+    String script = "return redis.call('RPUSH', KEYS[1], string.rep('x', 2097152))";
+    assertThat(other.write(RespSocket.command("EVAL", script, "1", "list")).read())
+        .contains("exceeds the limit of 1048576 bytes");
+
+    port.gate().learnValueLimit(1 << 20);
+    assertThat(other.call(push)).startsWith("-ERR an element exceeds the limit of 1048576 bytes");
+    port.gate().learnValueLimit(4 << 20);
+    assertThat(other.call(push)).isEqualTo(":1");
+  }
+
+  @Test
+  void aNewBalancerHoldsWritesUntilItKnowsTheLimitOfAValue() throws Exception {
+    port.followsValueLimit = true;
+    RespSocket client = port.connect();
+    String script = "return redis.call('RPUSH', KEYS[1], string.rep('x', 2097152))";
+    client.write(RespSocket.command("GET", "a") + RespSocket.command("EVAL", script, "1", "list"));
+    assertThat(client.read()).isEqualTo("$-1");
+    port.gate().learnValueLimit(4 << 20);
+    assertThat(client.read()).isEqualTo(":1");
+  }
+
   /** The client would take the MULTI for ended, and get QUEUED for all that it sends next. */
   @Test
   void anExecThatIsRefusedForOverloadClosesItsConnection() throws Exception {

@@ -75,6 +75,7 @@ final class TestRedisPort implements AutoCloseable {
   int eventLoops;
   int maxOperations = 64;
   int maxConnections = 400;
+  boolean followsValueLimit;
   Set<String> proxies = Set.of();
 
   /** The value of the key {@code large}. */
@@ -161,7 +162,10 @@ final class TestRedisPort implements AutoCloseable {
       open.push(trail);
       open.push(timer::close);
       // The least memory: 32 MiB in the gate, and as much to spare.
-      GateLimits limits = new GateLimits(4_096, 1 << 20, maxOperations, 1, Duration.ofSeconds(5));
+      int valueBytes = followsValueLimit ? 4 << 20 : 1 << 20;
+      GateLimits limits =
+          new GateLimits(
+              4_096, valueBytes, followsValueLimit, maxOperations, 1, Duration.ofSeconds(5));
       Cluster cluster = new Cluster();
       gate = new Gate(cluster, limits, access, trail, registry);
       RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));
