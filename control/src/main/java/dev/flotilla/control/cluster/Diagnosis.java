@@ -47,7 +47,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   private static final long RECENT_MILLIS = 5_000;
   private static final int MAX_NAMED = 4;
-  private static final Wording ITS_LEADER = Wording.of("{its|their} leader ");
+  private static final Phrase ITS_LEADER = Phrase.of("{its|their} leader ");
   private static final String FREE_SPACE = "free space outside the node's folder";
 
   public Diagnosis {
@@ -136,11 +136,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
                 Severity.WARN,
                 List.of(move.source(), move.target()),
                 List.of(move.source()),
-                Wording.of("{its move|their moves} of slots to ")
+                Phrase.of("{its move|their moves} of slots to ")
                     .then(move.target())
-                    .then(Wording.of(" {does|do} not end"))
+                    .then(Phrase.of(" {does|do} not end"))
                     .then(move.trouble().isEmpty() ? "" : ": " + move.trouble()),
-                Wording.of(
+                Phrase.of(
                     "remove the cause, and the {move goes on by itself|moves go on by themselves}"),
                 List.of("flotilla groups"),
                 Runbook.MOVE_STUCK,
@@ -161,11 +161,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Severity.WARN,
               List.of(locks.group()),
               List.of(locks.group()),
-              Wording.plain("a transaction has kept keys locked for 10 s or more"),
+              Phrase.plain("a transaction has kept keys locked for 10 s or more"),
               down.isEmpty()
-                  ? Wording.of(
+                  ? Phrase.of(
                       "check that {its leader reaches|their leaders reach} the leaders of all other groups")
-                  : Wording.plain(
+                  : Phrase.plain(
                       "bring back " + list(down, "and") + ", which may have to decide it"),
               List.of(),
               Runbook.LOCK_STUCK,
@@ -221,10 +221,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         add(
             group,
             byAll
-                ? Wording.of("no balancer reaches {its|their} leader ").then(hidden.name())
+                ? Phrase.of("no balancer reaches {its|their} leader ").then(hidden.name())
                 : ITS_LEADER
                     .then(hidden.name())
-                    .then(Wording.of(" does not answer here, but {its|their} followers hear it")),
+                    .then(Phrase.of(" does not answer here, but {its|their} followers hear it")),
             "check the network from "
                 + (byAll ? "the balancers" : "here")
                 + " to "
@@ -237,7 +237,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         boolean stuck = view.atMillis() - group.sinceMillis() >= ELECTION_MILLIS;
         add(
             group,
-            Wording.plain(
+            Phrase.plain(
                 group.answeringVoters()
                     + (stuck ? ", but elect no leader" : " and elect a leader")),
             stuck
@@ -246,8 +246,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             List.of("flotilla members " + group.name()),
             Runbook.NO_LEADER_SEEN);
       } else if (leader.node().status().getDiskFull()) {
-        Wording cause =
-            Wording.plain("the disk of ").then(ITS_LEADER).then(leader.node().name() + " is full");
+        Phrase cause =
+            Phrase.plain("the disk of ").then(ITS_LEADER).then(leader.node().name() + " is full");
         add(group, cause, FREE_SPACE, List.of(), Runbook.DISK_FULL);
       } else {
         String reason = leader.replica().getOutOfService();
@@ -279,7 +279,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (stopped.size() < lacking && isEmpty()) {
         add(
             group,
-            Wording.plain("no node that answers holds any data"),
+            Phrase.plain("no node that answers holds any data"),
             "if the cluster is new, run flotilla init, and if every disk is lost, see flotilla restore",
             List.of(),
             Runbook.NO_LEADER);
@@ -288,7 +288,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (stopped.size() < lacking) {
         add(
             group,
-            Wording.of("too few voters hold {its|their} data"),
+            Phrase.of("too few voters hold {its|their} data"),
             "if they lost it, keep every disk as it is, and see flotilla recover",
             List.of(recover),
             Runbook.NO_LEADER);
@@ -302,7 +302,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         remedy += ", or if that data is lost for good, see flotilla recover";
         commands.add(recover);
       }
-      add(group, Wording.plain(group.answeringVoters()), remedy, commands, Runbook.NO_LEADER);
+      add(group, Phrase.plain(group.answeringVoters()), remedy, commands, Runbook.NO_LEADER);
     }
 
     /** Whether nodes answer, and none has ever had an entry that a recovery could start from. */
@@ -343,8 +343,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         add(
             node,
             List.of(),
-            Wording.of("{its disk is|their disks are} full"),
-            new Wording(FREE_SPACE, "free space outside the nodes' folders"),
+            Phrase.of("{its disk is|their disks are} full"),
+            new Phrase(FREE_SPACE, "free space outside the nodes' folders"),
             Runbook.DISK_FULL);
       }
       sick.ifPresent(findings::add);
@@ -365,9 +365,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         add(
             node,
             names(groups),
-            Wording.plain(node.problem())
-                .then(Wording.of(" here, but {its leader hears it|their leaders hear them}")),
-            Wording.plain("check the network from here to " + node.address()),
+            Phrase.plain(node.problem())
+                .then(Phrase.of(" here, but {its leader hears it|their leaders hear them}")),
+            Phrase.plain("check the network from here to " + node.address()),
             Runbook.NODE_DOWN);
         return;
       }
@@ -400,8 +400,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Severity.WARN,
               groups,
               List.of(node),
-              Wording.plain(cause),
-              Wording.plain(
+              Phrase.plain(cause),
+              Phrase.plain(
                   "start " + node + ", or if it is gone for good, see flotilla nodes remove"),
               List.of("flotilla node " + node, "flotilla nodes remove " + node + " --dry-run"),
               Runbook.NODE_DOWN,
@@ -434,23 +434,23 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           add(
               member.node(),
               List.of(group.name()),
-              Wording.of("{its replica|their replicas} of ")
+              Phrase.of("{its replica|their replicas} of ")
                   .then(group.name() + " stopped: " + member.problem()),
-              Wording.of("save {its log|their logs}, then restart {it|them}"),
+              Phrase.of("save {its log|their logs}, then restart {it|them}"),
               Runbook.REPLICA_FAILED);
         } else if (member.node().answers() && !member.state().isActive()) {
           add(
               member.node(),
               List.of(group.name()),
-              Wording.of("{it has lost its|they have lost their} data of ").then(group.name()),
-              Wording.of("wait until the leader has sent {it|the data} again"),
+              Phrase.of("{it has lost its|they have lost their} data of ").then(group.name()),
+              Phrase.of("wait until the leader has sent {it|the data} again"),
               Runbook.FOLLOWER_SILENT);
         } else if (lag != null && lag >= FAR_BEHIND && member.node().answers()) {
           add(
               member.node(),
               List.of(group.name()),
-              Wording.of("{it is|they are} far behind the leader of ").then(group.name()),
-              Wording.of(
+              Phrase.of("{it is|they are} far behind the leader of ").then(group.name()),
+              Phrase.of(
                   "wait; if {it does|they do} not catch up, compare {its disk|their disks} and load with the others"),
               Runbook.FOLLOWER_LAGGING);
         }
@@ -458,21 +458,20 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     }
 
     private void add(
-        Group group, Wording cause, String remedy, List<String> commands, Runbook runbook) {
+        Group group, Phrase cause, String remedy, List<String> commands, Runbook runbook) {
       findings.add(
           new Finding(
               hasData(group) ? Severity.BAD : Severity.WARN,
               List.of(group.name()),
               List.of(group.name()),
               cause,
-              Wording.plain(remedy),
+              Phrase.plain(remedy),
               commands,
               runbook,
               group.sinceMillis()));
     }
 
-    private void add(
-        Node node, List<String> groups, Wording cause, Wording remedy, Runbook runbook) {
+    private void add(Node node, List<String> groups, Phrase cause, Phrase remedy, Runbook runbook) {
       findings.add(
           new Finding(
               Severity.WARN,

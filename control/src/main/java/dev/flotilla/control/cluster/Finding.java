@@ -36,8 +36,8 @@ public record Finding(
       Severity severity,
       List<String> groups,
       List<String> subjects,
-      Wording cause,
-      Wording remedy,
+      Phrase cause,
+      Phrase remedy,
       List<String> commands,
       Runbook runbook,
       long sinceMillis) {

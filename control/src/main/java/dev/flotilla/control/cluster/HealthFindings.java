@@ -20,24 +20,24 @@ final class HealthFindings {
   /** Less than the time after which the followers of a dead leader campaign. */
   private static final long LEADER_CONTACT_MILLIS = 300;
 
-  private static final Wording CPU =
-      Wording.plain("look for a CPU limit, swapping or other busy programs");
-  private static final Wording DISK = Wording.of("see what else uses the {disk|disks}");
+  private static final Phrase CPU =
+      Phrase.plain("look for a CPU limit, swapping or other busy programs");
+  private static final Phrase DISK = Phrase.of("see what else uses the {disk|disks}");
 
   /** How the reasons of {@link Scores} begin. They arrive as text, also from other releases. */
-  private static final List<Wording> REASONS =
+  private static final List<Phrase> REASONS =
       List.of(
-          Wording.of("no balancer reaches {it|them}"),
-          Wording.of("garbage collection pauses {it|them}"),
-          Wording.of("{its process is paused or gets|their processes are paused or get}"),
-          Wording.of("{its network loses|their networks lose}"),
-          Wording.of("{its disk is|their disks are}"),
-          Wording.of("{it answers|they answer}"),
-          Wording.of("{it does|they do}"),
-          Wording.of("{it has|they have}"),
-          Wording.of("{its loop is|their loops are}"));
+          Phrase.of("no balancer reaches {it|them}"),
+          Phrase.of("garbage collection pauses {it|them}"),
+          Phrase.of("{its process is paused or gets|their processes are paused or get}"),
+          Phrase.of("{its network loses|their networks lose}"),
+          Phrase.of("{its disk is|their disks are}"),
+          Phrase.of("{it answers|they answer}"),
+          Phrase.of("{it does|they do}"),
+          Phrase.of("{it has|they have}"),
+          Phrase.of("{its loop is|their loops are}"));
 
-  private static final Wording RECOVERING = Wording.of("{it is|they are} recovering; earlier ");
+  private static final Phrase RECOVERING = Phrase.of("{it is|they are} recovering; earlier ");
 
   private final ClusterView view;
   private final Map<Integer, HealthSummary> health;
@@ -59,7 +59,7 @@ final class HealthFindings {
       return Optional.of(
           finding(
               node,
-              Wording.plain(state).then(reason(summary.reason())),
+              Phrase.plain(state).then(reason(summary.reason())),
               remedy(node, summary),
               Runbook.NODE_DEGRADED,
               summary.sinceMillis()));
@@ -67,53 +67,53 @@ final class HealthFindings {
     return node.answers() ? withoutComparison(node, isWarm) : Optional.empty();
   }
 
-  private static Wording reason(String text) {
+  private static Phrase reason(String text) {
     return text.startsWith(RECOVERING.one())
         ? RECOVERING.then(symptom(text.substring(RECOVERING.one().length())))
         : symptom(text);
   }
 
-  private static Wording symptom(String text) {
+  private static Phrase symptom(String text) {
     String several =
         REASONS.stream()
             .filter(start -> text.startsWith(start.one()))
             .findFirst()
             .map(start -> start.several() + text.substring(start.one().length()))
             .orElse(text);
-    return new Wording(text, several.replace(" of its heartbeats", " of their heartbeats"));
+    return new Phrase(text, several.replace(" of its heartbeats", " of their heartbeats"));
   }
 
   /** What all nodes suffer alike lowers no score, but an operator should still know. */
   private static Optional<Finding> withoutComparison(Node node, boolean isWarm) {
     NodeStatus status = node.status();
     if (status.getHealth().getPausedShare() >= Scores.PAUSED_FLOOR) {
-      Wording cause = Wording.plain("Flotilla is often paused there or gets no CPU");
+      Phrase cause = Phrase.plain("Flotilla is often paused there or gets no CPU");
       return Optional.of(finding(node, cause, CPU, Runbook.NODE_DEGRADED, 0)).filter(_ -> isWarm);
     }
     // The report's figure is of the same seconds as its pauses. The other one remembers earlier
     // ones.
     long fsync =
         status.hasHealth() ? status.getHealth().getFsyncP99Micros() : status.getFsyncP99Micros();
-    Wording cause = Wording.plain("one fsync in a hundred takes more than 100 ms");
+    Phrase cause = Phrase.plain("one fsync in a hundred takes more than 100 ms");
     return Optional.of(finding(node, cause, DISK, Runbook.SLOW_FSYNC, 0))
         .filter(_ -> fsync > Diagnosis.SLOW_FSYNC_MICROS);
   }
 
-  private static Wording remedy(Node node, HealthSummary summary) {
+  private static Phrase remedy(Node node, HealthSummary summary) {
     for (Symptom symptom : Symptom.values()) {
       if (summary.suffers(symptom)) {
         return switch (symptom) {
           case SYMPTOM_NO_BALANCER ->
-              Wording.plain("check the network from the balancers to " + node.address());
+              Phrase.plain("check the network from the balancers to " + node.address());
           case SYMPTOM_PACKET_LOSS, SYMPTOM_LATE_HEARTBEATS ->
-              Wording.of("check the network of {its machine|their machines}");
-          case SYMPTOM_GC_PAUSES -> Wording.of("give {it a larger heap|them larger heaps}");
+              Phrase.of("check the network of {its machine|their machines}");
+          case SYMPTOM_GC_PAUSES -> Phrase.of("give {it a larger heap|them larger heaps}");
           case SYMPTOM_SLOW_FSYNC -> DISK;
           default -> CPU;
         };
       }
     }
-    return Wording.of("wait; {it|they} may lead again once {it has|they have} stayed well");
+    return Phrase.of("wait; {it|they} may lead again once {it has|they have} stayed well");
   }
 
   /** Of a group whose leader did not answer here: that leader, if its followers still hear it. */
@@ -138,7 +138,7 @@ final class HealthFindings {
   }
 
   private static Finding finding(
-      Node node, Wording cause, Wording remedy, Runbook runbook, long sinceMillis) {
+      Node node, Phrase cause, Phrase remedy, Runbook runbook, long sinceMillis) {
     return new Finding(
         Severity.WARN,
         List.of(),

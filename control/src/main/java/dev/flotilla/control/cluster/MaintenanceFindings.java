@@ -34,8 +34,8 @@ final class MaintenanceFindings {
   /** A leader speaks to a learner many times a second. One that is silent for so long is stuck. */
   private static final long SILENT_MILLIS = 10_000;
 
-  private static final Wording CATCHING_UP =
-      Wording.of("{it is|they are} catching up, and will then vote");
+  private static final Phrase CATCHING_UP =
+      Phrase.of("{it is|they are} catching up, and will then vote");
 
   private final ClusterView view;
   private final List<Finding> findings = new ArrayList<>();
@@ -98,7 +98,7 @@ final class MaintenanceFindings {
                   List.of(group.name()),
                   List.of(member.node().name()),
                   CATCHING_UP,
-                  Wording.plain("nothing needs doing"),
+                  Phrase.plain("nothing needs doing"),
                   List.of(),
                   Runbook.FOLLOWER_SILENT,
                   0));
@@ -115,9 +115,9 @@ final class MaintenanceFindings {
                 + " not catch up, or ";
     add(
         group,
-        Wording.plain("with " + count(voters, "voter"))
-            .then(Wording.of(" {it survives|each they survive} the loss of no node")),
-        Wording.plain(first).then(Wording.of("add voters until {it|each} has three")),
+        Phrase.plain("with " + count(voters, "voter"))
+            .then(Phrase.of(" {it survives|each they survive} the loss of no node")),
+        Phrase.plain(first).then(Phrase.of("add voters until {it|each} has three")),
         Runbook.GROUP_FRAGILE);
   }
 
@@ -160,8 +160,8 @@ final class MaintenanceFindings {
       if (own.size() == 1 && !own.getFirst().isEmpty()) {
         add(
             group,
-            Wording.of("all {its|their} voters are ").then(where + own.getFirst()),
-            Wording.of("move two {of them|voters of each} to other ").then(plural),
+            Phrase.of("all {its|their} voters are ").then(where + own.getFirst()),
+            Phrase.of("move two {of them|voters of each} to other ").then(plural),
             Runbook.GROUP_FRAGILE);
       }
     }
@@ -194,11 +194,11 @@ final class MaintenanceFindings {
     if (aheadMillis >= TIME_AHEAD_MILLIS) {
       add(
           group,
-          Wording.of(
+          Phrase.of(
               "{its|their} time is "
                   + about(aheadMillis)
                   + " ahead of {its|their} nodes' clocks, so keys expire late"),
-          Wording.plain(
+          Phrase.plain(
               "check the clocks; if they are right, that ends by itself in "
                   + about(CATCH_UP_FACTOR * aheadMillis)),
           Runbook.TIME_AHEAD);
@@ -213,11 +213,11 @@ final class MaintenanceFindings {
       add(
           "the target " + name,
           target.hasRestorableAgeMillis()
-              ? Wording.of(
+              ? Phrase.of(
                       "{its newest restorable point is|their newest restorable points are} more than ")
                   .then(about(target.getLimitMillis()) + " old")
-              : Wording.of("{it has|they have} no backup that can be restored"),
-          Wording.of(
+              : Phrase.of("{it has|they have} no backup that can be restored"),
+          Phrase.of(
               (target.getContinuous() ? "see to flotilla backup run" : "take a backup")
                   + ", or if you have given {it|them} up, see flotilla backup retire"),
           Runbook.BACKUP_OLD);
@@ -236,9 +236,9 @@ final class MaintenanceFindings {
     for (FailingTask task : tasks) {
       add(
           process,
-          Wording.of("{its|their} task ")
+          Phrase.of("{its|their} task ")
               .then(task.getName() + " keeps failing: " + task.getProblem()),
-          Wording.of(
+          Phrase.of(
               "remove the cause, which {its log shows|their logs show}; the task is repeated"),
           Runbook.TASK_FAILING);
     }
@@ -262,12 +262,12 @@ final class MaintenanceFindings {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 
-  private void add(Group group, Wording cause, Wording remedy, Runbook runbook) {
+  private void add(Group group, Phrase cause, Phrase remedy, Runbook runbook) {
     List<String> name = List.of(group.name());
     findings.add(new Finding(Severity.WARN, name, name, cause, remedy, List.of(), runbook, 0));
   }
 
-  private void add(String subject, Wording cause, Wording remedy, Runbook runbook) {
+  private void add(String subject, Phrase cause, Phrase remedy, Runbook runbook) {
     findings.add(
         new Finding(
             Severity.WARN, List.of(), List.of(subject), cause, remedy, List.of(), runbook, 0));

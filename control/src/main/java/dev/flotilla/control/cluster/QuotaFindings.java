@@ -51,14 +51,14 @@ final class QuotaFindings {
     return findings;
   }
 
-  /** The cause and the remedy are patterns of {@link Wording#of}. */
+  /** The cause and the remedy are patterns of {@link Phrase#of}. */
   private static Finding warning(String subject, String cause, String remedy, Runbook runbook) {
     return new Finding(
         Severity.WARN,
         List.of(),
         List.of(subject),
-        Wording.of(cause),
-        Wording.of(remedy),
+        Phrase.of(cause),
+        Phrase.of(remedy),
         List.of(),
         runbook,
         0);

@@ -24,10 +24,10 @@ final class SiteFindings {
                 Severity.WARN,
                 site.majorityOf(),
                 site.majorityOf(),
-                Wording.plain(
+                Phrase.plain(
                     SiteRule.describe(site.name())
                         + " holds a majority of the voters, so its loss may lose writes"),
-                Wording.of(
+                Phrase.of(
                     "move a voter{| of each} to another site, or see why the planner does not"),
                 List.of("flotilla placement"),
                 Runbook.SITE_HOLDS_MAJORITY,
@@ -41,14 +41,14 @@ final class SiteFindings {
                 List.of(),
                 site.nodes(),
                 (hasName
-                        ? Wording.of("{its|their} zone ")
+                        ? Phrase.of("{its|their} zone ")
                             .then(site.name() + " is not among the sites")
-                        : Wording.of("{it names|they name} no zone"))
-                    .then(Wording.of(", so the planner gives {it|them} no replica")),
+                        : Phrase.of("{it names|they name} no zone"))
+                    .then(Phrase.of(", so the planner gives {it|them} no replica")),
                 hasName
-                    ? Wording.of(
+                    ? Phrase.of(
                         "correct {its|their} zone, or add that with flotilla placement set sites=")
-                    : Wording.of(
+                    : Phrase.of(
                         "give {it the zone of its site|them the zones of their sites}, and restart {it|them}"),
                 List.of(),
                 Runbook.SITE_NOT_LISTED,
