@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.migration;
 
+import java.io.IOException;
+import java.util.Map;
+
 /**
  * The server that a copy writes to.
  *
@@ -9,6 +12,30 @@ package dev.flotilla.launcher.migration;
 record CopyTarget(RedisEndpoint server, int maxValueBytes, int databases, boolean isOurs) {
   String name() {
     return isOurs ? "this cluster" : "the target";
+  }
+
+  /** Whether it may delete keys of this database to make room. False if INFO does not tell. */
+  boolean mayEvict(int database) throws IOException, CopyException {
+    var _ = server.in(database); // this cluster tells the policy of the selected database
+    Map<String, String> info = server.info();
+    boolean hasPolicy = !info.getOrDefault("maxmemory_policy", "noeviction").equals("noeviction");
+    // A quota on a part of a database shows only by what it has evicted.
+    return isOurs
+        ? hasPolicy || !info.getOrDefault("evicted_keys", "0").equals("0")
+        : hasPolicy && !info.getOrDefault("maxmemory", "0").equals("0");
+  }
+
+  String evictionWarning() {
+    return isOurs
+        ? "warning: this cluster has a quota that evicts, so it may not keep all of these keys."
+        : "warning: the target evicts keys at its maxmemory, so it may not keep all of them.";
+  }
+
+  /** Why keys may be missing, and what to do. */
+  String evictionObstacle() {
+    return isOurs
+        ? "This cluster may have evicted keys that were copied. Remove the quota that evicts, copy again with --overwrite, and set it afterwards."
+        : "The target may have evicted keys that were copied. Raise its maxmemory, and copy again with --overwrite.";
   }
 
   /** Why a key of a later database is not copied. */

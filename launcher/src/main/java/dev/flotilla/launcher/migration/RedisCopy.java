@@ -35,6 +35,9 @@ final class RedisCopy {
     long onlyHere;
     long deleted;
 
+    /** Whether the target may delete keys after they were compared. */
+    boolean mayEvict;
+
     /** Why the source may have keys that were not seen, or newer ones. Any forbids deleting. */
     final Set<String> doubts = new LinkedHashSet<>();
 
@@ -44,6 +47,11 @@ final class RedisCopy {
     Pass(Consumer<Omission> omissions, LongConsumer progress) {
       this.omissions = omissions;
       this.progress = progress;
+    }
+
+    /** A key that was copied again may have pushed out one that was compared already. */
+    boolean mayLackKeys() {
+      return mayEvict && repaired > 0;
     }
 
     private void omit(int database, ByteString key, String reason) {
@@ -192,6 +200,7 @@ final class RedisCopy {
                 return true;
               });
       patiently(() -> inspector.doubtOfScan(database, seen, before)).ifPresent(pass.doubts::add);
+      pass.mayEvict |= database < into.databases() && patiently(() -> into.mayEvict(database));
     }
     for (int database : scope.databasesBelow(into.databases())) {
       scan(

@@ -90,6 +90,9 @@ public final class RedisImport {
   }
 
   private static String advice(String failure) {
+    if (failure.contains("answered OOM")) {
+      return "Some keys are copied. Raise the quota or free disk space, and copy again with --overwrite.";
+    }
     if (failure.contains("refused CLUSTER")) {
       return "A copy of a Redis Cluster also needs +cluster|nodes.";
     }

@@ -188,17 +188,22 @@ final class RedisMigration implements AutoCloseable {
         isUnbroken &= spans.get(i).after().continues(spans.get(i).before()) && !late.isIncomplete;
         hasRested &= hasRested(pass, spans.get(i), round);
       }
-      if (isStillWritten || pass.omitted > 0 || (isUnbroken && hasRested)) {
+      boolean mayLackKeys = pass.mayLackKeys();
+      if (isStillWritten || pass.omitted > 0 || (isUnbroken && hasRested && !mayLackKeys)) {
         return conclude(pass, spans, hadKeys);
       }
       if (round == MAX_COMPARISONS) {
-        isStillWritten = isUnbroken;
+        isStillWritten = isUnbroken && !(mayLackKeys && hasRested);
+
         if (!isUnbroken) {
           pass.doubts.add("The source was lost during the comparison. Copy again.");
         }
         return conclude(pass, spans, hadKeys);
       }
-      text.line("The source may have changed meanwhile. Comparing again.");
+      text.line(
+          mayLackKeys
+              ? "Keys may have been evicted. Comparing again."
+              : "The source may have changed meanwhile. Comparing again.");
     }
   }
 
@@ -238,6 +243,9 @@ final class RedisMigration implements AutoCloseable {
   private List<String> obstacles(Pass last, List<Span> spans)
       throws CopyException, InterruptedException {
     List<String> obstacles = new ArrayList<>(last.doubts);
+    if (last.mayLackKeys()) {
+      obstacles.add(target().evictionObstacle());
+    }
     if (IntStream.range(0, parts.size())
         .anyMatch(i -> !spans.get(i).after().continues(parts.get(i).copy().first))) {
       String restart = "The source may have restarted or failed over during the copy";
@@ -287,9 +295,12 @@ final class RedisMigration implements AutoCloseable {
                       ? "They stay, because the source may not be whole."
                       : "A copy with --prune deletes them."));
     }
+    if (isEqual && last.mayEvict) {
+      terminal.problem(target().evictionWarning());
+    }
     if (isStillWritten) {
       terminal.problem("warning: the source is still written. Stop its writers, and copy again.");
-    } else if (repaired > 0) {
+    } else if (repaired > 0 && !last.mayEvict) {
       terminal.problem(
           "warning: some keys had changed, and were copied again. If writers still run, stop them and copy again.");
     }
