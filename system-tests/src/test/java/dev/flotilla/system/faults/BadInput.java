@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.Awaitility;
 
 /**
  * Bad input on every port, over and over: bytes that are no protocol, frames that are no messages,
@@ -199,8 +201,7 @@ final class BadInput implements FaultCase {
 
   @Override
   public String shown(FaultedCluster cluster) {
-    assertThat(pids(cluster)).as("processes").isEqualTo(pids);
-    Map<String, Integer> sorted = new TreeMap<>(refusals);
+
     for (String kind :
         List.of(
             "http garbage",
@@ -213,8 +214,13 @@ final class BadInput implements FaultCase {
             "grpc no message",
             "grpc no peer message",
             "grpc oversized frame")) {
-      assertThat(sorted.keySet()).as("refused").anyMatch(refusal -> refusal.startsWith(kind));
+      // On a busy machine, the first oversized frame may still be under way.
+      Awaitility.await("a refusal of " + kind)
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> refusals.keySet().stream().anyMatch(refusal -> refusal.startsWith(kind)));
     }
+    assertThat(pids(cluster)).as("processes").isEqualTo(pids);
+    Map<String, Integer> sorted = new TreeMap<>(refusals);
     int sum = sorted.values().stream().mapToInt(Integer::intValue).sum();
     return sum + " refusals, " + slow.size() + " slow senders: " + sorted;
   }
