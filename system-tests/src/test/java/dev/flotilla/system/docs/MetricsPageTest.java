@@ -79,7 +79,7 @@ final class MetricsPageTest {
                 "Nodes and balancers serve these at `/metrics` of their HTTP ports. A node's metrics"
                     + " also have the label `node`.",
                 "No label holds a key, and a group's series end when it is removed. Alert rules"
-                    + " and dashboards are in `deploy/`.",
+                    + " and dashboards are in `share/` of a package, or in `deploy/`.",
                 "The [Java client](../develop/java.md#metrics-and-log) has metrics of its own.",
                 "",
                 "## Nodes",
