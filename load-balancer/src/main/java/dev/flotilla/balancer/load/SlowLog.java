@@ -36,6 +36,7 @@ final class SlowLog implements OperationListener {
   private final LongAdder[] totals =
       Stream.generate(LongAdder::new).limit(CAUSES).toArray(LongAdder[]::new);
   private final AtomicIntegerArray keptThisSecond = new AtomicIntegerArray(CAUSES);
+  private final SlowPipelines pipelines = new SlowPipelines();
 
   private volatile long limitNanos;
 
@@ -85,7 +86,9 @@ final class SlowLog implements OperationListener {
       TimeSpent spent = operation.timeSpent();
       int cause = spent.largest().ordinal();
       totals[cause].increment();
-      if (keptThisSecond.get(cause) < MAX_PER_CAUSE_AND_SECOND) {
+      // The limit 0 asks for every command.
+      if (keptThisSecond.get(cause) < MAX_PER_CAUSE_AND_SECOND
+          && (limitNanos == 0 || !pipelines.repeats(operation, spent.largest()))) {
         keptThisSecond.incrementAndGet(cause);
         add(entryOf(operation, spent));
       }

@@ -191,6 +191,35 @@ final class ClusterLoadTest {
     assertThat(one.load.slow.total(TimePart.QUEUED)).isEqualTo(5_000);
   }
 
+  private static FakeOperation committed(String key, int port, long endMillis) {
+    FakeOperation operation = new FakeOperation(key).taking(200, TimePart.COMMITTING);
+    operation.connection = "10.0.0.1:" + port;
+    operation.endNanos = TimeUnit.MILLISECONDS.toNanos(endMillis);
+    return operation;
+  }
+
+  @Test
+  void aPipelineTakesOneEntryASecondAndHidesNoScriptAndNoOtherConnection() {
+    for (int millis = 0; millis < 1_500; millis += 100) {
+      send(one, 200, committed("piped" + millis, 1, millis));
+    }
+    FakeOperation script = committed("script", 1, 1_400);
+    script.script = "abc";
+    send(one, 1, script);
+    send(one, 1, committed("other", 2, 1_400));
+
+    assertThat(slowKeys(one)).containsExactly("other", "script", "piped1000", "piped0");
+    assertThat(one.load.slow.total(TimePart.COMMITTING)).isEqualTo(3_002);
+  }
+
+  @Test
+  void commandsThatWaitForEachOthersRepliesAreAllKept() {
+    send(one, 1, committed("first", 1, 200));
+    send(one, 1, committed("second", 1, 400));
+
+    assertThat(slowKeys(one)).containsExactly("second", "first");
+  }
+
   @Test
   void aLargeValueASlowScriptAndAFailingGroupStandOut() {
     FakeOperation large = new FakeOperation("large");

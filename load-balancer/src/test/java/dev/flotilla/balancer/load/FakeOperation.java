@@ -9,6 +9,8 @@ public final class FakeOperation implements OperationRecord {
   public ByteString key;
   public String user;
   public String script;
+  public String connection = address();
+  public long endNanos;
   public long bytes = 20;
   public long nanos = 200_000;
   public TimePart cause = TimePart.READING;
@@ -55,6 +57,11 @@ public final class FakeOperation implements OperationRecord {
   }
 
   @Override
+  public String connection() {
+    return connection;
+  }
+
+  @Override
   public int keyspace() {
     return SHARDED;
   }
@@ -91,7 +98,7 @@ public final class FakeOperation implements OperationRecord {
 
   @Override
   public long endNanos() {
-    return 0;
+    return endNanos;
   }
 
   @Override
