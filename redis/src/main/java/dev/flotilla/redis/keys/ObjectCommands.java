@@ -71,7 +71,8 @@ public final class ObjectCommands {
             "Is refused for a present key, as in Redis without an LFU policy.",
             ifPresent(
                 Reply.error(
-                    "ERR An LFU maxmemory policy is not selected, access frequency not tracked.")),
+                    "ERR An LFU maxmemory policy is not selected, access frequency not tracked."
+                        + " To find hot keys in Flotilla, run flotilla top.")),
             READONLY);
   }
 

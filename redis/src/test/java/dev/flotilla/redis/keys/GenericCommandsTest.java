@@ -110,4 +110,13 @@ class GenericCommandsTest {
     check("COPY a a DB 16", error("ERR DB index is out of range"));
     check("GET a", bulk("1"));
   }
+
+  @Test
+  void whoAsksForHotKeysIsPointedToTop() {
+    redis.run("SET a 1");
+
+    assertThat(((Reply.Failure) redis.run("OBJECT FREQ a")).text().toStringUtf8())
+        .startsWith("ERR An LFU maxmemory policy is not selected, access frequency not tracked.")
+        .contains("flotilla top");
+  }
 }
