@@ -7,6 +7,7 @@ import { list } from './kv.js';
 import { session } from './session.js';
 
 const ROOT = utf8('redis/');
+const [STAR] = utf8('*');
 
 /** In the order of their keys, in which 10 comes before 2. */
 const DATABASES = Array.from({ length: 16 }, (_, number) => `redis/${number}/`).sort().map(utf8);
@@ -64,9 +65,23 @@ export class RedisOffer {
     const request = this.#requests;
     const prefixes = await prefixesWithKeys(name).catch(() => []);
     if (request === this.#requests && prefixes.length > 0) {
-      const button = (prefix) =>
-        h('button', { type: 'button', class: 'link', on: { click: () => this.#onChosen(prefix) } }, h('bdi', { text: keyLabel(prefix) }));
-      this.#line.replaceChildren('Keys of Redis’s clients begin with their database. Try ', ...prefixes.flatMap((prefix) => [' or ', button(prefix)]).slice(1));
+      this.#line.replaceChildren('Keys of Redis’s clients begin with their database. Try ', ...prefixes.flatMap((prefix) => [' or ', this.#button(prefix)]).slice(1));
     }
+  }
+
+  /** For a prefix that no key has. One with a * was meant as a pattern, as in Redis's KEYS. */
+  showForPrefix(prefix) {
+    const star = prefix.indexOf(STAR);
+    if (star < 0) {
+      this.show(prefix);
+      return;
+    }
+    this.clear();
+    const offer = star === 0 ? [] : [' Try ', this.#button(prefix.slice(0, star))];
+    this.#line.replaceChildren('The search takes a prefix, so a * stands for itself.', ...offer);
+  }
+
+  #button(name) {
+    return h('button', { type: 'button', class: 'link', on: { click: () => this.#onChosen(name) } }, h('bdi', { text: keyLabel(name) }));
   }
 }

@@ -94,7 +94,7 @@ export class KeyList {
           this.#countLarge(prefix);
         }
         if (page.rows.length === 0 && number === 1) {
-          this.#redis.show(prefix);
+          this.#redis.showForPrefix(prefix);
         }
         this.#mark();
         return ranges.length > 0 ? summary(page, number, prefix) : `You may read no keys${prefix.length > 0 ? ' with this prefix' : ''}.`;
