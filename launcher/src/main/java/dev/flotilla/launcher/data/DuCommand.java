@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.DatabaseHint;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -86,11 +87,7 @@ public final class DuCommand implements Callable<Integer> {
     if (sizes.path("restricted").asBoolean(false)) {
       terminal.problem("note: only the keys that you may read are counted.");
     } else if (keys(sizes) == 0 && !prefix.isEmpty()) {
-      terminal.problem(
-          "note: "
-              + PatternHint.of(prefix)
-                  .orElse(
-                      "no key has this prefix. The keys of Redis's database 0 begin with redis/0/."));
+      terminal.problem("note: " + PatternHint.of(prefix).orElse(DatabaseHint.NO_KEY));
     }
     return ExitCode.DONE;
   }

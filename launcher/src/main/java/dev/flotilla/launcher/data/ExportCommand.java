@@ -2,6 +2,7 @@ package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.DatabaseHint;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -115,6 +116,9 @@ public final class ExportCommand implements Callable<Integer> {
     terminal.problem("%,d keys exported".formatted(keys));
     if (keys == 0) {
       PatternHint.print(prefix, terminal, options);
+      if (format == Format.RDB && DatabaseHint.lacksDatabase(prefix)) {
+        terminal.problem("note: " + DatabaseHint.TEXT);
+      }
     }
   }
 

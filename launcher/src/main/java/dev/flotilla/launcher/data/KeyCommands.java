@@ -3,6 +3,7 @@ package dev.flotilla.launcher.data;
 import static dev.flotilla.launcher.connect.HttpApi.keyPath;
 
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.DatabaseHint;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.connect.HttpApi.Response;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -59,8 +60,12 @@ public interface KeyCommands {
     HttpApi balancer = options.client();
     Response answer = balancer.send("GET", keyPath(key, "consistency", consistency));
     if (answer.isAbsent()) {
-      throw CommandFailure.notFound(
-          "There is no key " + key + ".", KeyspaceHint.of(balancer, key).orElse(""));
+      Optional<String> hint = KeyspaceHint.of(balancer, key);
+      // A script must not wait for a list.
+      if (hint.isEmpty() && terminal().isInteractive() && !options.json()) {
+        hint = DatabaseHint.ofKey(balancer, key);
+      }
+      throw CommandFailure.notFound("There is no key " + key + ".", hint.orElse(""));
     }
     answer.orFail(key);
     if (options.json()) {

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.topology;
 import dev.flotilla.control.quota.QuotaReport;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.DatabaseHint;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -102,6 +103,8 @@ public final class QuotasCommand implements Callable<Integer> {
     options.print(terminal, report, OneLine.printable(report.summary()));
     if (prefix.endsWith("*")) {
       terminal.problem("warning: a prefix is no pattern, so its * stands for itself.");
+    } else if (!options.json()) {
+      DatabaseHint.ofPrefix(http, prefix).ifPresent(hint -> terminal.problem("note: " + hint));
     }
     return ExitCode.DONE;
   }

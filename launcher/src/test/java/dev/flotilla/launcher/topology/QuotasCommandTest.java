@@ -88,6 +88,29 @@ class QuotasCommandTest {
     assertThat(runWithoutTerminal(set())).isEqualTo(ExitCode.DONE);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          200 | {"keys":[]}              | true
+          200 | {"keys":[{"key":"c/1"}]} | false
+          200 | {"keys":[],"cursor":"x"} | false
+          403 | {}                       | false
+          """)
+  void aQuotaOnNoKeyGetsANote(int status, String list, boolean noted) {
+    answer("PUT", "It is set.");
+    balancer.answerNext("GET", status, list);
+
+    assertThat(runWithoutTerminal(set("--yes"))).isEqualTo(ExitCode.DONE);
+    assertThat(run.outLines()).containsExactly("It is set.");
+    assertThat(run.err().strip())
+        .isEqualTo(
+            noted
+                ? "note: no key has this prefix. The keys of Redis's database 0 begin with redis/0/."
+                : "");
+  }
+
   @Test
   void aCountOfOnlySomeKeysIsNotTrusted() {
     answer("PUT", "", cache(0, true));
