@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2154  # flotilla, out and port come from the script that reads this file
+# shellcheck disable=SC2154  # flotilla, format, out and port come from the script that reads this file
 # Redis's keys and the locks of transactions, for record and record-backup. RecordedRedisKeys checks them.
 
 readonly LATE=4102444800000 # the year 2100
@@ -48,6 +48,22 @@ change_typed_keys() {
   changed_list=$(redis 'LRANGE {pages}list 0 -1; PEXPIRETIME {pages}list')
 }
 
+# What release 0.5 has added: consumer groups in several pages, counters, places, a function, and values beyond 1 MiB.
+write_keys_of_format_6() {
+  change "MULTI; $(many 150 'XADD jobs @-1 job @;')EXEC; XGROUP CREATE jobs workers 0; XGROUP CREATE jobs idle \$"
+  change "XREADGROUP GROUP workers ann COUNT 100 STREAMS jobs >; XREADGROUP GROUP workers bob COUNT 20 STREAMS jobs >"
+  change "PFADD visitors $(many 200 'visitor@'); GEOADD places 13.4 52.5 berlin 2.35 48.86 paris"
+  change "SETRANGE large-string 2000000 end"
+  # A function, because a cached script would expire.
+  change "FUNCTION LOAD \"#!lua name=recorded\\nredis.register_function('fill', function(keys) \
+    return redis.call('HSET', keys[1], 'field', string.rep('x', 2000000)) end)\"; FCALL fill 1 large-hash"
+}
+
+change_keys_of_format_6() {
+  change "XACK jobs workers 1-1 50-1; XCLAIM jobs workers bob 0 2-1; XDEL jobs 3-1; XGROUP CREATECONSUMER jobs workers cleo"
+  change "PFADD visitors late; APPEND large-string !; HSET large-hash small 1"
+}
+
 # Prints lines of the form COMMANDS => REPLIES.
 expect_typed_keys() {
   local key replies question questions=(
@@ -59,6 +75,10 @@ expect_typed_keys() {
     'SMEMBERS set' "SMISMEMBER set 1$PADDING 7$PADDING 100$PADDING 200$PADDING"
     'ZRANGE zset 0 -1 WITHSCORES' "ZRANK zset 100$PADDING" 'ZCOUNT zset 50 150'
     'XRANGE stream - +' 'XRANGE stream 49 52' 'XINFO STREAM stream'
+  )
+  ((format < 6)) || questions+=(
+    'XINFO GROUPS jobs' 'XPENDING jobs workers' 'XINFO STREAM jobs FULL COUNT 0' 'PFCOUNT visitors'
+    'GEODIST places berlin paris km' 'GETRANGE large-string 2000000 -1' 'HSTRLEN large-hash field' 'FUNCTION LIST'
   )
   for key in string small-hash hash '{pages}list' set zset stream deleted expired; do
     questions+=("TYPE $key; PEXPIRETIME $key")

@@ -92,7 +92,7 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     }
     MarkdownText text = new MarkdownText();
     text.paragraph(
-        "`bench/run release` measured %s, with warm servers that take turns on one machine with %s and 64 requests in flight. The ratio divides the two medians, and brackets hold that of the worst and the best round.",
+        "`bench/run release` measured %s, with warm servers that take turns on one machine with %s and 64 requests in flight. The ratio is Flotilla's median divided by the rival's. The brackets give the ratios of the worst and the best round.",
         ofAllParts(conditions -> "commit `" + conditions.commit() + "`"),
         ofAllParts(conditions -> conditions.machine().replaceAll(" \\(.*", "")));
     text.table(2, "operations a second", "rival", "Flotilla", "the rival", "ratio");

@@ -2,6 +2,7 @@ package dev.flotilla.system.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Splitter;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.Release;
@@ -14,13 +15,15 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * This build answers requests and commands as earlier releases did. At a release, {@code
  * -Dflotilla.behaviour=CHECKOUT} first records what that built checkout answers.
  */
 final class BehaviourTest {
-  private static final String RECORDING = "0.4.0.jsonl";
+  private static final String RECORDING = "0.5.0.jsonl";
   private static final Pattern ROUTE = Pattern.compile("(?m)^## `([A-Z]+ /\\S*)`$");
 
   @TempDir Path temp;
@@ -37,18 +40,25 @@ final class BehaviourTest {
         .isEmpty();
   }
 
-  @Test
+  /** What later releases have changed on purpose differs from an earlier one too. */
+  @ParameterizedTest
+  @CsvSource({"0.3.0, 0.4.0", "0.4.0, ''"})
   @Timeout(600)
-  void whatRelease03AnsweredIsStillAnswered() throws Exception {
-    List<String> sinceLastRelease = Answer.lines("intended.txt");
-    List<String> intended = new ArrayList<>(sinceLastRelease);
-    intended.addAll(Answer.lines("0.3.0-intended.txt"));
+  void whatAnEarlierReleaseAnsweredIsStillAnswered(String release, String later) throws Exception {
+    List<String> inherited = new ArrayList<>(Answer.lines("intended.txt"));
+    for (String version : Splitter.on(' ').omitEmptyStrings().split(later)) {
+      inherited.addAll(Answer.lines(version + "-intended.txt"));
+    }
+    List<String> intended = new ArrayList<>(inherited);
+    intended.addAll(Answer.lines(release + "-intended.txt"));
 
-    List<String> problems = replay("0.3.0.jsonl", intended);
+    List<String> problems = replay(release + ".jsonl", intended);
 
     // Those lines may be about steps that this release did not have.
-    sinceLastRelease.forEach(line -> problems.remove(Comparison.UNNEEDED + line));
-    assertThat(problems).as("differences from 0.3.0; target has this build's answers").isEmpty();
+    inherited.forEach(line -> problems.remove(Comparison.UNNEEDED + line));
+    assertThat(problems)
+        .as("differences from %s; target has this build's answers", release)
+        .isEmpty();
   }
 
   private List<String> replay(String recording, List<String> intended) throws Exception {

@@ -22,6 +22,11 @@ record RecordedRedisKeys(Path folder, int port) {
     return key.contains("txn-");
   }
 
+  /** A listing cuts its value, so only the replies of Redis show it. */
+  static boolean isLarge(String key) {
+    return key.equals("redis/0/large-string");
+  }
+
   static boolean isOfRedis(String key) {
     return key.startsWith("redis/");
   }

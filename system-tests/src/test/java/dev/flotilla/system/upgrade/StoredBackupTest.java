@@ -47,15 +47,15 @@ final class StoredBackupTest {
   @TempDir Path temp;
 
   @ParameterizedTest
-  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation", "backup-0.4.0"})
+  @ValueSource(
+      strings = {"backup-0.3.0", "backup-0.3.0-every-operation", "backup-0.4.0", "backup-0.5.0"})
   void itsLogReplaysToWhatItsReleaseAnswered(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
     Map<String, String> exported = new TreeMap<>();
     Files.readAllLines(temp.resolve("keys.jsonl")).stream()
         .map(Json.MAPPER::readTree)
         .filter(line -> line.has("key"))
-        .forEach(
-            line -> exported.put(line.path("key").asString(), line.path("value").asString("")));
+        .forEach(line -> exported.put(line.path("key").asString(), valueOf(line)));
     Map<String, String> replayed = new TreeMap<>();
     StringBuilder etcd = new StringBuilder();
     UnfinishedPage.Builder unfinished = UnfinishedPage.newBuilder();
@@ -84,6 +84,9 @@ final class StoredBackupTest {
     }
     exported.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
     replayed.keySet().removeIf(RecordedRedisKeys::isOfAnUnfinishedTransaction);
+    assertThat(replayed.keySet()).isEqualTo(exported.keySet());
+    exported.keySet().removeIf(RecordedRedisKeys::isLarge);
+    replayed.keySet().removeIf(RecordedRedisKeys::isLarge);
     assertThat(replayed).hasSizeGreaterThan(30).isEqualTo(exported);
     assertThat(etcd.toString())
         .contains("succeeded")
@@ -98,7 +101,8 @@ final class StoredBackupTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"backup-0.3.0", "backup-0.3.0-every-operation", "backup-0.4.0"})
+  @ValueSource(
+      strings = {"backup-0.3.0", "backup-0.3.0-every-operation", "backup-0.4.0", "backup-0.5.0"})
   void itIsListedAndVerifiedAndStaysAsItIs(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
     Path target = temp.resolve("target");
@@ -146,9 +150,10 @@ final class StoredBackupTest {
   }
 
   @Tag("slow")
-  @Test
-  void aRestoreKeepsTypedKeysAndEndsTheTransactionsOfItsCut() throws Exception {
-    var _ = RecordedData.unpack("backup-0.4.0", temp);
+  @ParameterizedTest
+  @ValueSource(strings = {"backup-0.4.0", "backup-0.5.0"})
+  void aRestoreKeepsTypedKeysAndEndsTheTransactionsOfItsCut(String name) throws Exception {
+    var _ = RecordedData.unpack(name, temp);
     String target = temp.resolve("target").toString();
     ClusterBuilder builder =
         ClusterBuilder.in(temp.resolve("restored"))
@@ -169,7 +174,17 @@ final class StoredBackupTest {
           .untilAsserted(() -> assertThat(typed.ask("EXISTS hash")).isEqualTo(":1 +OK"));
       typed.assertSameReplies();
       typed.assertTheyGrow();
+      if (!name.equals("backup-0.4.0")) {
+        assertThat(json("quota", "-c", file).findValuesAsString("prefix"))
+            .containsExactly("redis/15/");
+      }
     }
+  }
+
+  private static String valueOf(JsonNode exported) {
+    return exported.has("value_base64")
+        ? ByteString.copyFrom(exported.path("value_base64").binaryValue()).toStringUtf8()
+        : exported.path("value").asString("");
   }
 
   /** What a command prints that succeeds. */

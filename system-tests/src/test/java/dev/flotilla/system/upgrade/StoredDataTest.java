@@ -73,7 +73,8 @@ final class StoredDataTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(strings = {"format-5-killed", "format-5-stopped"})
+  @ValueSource(
+      strings = {"format-5-killed", "format-5-stopped", "format-6-killed", "format-6-stopped"})
   void opensWithItsTypedKeysAndEndsItsTransactions(String name) throws Exception {
     open(name, true);
   }
@@ -107,6 +108,9 @@ final class StoredDataTest {
       if (name.startsWith("format-1")) {
         // The file names n3, which has left g1 and may be gone for good.
         assertThat(run("members", "meta", "-c", data)).contains("n4").doesNotContain("n3");
+      }
+      if (name.startsWith("format-6")) {
+        assertThat(run("quota", "-c", data)).contains("redis/15/");
       }
       run("groups", "add", "g3", "-c", data);
       assertSameKeys(keys, values);
