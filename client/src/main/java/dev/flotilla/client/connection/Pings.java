@@ -59,8 +59,8 @@ final class Pings {
     trip.add(nowNanos, nowNanos - sentNanos);
     answers = Math.min(answers + 1, FIRST_PINGS + MAX_DOUBLINGS);
     boolean looksNear = trip.distanceNanos() == 0;
-    isNear |=
-        RoundTrip.distance(nowNanos - sentNanos) == 0; // older samples may be of another stream
+    // Only this sample proves it, because older ones may be of another stream.
+    isNear |= RoundTrip.distance(nowNanos - sentNanos) == 0;
     if (isNear || answers >= FIRST_PINGS || roundTripNanos != 0) {
       roundTripNanos = isNear && !looksNear ? roundTripNanos : trip.nanos();
       long pause = FIRST_PAUSE_NANOS << Math.max(0, answers - FIRST_PINGS);
