@@ -39,7 +39,7 @@ class LogFilesTest {
 
   /** A node dials a missing peer several times a second, and logs the reason itself, once. */
   @Test
-  void anUnknownHostIsNotLoggedAtEachAttempt() throws IOException {
+  void anUnknownHostIsNotLoggedAtEachAttempt() throws IOException, InterruptedException {
     Path log = LogFiles.start(logs, "n1", "INFO", false);
     try (Network network = new Network(1)) {
       NodeAddress nowhere = new NodeAddress("no.such.host.invalid", 7_001);
@@ -49,7 +49,8 @@ class LogFilesTest {
                   .withDeadlineAfter(20, TimeUnit.SECONDS)
                   .status(StatusRequest.getDefaultInstance()))
           .hasMessageContaining("no.such.host.invalid");
-      channel.shutdownNow();
+      // Its resolver may still be scheduling the next attempt on the loop that is about to close.
+      assertThat(channel.shutdownNow().awaitTermination(20, TimeUnit.SECONDS)).isTrue();
     }
     LogFiles.stop();
     assertThat(Files.readString(log)).doesNotContain("no.such.host.invalid");
