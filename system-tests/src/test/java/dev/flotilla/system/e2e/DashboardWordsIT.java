@@ -40,6 +40,9 @@ final class DashboardWordsIT {
       await().atMost(TIMEOUT).until(() -> window.rows("#key-list li").toString().contains("cart"));
       assertThat(window.rows("#list-redis button")).isEmpty();
 
+      browser.get(url + "/ui/keys?prefix=redis/0/acme:*");
+      awaitRows(window, "#list-redis button", "redis/0/acme:");
+
       window.open("groups");
       browser.findElement(By.id("locate-input")).sendKeys("acme:job");
       awaitRows(window, "#locate-redis button", "redis/12/acme:job");
