@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -40,7 +41,8 @@ final class Comparison {
   Comparison(List<String> varying, List<String> intended) {
     this.varying =
         varying.stream()
-            .flatMap(line -> Arrays.stream(line.split(" +")))
+            .flatMap(
+                line -> line.contains(" => ") ? Stream.of(line) : Arrays.stream(line.split(" +")))
             .map(Comparison::glob)
             .toList();
     this.intended = intended;
@@ -76,7 +78,7 @@ final class Comparison {
 
   private void compare(
       String step, String fact, JsonNode before, JsonNode now, List<Difference> found) {
-    boolean varies = varies(fact);
+    boolean varies = varies(step, fact);
     if (varies && !now.isMissingNode() && (before.isNull() || now.isNull())) {
       return;
     }
@@ -97,10 +99,13 @@ final class Comparison {
     }
   }
 
-  private boolean varies(String fact) {
+  private boolean varies(String step, String fact) {
     String name = fact.substring(fact.lastIndexOf('.') + 1);
     return varying.stream()
-        .anyMatch(it -> it.matcher(name).matches() || it.matcher(fact).matches());
+        .anyMatch(it ->
+            it.pattern().contains(" => ")
+                ? it.matcher(step + " => " + fact).matches()
+                : it.matcher(name).matches() || it.matcher(fact).matches());
   }
 
   /** A program that reads a whole number may fail on a fraction. */
