@@ -4,6 +4,7 @@ import sys
 import time
 
 from celery import Celery
+from kombu.transport.redis import Transport
 from rounds import say
 
 port, role = sys.argv[1:]
@@ -15,7 +16,18 @@ def note(number):
     say("celery", "done", "task", number, 0)
 
 
+def keep_polling(transport, connection, loop, register=Transport.register_with_event_loop):
+    """Celery 5.2 may stop polling for good after it has connected again, also to a real Redis.
+
+    It stops when any of its connections closes, even an unused one. Here only the next transport ends the polling.
+    """
+    loop.on_tick.difference_update([poll for poll in loop.on_tick if poll.__module__ == Transport.__module__])
+    register(transport, connection, loop)
+    transport.cycle._on_connection_disconnect = lambda closed: None
+
+
 if role == "worker":
+    Transport.register_with_event_loop = keep_polling
     app.worker_main(["worker", "--concurrency=1"])
     sys.exit()
 
