@@ -9,8 +9,10 @@ import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.access.TestIssuer;
 import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.Level;
+import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
 import java.time.Duration;
@@ -132,10 +134,24 @@ final class RedisAccessTest {
   void soDoesTheWaitOfABlockedCommand() throws IOException {
     RespSocket anna = as("anna");
     anna.write("blpop shop:queue 0\r\n");
-    TestRedisPort.await(() -> port.gauge("flotilla_balancer_waiting") == 1);
+    // It reads once more when the port's watch has begun, and only then lies still.
+    await(() -> port.requests.size() == 2 && port.gauge("flotilla_balancer_waiting") == 1);
     access.set(TestAccess.table());
     port.pass(1);
     assertThat(anna.read()).isEqualTo(CLOSED);
+    assertThat(port.requests).hasSize(2);
+  }
+
+  @Test
+  void aBlockedCommandThatIsWokenAfterItsTokenWasRevokedIsDenied() throws IOException {
+    RespSocket anna = as("anna");
+    anna.write("blpop shop:/slow 0\r\n");
+    await(() -> port.requests.size() == 1);
+    access.set(TestAccess.table());
+    port.slow.complete(new KvAnswer.Absent(1, 1));
+    // The start of the watch wakes it before the port has checked its connections.
+    assertThat(anna.read()).isEqualTo("-" + EngineErrors.NO_PERMISSION);
+    assertThat(anna.call("PING")).isEqualTo(NO_AUTH);
   }
 
   @Test
