@@ -114,14 +114,16 @@ build() {
 }
 
 # javac runs inside Maven, on one core. .mvn/jvm.config limits inlining, so that the JIT finishes early.
+# javac keeps its trees until a module is done, so they are tenured at once. Huge pages speed up its walks through them.
 # The user's own collector or heap would conflict with these options. Maven's start files may set them too.
 maven_defaults() {
   local options
   read_options "${JAVA_TOOL_OPTIONS:-}" "${JDK_JAVA_OPTIONS:-}" "${MAVEN_OPTS:-}" "${_JAVA_OPTIONS:-}" \
     "$(sed 's/#.*//' /etc/mavenrc /usr/local/etc/mavenrc "${HOME:-}/.mavenrc" 2>/dev/null)"
   [[ ! "$options" =~ $COLLECTOR_OPTION ]] || return 0
-  printf '%s' -XX:+UseSerialGC
-  [[ "$options" =~ -Xm[sxn]|HeapSize=|RAM ]] || printf ' %s' -Xmn256m
+  printf '%s ' -XX:+UseParallelGC -XX:+AlwaysTenure
+  ! has_huge_pages || printf '%s ' -XX:+UseTransparentHugePages
+  [[ "$options" =~ -Xm[sxn]|HeapSize=|RAM ]] || printf '%s ' -Xmn512m -Xmx1536m
 }
 
 # Stops Maven and deletes its partial output.

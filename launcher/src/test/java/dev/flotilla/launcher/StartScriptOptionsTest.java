@@ -114,10 +114,10 @@ final class StartScriptOptionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "MAVEN_OPTS=, -XX:+UseSerialGC",
+    "MAVEN_OPTS=, -XX:+UseParallelGC",
     "MAVEN_OPTS=-XX:+UseG1GC, -XX:+UseG1GC",
-    "JAVA_TOOL_OPTIONS=-XX:+UseParallelGC, -XX:+UseParallelGC",
-    "MAVEN_OPTS=-Xmx200m, -XX:+UseSerialGC"
+    "JAVA_TOOL_OPTIONS=-XX:+UseSerialGC, -XX:+UseSerialGC",
+    "MAVEN_OPTS=-Xmx200m, -XX:+UseParallelGC"
   })
   void theFirstBuildStarts(String variables, String collector) throws Exception {
     Files.delete(home.resolve("lib"));
