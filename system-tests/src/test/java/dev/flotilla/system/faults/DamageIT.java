@@ -138,6 +138,8 @@ class DamageIT {
     Path folder = cluster.folder(victim);
     Path before = folder.resolveSibling(folder.getFileName() + ".before");
     List<Path> spoiled = spoil(damage, before);
+    // A table's rot ends the node when it is read, and the next start repairs only that group.
+    long groups = damage == Damage.ENGINE ? groupsOf(spoiled) : 1;
     // Something to catch up with; the other two are a majority.
     values.write(20);
     NodeLog log = new NodeLog(cluster, victim);
@@ -147,7 +149,6 @@ class DamageIT {
     boolean refused = !servesOrEnds(node);
     if (refused) {
       assertThat(damage.expected()).isNotEqualTo(Damage.Expected.SERVES);
-      assertThat(node.awaitEnd(Duration.ZERO)).as("exit code").isEqualTo(STORAGE_EXIT);
       if (damage.expected() == Damage.Expected.REFUSES) {
         did.add("exit 70; started when the file was put back");
         for (Path file : spoiled) {
@@ -159,18 +160,19 @@ class DamageIT {
         did.add("exit 70 when it read the damage, started again");
       }
       began = System.nanoTime();
-      node.start();
-      assertThat(servesOrEnds(node)).as("starts again").isTrue();
+      startAgain(node, groups);
     } else {
       assertThat(damage.expected()).isNotEqualTo(Damage.Expected.REFUSES);
     }
     long recovery = System.nanoTime() - began;
-    boolean diedOnReading = readThrough(node);
+    boolean diedOnReading = readThrough(node, groups);
     if (diedOnReading) {
       did.add("exit 70 when it read the damage, started again");
     }
     values.write(20);
-    cluster.awaitHealthy();
+    if (!servesOrEnds(node)) {
+      startAgain(node, groups - 1);
+    }
     String hash = cluster.awaitEqualHashes().get("g1");
     if (!refused) {
       did.addAll(log.actions());
@@ -182,6 +184,20 @@ class DamageIT {
         String.join("; ", did),
         Duration.ofNanos(recovery),
         hash);
+  }
+
+  private static long groupsOf(List<Path> tables) {
+    return tables.stream().map(Path::getParent).distinct().count();
+  }
+
+  /** Starts a node that has ended at its damage until it serves, once for each damaged group. */
+  private static void startAgain(ServerProcess node, long groups) {
+    long starts = 0;
+    do {
+      assertThat(node.awaitEnd(Duration.ZERO)).as("exit code").isEqualTo(STORAGE_EXIT);
+      assertThat(++starts).as("starts until it is whole").isLessThanOrEqualTo(groups);
+      node.start();
+    } while (!servesOrEnds(node));
   }
 
   /** Waits until the node is a voter that has caught up, or has ended. True when it serves. */
@@ -198,9 +214,9 @@ class DamageIT {
    *
    * @return whether it ended on the way
    */
-  private static boolean readThrough(ServerProcess node) throws IOException {
+  private static boolean readThrough(ServerProcess node, long groups) throws IOException {
     boolean ended = false;
-    for (int life = 1; life <= 2; life++) {
+    for (int life = 1; life <= groups + 1; life++) {
       try {
         cluster.makeLeader(victim);
         values.assertAllThere();
@@ -213,10 +229,8 @@ class DamageIT {
         }
       }
       if (!node.isAlive()) {
-        assertThat(node.awaitEnd(Duration.ZERO)).as("exit code").isEqualTo(STORAGE_EXIT);
         ended = true;
-        node.start();
-        assertThat(servesOrEnds(node)).as("whole when started again").isTrue();
+        startAgain(node, groups);
       }
     }
     cluster.makeLeader(victim);
