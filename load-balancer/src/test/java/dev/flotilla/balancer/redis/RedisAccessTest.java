@@ -134,7 +134,7 @@ final class RedisAccessTest {
   void soDoesTheWaitOfABlockedCommand() throws IOException {
     RespSocket anna = as("anna");
     anna.write("blpop shop:queue 0\r\n");
-    // It reads once more when the port's watch has begun, and only then lies still.
+    // The command reads its key again when the port's watch starts, so wait for that second read.
     await(() -> port.requests.size() == 2 && port.gauge("flotilla_balancer_waiting") == 1);
     access.set(TestAccess.table());
     port.pass(1);
