@@ -21,10 +21,13 @@ public final class Levels {
   /** Release 0.5. All of its features share this level. */
   public static final int V0_5 = 6;
 
+  /** Release 0.6. All of its features share this level. */
+  public static final int V0_6 = 7;
+
   /**
    * What this version knows. A feature compares with the level that brought it, never with this.
    */
-  public static final int NEWEST = V0_5;
+  public static final int NEWEST = V0_6;
 
   private Levels() {}
 

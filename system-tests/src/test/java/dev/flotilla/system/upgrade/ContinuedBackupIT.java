@@ -44,6 +44,14 @@ final class ContinuedBackupIT {
     restoreAndPrune(old);
   }
 
+  @Test
+  void aTargetOfRelease05IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
+    Release old = Release.ofFormat6();
+    continueAndFinalize(old);
+    assertRestoresNothingNew(old);
+    restoreAndPrune(old);
+  }
+
   private void continueAndFinalize(Release old) throws Exception {
     cluster = oneNode("cluster", old).processes();
     cluster.startAndAwait(cluster::awaitHealthy);
@@ -142,7 +150,7 @@ final class ContinuedBackupIT {
       CommandRun run = CommandRun.quick();
       assertThat(run.run(words("restore TARGET --open --timeout 2m -c " + empty.file())))
           .isEqualTo(ExitCode.BAD_CONFIGURATION);
-      assertThat(run.err()).contains("Nothing was changed", "level 6");
+      assertThat(run.err()).contains("Nothing was changed", "level 7");
     }
   }
 
@@ -153,7 +161,7 @@ final class ContinuedBackupIT {
       Release.Ran ran =
           old.run(words("restore TARGET --to latest --open --timeout 2m -c " + empty.file()));
       assertThat(ran.exitCode()).as(ran.output()).isNotZero();
-      assertThat(ran.output()).contains("level 6");
+      assertThat(ran.output()).contains("level 7");
     }
   }
 

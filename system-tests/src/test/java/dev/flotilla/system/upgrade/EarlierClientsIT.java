@@ -80,7 +80,15 @@ final class EarlierClientsIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.4, direct", "0.4, balancer", "0.3, direct", "0.3, balancer", "0.2, direct"})
+  @CsvSource({
+    "0.5, direct",
+    "0.5, balancer",
+    "0.4, direct",
+    "0.4, balancer",
+    "0.3, direct",
+    "0.3, balancer",
+    "0.2, direct"
+  })
   void noValueIsWrongAndNoListIsShort(String version, String way) throws Exception {
     Release release = release(version);
     String balancer = cluster.config().balancer().advertise().toString();
@@ -130,12 +138,14 @@ final class EarlierClientsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"direct", "balancer"})
-  void theJarOfRelease04ListsATypedKeyAndRefusesToReadIt(String way) throws Exception {
+  @CsvSource({"0.5, direct", "0.5, balancer", "0.4, direct", "0.4, balancer"})
+  void aJarSinceRelease04ListsATypedKeyAndRefusesToReadIt(String version, String way)
+      throws Exception {
     String address = way.equals("direct") ? node() : balancerUrl();
-    String prefix = "known" + way + "/";
-    Path output = temp.resolve("known" + way + ".out");
-    try (var program = new ClientApplication(release("0.4"), output, "AmongLocks.java", address)) {
+    String prefix = "known" + version + way + "/";
+    Path output = temp.resolve("known" + version + way + ".out");
+    try (var program =
+        new ClientApplication(release(version), output, "AmongLocks.java", address)) {
       client.put(prefix + "a", "plain");
       importHash(prefix + "h");
 
@@ -144,11 +154,13 @@ final class EarlierClientsIT {
     }
   }
 
-  @Test
-  void theExportOfRelease04HasTheElementsOfATypedKey() throws Exception {
-    importHash("whole/h");
+  @ParameterizedTest
+  @ValueSource(strings = {"0.5", "0.4"})
+  void anExportSinceRelease04HasTheElementsOfATypedKey(String version) throws Exception {
+    String prefix = "whole" + version + "/";
+    importHash(prefix + "h");
 
-    Release.Ran export = release("0.4").run("export", "whole/", "--cluster", balancerUrl());
+    Release.Ran export = release(version).run("export", prefix, "--cluster", balancerUrl());
 
     assertThat(export.exitCode()).as(export.output()).isZero();
     assertThat(export.output()).contains("\"type\":\"hash\"", "{\"field\":\"f\",\"value\":\"v\"}");
@@ -172,6 +184,7 @@ final class EarlierClientsIT {
       case "0.2" -> Release.ofFormat3();
       case "0.3" -> Release.ofFormat4();
       case "0.4" -> Release.ofFormat5();
+      case "0.5" -> Release.ofFormat6();
       default -> throw new IllegalArgumentException(version);
     };
   }

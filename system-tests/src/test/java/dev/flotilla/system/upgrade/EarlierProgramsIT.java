@@ -38,7 +38,8 @@ final class EarlierProgramsIT {
         "format-2-killed",
         "format-3-killed",
         "format-4-killed",
-        "format-5-killed"
+        "format-5-killed",
+        "format-6-killed"
       })
   void upMigratesAndFinalizesADirectoryByItself(String name) throws Exception {
     assertRefusedAfterUp(RecordedData.unpack(name, temp));
@@ -50,7 +51,7 @@ final class EarlierProgramsIT {
     Files.writeString(
         data.resolve("flotilla.yaml"), "bootstrap: true\n", StandardOpenOption.APPEND);
     startAndStop(up(data));
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 6 ");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 7 ");
   }
 
   @Test
@@ -82,7 +83,7 @@ final class EarlierProgramsIT {
   private void assertRefusedAfterUp(Path data) throws Exception {
     String[] up = up(data);
     startAndStop(up);
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 6 ");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 7 ");
 
     var before = RecordedData.checksums(data);
     for (Release earlier : Release.allEarlier()) {

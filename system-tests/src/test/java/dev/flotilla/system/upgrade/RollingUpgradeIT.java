@@ -36,14 +36,23 @@ final class RollingUpgradeIT {
   @AutoClose private UpgradedCluster cluster;
   @AutoClose private RedisOrders orders;
 
-  /**
-   * At level 5, transactions and Redis's commands work with a balancer of either release on nodes
-   * of either, and all that they leave can be used after going back. At the end, every order of a
-   * Redis client is read, also from each backup of the earlier release.
-   */
+  @Test
+  void fromRelease05ForwardBackForwardAndFinalize() throws Exception {
+    upgradeUnderRedisClients(Release.ofFormat6(), "0.5", "6");
+  }
+
   @Test
   void fromRelease04ForwardBackForwardAndFinalize() throws Exception {
-    Release old = Release.ofFormat5();
+    upgradeUnderRedisClients(Release.ofFormat5(), "0.4", "5");
+  }
+
+  /**
+   * From level 5 on, transactions and Redis's commands work with a balancer of either release on
+   * nodes of either, and all that they leave can be used after going back. At the end, every order
+   * of a Redis client is read, also from each backup of the earlier release.
+   */
+  private void upgradeUnderRedisClients(Release old, String version, String level)
+      throws Exception {
     cluster = new UpgradedCluster(ClusterBuilder.in(temp).redisPort(), old);
     cluster.found();
     awaitBalancer("g5");
@@ -78,7 +87,7 @@ final class RollingUpgradeIT {
       cluster.install(Release.THIS);
       cluster.roll("n1");
       assertThat(cluster.run(1, "upgrade", "finalize"))
-          .contains("n2 runs release 0.4", "Nothing was changed");
+          .contains("n2 runs release " + version, "Nothing was changed");
       for (int leader : List.of(1, 2)) {
         cluster.makeLeader("g1", leader, UpgradedCluster.PATIENCE);
         cluster.makeLeader("g5", leader, UpgradedCluster.PATIENCE);
@@ -86,13 +95,13 @@ final class RollingUpgradeIT {
       }
       cluster.run(0, "verify", "--timeout", "2m");
       cluster.roll("n2", "n3");
-      cluster.assertRunning("5");
+      cluster.assertRunning(level);
       assertAllWorks.accept("new");
 
       cluster.restartBalancer(old);
       cluster.install(old);
       cluster.roll();
-      cluster.assertRunning("5");
+      cluster.assertRunning(level);
       assertAllWorks.accept("back");
       backups.add(backUp(old, "back"));
       cluster.run(0, "verify", "--timeout", "2m");
@@ -101,7 +110,7 @@ final class RollingUpgradeIT {
       cluster.roll();
       assertAllWorks.accept("forward");
       assertThat(cluster.run(1, "upgrade", "finalize"))
-          .contains("the balancer at", "release 0.4", "--force");
+          .contains("the balancer at", "release " + version, "--force");
       cluster.restartBalancer(Release.THIS);
       awaitOnlyTheNewBalancer();
       finalizeUpgrade();
@@ -361,8 +370,8 @@ final class RollingUpgradeIT {
         Stream.concat(Stream.of("upgrade", "finalize"), Stream.of(options)).toArray(String[]::new);
     assertThat(cluster.run(0, command)).contains("Finalized");
     assertThat(cluster.run(0, command)).contains("already");
-    cluster.assertRunning("6");
-    assertThat(cluster.report().path("level").asInt()).isEqualTo(6);
+    cluster.assertRunning("7");
+    assertThat(cluster.report().path("level").asInt()).isEqualTo(7);
     cluster.assertLoadGoesOn();
   }
 
