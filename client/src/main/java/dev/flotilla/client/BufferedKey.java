@@ -79,7 +79,7 @@ final class BufferedKey {
   /**
    * The value after the writes so far.
    *
-   * @throws NotAppliedException when one of them is an add that the commit would refuse
+   * @throws NotAppliedException when an add overflows, or meets a value that is not a number
    */
   Optional<StoredValue> value() {
     Optional<StoredValue> value = stored;

@@ -2,7 +2,6 @@ package dev.flotilla.client;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.proto.operation.DecimalCounter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
@@ -49,9 +48,17 @@ public final class StoredValue {
     return new StoredValue(bytes, revision, UNKNOWN, ttlMillis);
   }
 
-  /** Empty if an add would refuse the value. */
+  /**
+   * The value as a number, or empty if it is not one. Programs rely on reading every spelling that
+   * {@link Long#parseLong(String)} accepts, such as {@code +5}, although replicas refuse to add to
+   * some of them.
+   */
   OptionalLong asCounter() {
-    return DecimalCounter.parse(bytes);
+    try {
+      return OptionalLong.of(Long.parseLong(text()));
+    } catch (NumberFormatException e) {
+      return OptionalLong.empty();
+    }
   }
 
   /**

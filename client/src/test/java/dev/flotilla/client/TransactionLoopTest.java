@@ -504,8 +504,24 @@ final class TransactionLoopTest {
   }
 
   @Test
-  void aReadAfterAnAddRefusesWhatTheCommitWould() {
-    for (String value : List.of("+5", "\u0665", "00000000000000000005", " 5", "")) {
+  void aReadAfterAnAddAcceptsEverySpellingOfALong() {
+    for (String five : List.of("+5", "\u0665", "00000000000000000005")) {
+      store("n", five);
+      String sum =
+          loop.run(tx -> {
+            tx.add("n", 1);
+            String read = tx.get("n").orElseThrow().text();
+            // The put replaces the add, which a replica would refuse.
+            tx.put("n", read);
+            return read;
+          });
+      assertThat(sum).as(five).isEqualTo("6");
+    }
+  }
+
+  @Test
+  void aReadAfterAnAddRefusesAValueThatIsNotANumber() {
+    for (String value : List.of("+", "5.0", "9223372036854775808", " 5", "")) {
       store("n", value);
       assertThatThrownBy(() ->
               loop.run(tx -> {

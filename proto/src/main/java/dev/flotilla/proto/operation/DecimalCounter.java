@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 
 /**
  * Counter values: signed 64-bit integers as decimal text. Replicas apply these rules, so a change
- * needs a new level. The client applies them to the writes of a transaction that it has not sent.
+ * needs a new level.
  */
 public final class DecimalCounter {
   /** Length of {@link Long#MIN_VALUE}, the longest. */

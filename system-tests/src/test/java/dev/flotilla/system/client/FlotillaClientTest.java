@@ -62,6 +62,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The Java client against real nodes of two groups, in this JVM. */
 @Tag("slow")
@@ -126,9 +128,23 @@ class FlotillaClientTest {
     assertThat(client.get("counter/seats").orElseThrow().timeToLive()).isPresent();
     client.put("counter/seats", "many");
     assertThatThrownBy(seats::get).isInstanceOf(NotAppliedException.class);
-    client.put("counter/seats", "+5");
-    assertThatThrownBy(() -> seats.add(1)).isInstanceOf(NotAppliedException.class);
-    assertThatThrownBy(seats::get).isInstanceOf(NotAppliedException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"+5", "\u0665", "+\uff15", "000000000000000000005"})
+  void aCounterReadsSpellingsThatAnAddRefuses(String five) {
+    String key = "counter/spelled";
+    client.put(key, five);
+
+    assertThat(client.counter(key).get()).isEqualTo(5);
+    assertThatThrownBy(() -> client.counter(key).add(1)).isInstanceOf(NotAppliedException.class);
+    assertThatThrownBy(() ->
+            client.transact(tx -> {
+              tx.add(key, 1);
+              return tx.get(key);
+            }))
+        .isInstanceOf(NotAppliedException.class);
+    assertThat(client.get(key).orElseThrow().text()).isEqualTo(five);
   }
 
   @Test
