@@ -38,9 +38,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A {@link ListHistory} through two balancers, of which the second has four event loops, while
- * clocks jump, leaders and balancers are paused or cut off, a leader is killed and a group is
- * added.
+ * A {@link ListHistory} through two balancers while clocks jump, leaders and balancers are paused
+ * or cut off, a leader is killed and a group is added.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class CachedReadsIT {
@@ -87,8 +86,8 @@ final class CachedReadsIT {
       figures.publishEntry("successes", callers.successes().toString());
     }
     cluster.awaitNoTransactions();
+    cluster.assertEventLoops();
     try (RespSocket socket = cluster.connect(1)) {
-      assertThat(socket.call("INFO server")).contains("flotilla_event_loops:4");
       figures.publishEntry("history", lists.check(socket));
       assertThat(lastNumber(call(socket, "GET", "counter")))
           .isPositive()
@@ -115,18 +114,14 @@ final class CachedReadsIT {
             stopped -> {
               stopped.node(1).start(jumping);
               Map<String, String> first = new HashMap<>(jumping);
-              first.putAll(settings(0, 1));
+              first.putAll(settings(0));
               stopped.balancers().getFirst().start(first);
-              stopped.balancers().getLast().start(settings(1, 4));
+              stopped.balancers().getLast().start(settings(1));
             });
   }
 
-  private Map<String, String> settings(int balancer, int eventLoops) {
-    return Map.of(
-        "FLOTILLA_BALANCER_REDIS_STALE",
-        "127.0.0.1:" + (stalePort + balancer),
-        "FLOTILLA_BALANCER_EVENT_LOOPS",
-        Integer.toString(eventLoops));
+  private Map<String, String> settings(int balancer) {
+    return Map.of("FLOTILLA_BALANCER_REDIS_STALE", "127.0.0.1:" + (stalePort + balancer));
   }
 
   private void assertHits() {

@@ -48,7 +48,7 @@ final class EarlierBalancerIT {
   void itRefusesWhatItDoesNotKnowAndErasesNothing() throws Exception {
     try (RedisCluster cluster =
         RedisCluster.start(
-            RedisCluster.describe(temp, 1).release(Release.ofFormat5()),
+            RedisCluster.describe(temp, 1, Release.ofFormat5()),
             stopped -> stopped.balancers().getLast().start(Release.THIS))) {
       upgradeAndRaiseTheLimit(cluster);
       NewForms.write(cluster.port(1));

@@ -33,7 +33,7 @@ final class MixedBalancersIT {
         Map.of("FLOTILLA_BALANCER_REDIS_STALE", "127.0.0.1:" + stalePort);
     try (RedisCluster cluster =
             RedisCluster.start(
-                RedisCluster.describe(temp, 3).release(Release.ofFormat5()),
+                RedisCluster.describe(temp, 3, Release.ofFormat5()),
                 stopped -> stopped.balancers().getLast().start(Release.THIS, settings));
         ListHistory lists = new ListHistory()) {
       try (RedisCallers callers = new RedisCallers(cluster)) {
@@ -58,6 +58,7 @@ final class MixedBalancersIT {
         awaitHits(cluster, callers);
       }
       cluster.awaitNoTransactions();
+      RedisCluster.assertEventLoops(cluster.port(1));
       try (RespSocket socket = cluster.connect(0)) {
         assertThat(socket.call("INFO server")).contains("flotilla_version:0.4");
         figures.publishEntry("history", lists.check(socket));

@@ -1,6 +1,9 @@
 package dev.flotilla.system.redis;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.ServerProcess;
 import dev.flotilla.system.cluster.TwoBalancerCluster;
 import dev.flotilla.testing.FreePorts;
@@ -20,20 +23,34 @@ import org.awaitility.Awaitility;
 final class RedisCluster extends TwoBalancerCluster {
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
+  /** Two cores get one loop by default, which would hide the races of a larger server. */
+  private static final int EVENT_LOOPS = 4;
+
   private final List<Integer> ports;
 
   private RedisCluster(ClusterBuilder builder, List<Integer> ports) throws IOException {
     super(
         builder.balancer("redis: '127.0.0.1:" + ports.getFirst() + "'"),
         "--set",
-        "balancer.redis=127.0.0.1:" + ports.getLast());
+        "balancer.redis=127.0.0.1:" + ports.getLast(),
+        "--set",
+        "balancer.event-loops=" + EVENT_LOOPS);
     this.ports = ports;
   }
 
   static ClusterBuilder describe(Path directory, int nodes) {
+    return describe(directory, nodes, Release.THIS).balancer("event-loops: " + EVENT_LOOPS);
+  }
+
+  /**
+   * Leaves {@code balancer.event-loops} out of the cluster file, because release 0.4 refuses that
+   * setting. The second balancer gets it as a flag, and so must run a later release.
+   */
+  static ClusterBuilder describe(Path directory, int nodes, Release release) {
     String members =
         IntStream.rangeClosed(1, nodes).mapToObj(id -> "n" + id).collect(Collectors.joining(", "));
     return ClusterBuilder.in(directory)
+        .release(release)
         .nodes(nodes)
         .group("g1", members)
         .group("g2", members)
@@ -89,13 +106,30 @@ final class RedisCluster extends TwoBalancerCluster {
     return new RespSocket(new Socket(), port(balancer));
   }
 
+  /** Checks that both balancers run the configured number of event loops. */
+  void assertEventLoops() throws IOException {
+    for (int port : ports) {
+      assertEventLoops(port);
+    }
+  }
+
+  static void assertEventLoops(int port) throws IOException {
+    try (RespSocket socket = new RespSocket(new Socket(), port)) {
+      assertEventLoops(socket.call("INFO server"));
+    }
+  }
+
+  static void assertEventLoops(String serverInfo) {
+    assertThat(serverInfo).containsPattern("flotilla_event_loops:" + EVENT_LOOPS + "\\b");
+  }
+
   /**
    * Kills each group's leader and each balancer in turn, and then adds a group. {@code
    * -Dflotilla.redis.rounds=N} repeats the kills.
    *
    * @param awaitProgress runs between the faults, while both balancers serve
    */
-  void suffer(Runnable awaitProgress) {
+  void suffer(Runnable awaitProgress) throws IOException {
     awaitProgress.run();
     for (int i = 0; i < 2 * Integer.getInteger("flotilla.redis.rounds", 1); i++) {
       node(awaitLeaderOf("g" + (1 + i % 2))).kill();
@@ -104,6 +138,7 @@ final class RedisCluster extends TwoBalancerCluster {
       bringBack();
       awaitProgress.run();
     }
+    assertEventLoops();
     run("groups", "add", "g3");
     awaitProgress.run();
   }

@@ -49,6 +49,7 @@ final class RedisLibraryFaultsIT {
     cluster.endBootstrap();
     int port = cluster.config().balancer().redis().listen().port();
     libraries = new FaultedLibraries(temp.resolve("libraries"), port);
+    RedisCluster.assertEventLoops(libraries.call("INFO server"));
   }
 
   @AfterAll

@@ -61,6 +61,7 @@ final class RedisLimitsIT {
     ServerProcess.killAll(cluster.balancers());
     cluster.balancer().start(Map.of("FLOTILLA_MEMORY", "1GiB"));
     cluster.awaitHealthy();
+    RedisCluster.assertEventLoops(cluster.port(0));
   }
 
   @AfterAll
