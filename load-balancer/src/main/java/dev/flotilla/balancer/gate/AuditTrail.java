@@ -150,7 +150,7 @@ public final class AuditTrail implements AutoCloseable {
    *
    * @return false when it must be refused
    */
-  boolean operation(Caller caller, String text, List<ByteString> keys) {
+  public boolean operation(Caller caller, String text, List<ByteString> keys) {
     if (options.required && failing) {
       return false;
     }

@@ -32,6 +32,12 @@ public final class Caller {
     return principal;
   }
 
+  /** This caller with another login, to look up rights. Its usage still counts as this caller's. */
+  @SuppressWarnings("ReferenceEquality") // the same login, not an equal one
+  public Caller as(@Nullable Principal login) {
+    return login == principal ? this : new Caller(usage, address, login);
+  }
+
   /** For the audit log: the user and the address, or the address alone. */
   public String name() {
     return principal == null ? address : principal.user() + "@" + address;
@@ -55,7 +61,7 @@ public final class Caller {
   }
 
   /** While authentication is disabled, only a non-admin certificate is denied anything. */
-  Permissions permissions(AccessRules rules) {
+  public Permissions permissions(AccessRules rules) {
     if (rules.isOpen()) {
       boolean nonAdminCertificate =
           principal != null

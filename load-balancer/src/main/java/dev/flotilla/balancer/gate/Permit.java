@@ -388,11 +388,6 @@ public final class Permit implements AutoCloseable {
         : Gate.unaudited();
   }
 
-  /** Logs keys that a counted command has used without naming them. False = it must be refused. */
-  public boolean auditMoreKeys(String name, List<ByteString> keys) {
-    return audit().operation(caller, name, keys);
-  }
-
   private boolean needsNoCheck(boolean audited) {
     return !audited && gate.access().rules().isOpen();
   }

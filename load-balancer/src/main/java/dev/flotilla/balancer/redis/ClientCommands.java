@@ -11,8 +11,10 @@ import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.RedisKeys;
@@ -159,7 +161,7 @@ final class ClientCommands {
   private static Reply setNoEvict(RedisClient client, List<ByteString> words) {
     boolean on = isOn(words.get(2));
     // The connections of other users would be closed in its place.
-    if (on && !client.identity().has(Level.OPERATE)) {
+    if (on && !client.identity.has(Level.OPERATE)) {
       throw new CommandError(
           "NOPERM this user has no permissions to run the 'client|no-evict' command");
     }
@@ -186,17 +188,18 @@ final class ClientCommands {
 
   private String describe(RedisClient client) {
     long now = clients.host().nanoTime();
-    RedisConnection connection = client.connection();
-    int queued = client.session().queuedInMulti();
+    ClientConnection connection = client.connection;
+    Subscriber.Counts subscriptions = client.session.subscriptions();
+    int queued = client.session.queuedInMulti();
     String flags =
-        (client.isMonitor() ? "O" : "")
+        (client.endMonitor != null ? "O" : "")
             + (client.isSubscriber() ? "P" : "")
             + (queued >= 0 ? "x" : "")
             + (connection.isBlocked() ? "b" : "")
             + TrackingCommands.flagsOf(client)
             + (client.noEvict ? "e" : "")
             + (client.noTouch ? "T" : "");
-    PortCommand last = client.lastCommand;
+    CommandSpec last = client.lastCommand;
     // Libraries parse these fields by name, and some fail if one of Redis's is missing.
     return new StringJoiner(" ", "", "\n")
         .add("id=" + client.id)
@@ -207,19 +210,19 @@ final class ClientCommands {
         .add("age=" + TimeUnit.NANOSECONDS.toSeconds(now - client.connectedNanos))
         .add("idle=" + TimeUnit.NANOSECONDS.toSeconds(now - client.usedNanos))
         .add("flags=" + (flags.isEmpty() ? "N" : flags))
-        .add("db=" + client.session().database())
-        .add("sub=" + client.session().channels())
-        .add("psub=" + client.session().patterns())
-        .add("ssub=" + client.session().shardedChannels())
+        .add("db=" + client.session.database())
+        .add("sub=" + subscriptions.channels())
+        .add("psub=" + subscriptions.patterns())
+        .add("ssub=" + subscriptions.shardedChannels())
         .add("multi=" + queued)
         .add("qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0")
-        .add("omem=" + connection.unsentBytes())
+        .add("omem=" + connection.unreadBytes())
         .add("tot-mem=" + connection.memoryBytes())
         .add("events=r")
-        .add("cmd=" + (last == null ? "NULL" : last.spec.name()))
-        .add("user=" + client.identity().user().replaceAll("\\s", "_"))
+        .add("cmd=" + (last == null ? "NULL" : last.name()))
+        .add("user=" + client.identity.user().replaceAll("\\s", "_"))
         .add("redir=" + TrackingCommands.redirectOf(client))
-        .add("resp=" + client.version().number())
+        .add("resp=" + client.version.number())
         .add("lib-name=" + client.library)
         .add("lib-ver=" + client.libraryVersion)
         .toString();
@@ -246,9 +249,9 @@ final class ClientCommands {
 
   /** Other loops ask it, so it keeps nothing of the caller but its name. */
   private static Predicate<RedisClient> reachableBy(RedisClient caller, Level forOthers) {
-    boolean all = caller.identity().has(forOthers);
-    String login = caller.identity().login();
-    return client -> all || Objects.equals(client.identity().login(), login);
+    boolean all = caller.identity.has(forOthers);
+    String login = caller.identity.login();
+    return client -> all || Objects.equals(client.identity.login(), login);
   }
 
   private static Predicate<RedisClient> ofType(ByteString type) {
@@ -273,7 +276,7 @@ final class ClientCommands {
     return clients
         .<Boolean>ask(client ->
             client.id == id && reachable.test(client)
-                ? client.session().unblock(reason.equals("ERROR"))
+                ? client.session.unblock(reason.equals("ERROR"))
                 : null)
         .thenApply(unblocked -> Reply.flag(unblocked.contains(true)));
   }
@@ -314,7 +317,7 @@ final class ClientCommands {
       case "TYPE" -> ofType(value);
       case "ADDR" -> client -> client.address().equals(text);
       case "LADDR" -> client -> client.localAddress().equals(text);
-      case "USER" -> client -> client.identity().user().equals(text);
+      case "USER" -> client -> client.identity.user().equals(text);
       case "SKIPME" ->
           switch (Arguments.keyword(value)) {
             case "YES" -> client -> client != caller;
@@ -326,7 +329,7 @@ final class ClientCommands {
   }
 
   private CompletableFuture<Integer> kill(RedisClient caller, Predicate<RedisClient> wanted) {
-    Permit permit = caller.identity().permit();
+    Permit permit = caller.identity.permit();
     if (permit.audit().refuses()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
@@ -337,9 +340,9 @@ final class ClientCommands {
             return null;
           }
           if (client == caller) {
-            client.quitAfterReply();
+            client.quitsAfterReply = true;
           } else {
-            client.connection().close();
+            client.connection.close(null);
           }
           return true;
         })

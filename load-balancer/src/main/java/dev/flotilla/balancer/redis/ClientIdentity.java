@@ -13,6 +13,8 @@ import dev.flotilla.balancer.http.CertificateCheck;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyRights;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLSession;
@@ -37,11 +39,22 @@ final class ClientIdentity {
           "ERR AUTH <password> called without any password configured for the default user. Are you"
               + " sure your configuration is correct?");
 
-  private record GrantedKeys(String user, Permissions granted, AuditTrail audit)
+  private record GrantedKeys(Caller caller, Permissions granted, AuditTrail trail)
       implements KeyRights {
     @Override
+    public String user() {
+      Principal principal = caller.principal();
+      return principal == null ? "" : principal.user();
+    }
+
+    @Override
+    public boolean audit(String command, List<ByteString> keys) {
+      return trail.operation(caller, auditName(command), keys);
+    }
+
+    @Override
     public boolean isAudited(boolean write) {
-      return audit.wants(write);
+      return trail.wants(write);
     }
 
     @Override
@@ -68,8 +81,8 @@ final class ClientIdentity {
   private final Gate gate;
   private final GateShare share;
   private boolean lacksCertificate;
-  private @Nullable Principal certificate;
-  private @Nullable Principal token;
+  private volatile @Nullable Principal certificate;
+  private volatile @Nullable Principal token;
 
   ClientIdentity(Gate gate, GateShare share, boolean tls) {
     this.gate = gate;
@@ -86,7 +99,7 @@ final class ClientIdentity {
   /** The permit of whoever the connection is under the present rules. */
   @SuppressWarnings("ReferenceEquality") // the same login, not an equal one
   Permit permit() {
-    Principal current = token == null || rules().isOpen() ? certificate : token;
+    Principal current = principal(rules());
     if (current != share.permit().caller().principal()) {
       share.handTo(current);
     }
@@ -120,15 +133,24 @@ final class ClientIdentity {
     return !isAuthenticated() && refusal().equals(NO_AUTH);
   }
 
+  private @Nullable Principal principal(AccessRules rules) {
+    Principal owner = token;
+    return owner == null || rules.isOpen() ? certificate : owner;
+  }
+
+  /** The current rights. Any thread may ask, since messages and blocked commands need them too. */
   KeyRights rights() {
-    Permissions granted = permit().permissions();
-    Principal principal = permit().caller().principal();
-    return new GrantedKeys(principal == null ? "" : principal.user(), granted, gate.audit());
+    AccessRules rules = rules();
+    Caller caller = caller().as(principal(rules));
+    return new GrantedKeys(caller, caller.permissions(rules), gate.audit());
+  }
+
+  static String auditName(String command) {
+    return "redis " + command.replace('|', ' ');
   }
 
   String user() {
-    Principal principal = permit().caller().principal();
-    return principal == null ? DEFAULT_USER : principal.user();
+    return Objects.requireNonNullElse(login(), DEFAULT_USER);
   }
 
   /** Null if it has not logged in, which is not the same as a user who is named like that. */

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.redis.session.EngineAccess;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -27,14 +26,13 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
   /** Java pads its records. */
   private static final int PADDED_RECORD_BYTES = ALERT_RECORD_BYTES + 16;
 
-  private final EngineAccess access;
   private final BooleanSupplier owesReplies;
 
   /** Not null while it holds a record back. */
   private @Nullable ChannelHandlerContext holding;
 
-  CloseNotifyDelay(EngineAccess access, BooleanSupplier owesReplies) {
-    this.access = access;
+  CloseNotifyDelay(BooleanSupplier owesReplies) {
+
     this.owesReplies = owesReplies;
   }
 
@@ -48,20 +46,11 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
       int size = HEADER_BYTES + bytes.getUnsignedShort(bytes.readerIndex() + 3);
       boolean mayBeAlert =
           type == ENCRYPTED && (size == ALERT_RECORD_BYTES || size == PADDED_RECORD_BYTES);
-      if (mayBeAlert && size == bytes.readableBytes() && owesReplies()) {
+      if (mayBeAlert && size == bytes.readableBytes() && owesReplies.getAsBoolean()) {
         holding = context;
       } else if (size <= bytes.readableBytes()) {
         records.add(bytes.readRetainedSlice(size));
       }
-    }
-  }
-
-  private boolean owesReplies() {
-    access.enter();
-    try {
-      return owesReplies.getAsBoolean();
-    } finally {
-      access.leave();
     }
   }
 

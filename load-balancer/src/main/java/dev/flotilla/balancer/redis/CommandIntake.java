@@ -21,49 +21,66 @@ final class CommandIntake {
       Reply.error("TRYAGAIN the balancer has not read the cluster's limit of a value yet");
   private static final Reply TOO_BUSY = Reply.error("TRYAGAIN too many operations are in flight");
 
-  private final RedisConnection connection;
+  // The window of unanswered commands grows with each small reply, and shrinks with a large one.
+  private static final int FIRST_WINDOW = 16;
+  private static final int MAX_WINDOW = 512;
+  static final int WINDOW_BYTES = 4 << 20;
+
+  private final ClientConnection connection;
   private final RedisClients clients;
   private final CommandService service;
   private final GateShare share;
   private final ConnectionMemory memory;
   private final CommandReader reader;
-  private final UnansweredCommands unanswered;
+
   private final RedisClient client;
   private boolean waitsForRoom;
-  private boolean tookPublish;
+  private boolean heldPublish;
+  private int window = FIRST_WINDOW;
   private long waitingSinceNanos;
 
   CommandIntake(
-      RedisConnection connection,
+      RedisClient client,
       RedisClients clients,
       CommandService service,
       GateShare share,
       ConnectionMemory memory,
-      CommandReader reader,
-      UnansweredCommands unanswered) {
-    this.connection = connection;
+      CommandReader reader) {
+    this.connection = client.connection;
     this.clients = clients;
     this.service = service;
     this.share = share;
     this.memory = memory;
     this.reader = reader;
-    this.unanswered = unanswered;
-    this.client = connection.client();
+    this.client = client;
   }
 
   /**
-   * Takes as many commands as it can. Returns whether a PUBLISH was among them.
+   * Takes as many commands as it can. Returns whether it has taken any.
    *
    * @param inTurn whether all connections that have waited longer have just had their chance
    */
   boolean take(boolean inTurn, long now) {
-    tookPublish = false;
+    heldPublish = false;
+    int before = client.session.unanswered();
     boolean hasRoom = true;
     while (hasRoom && !reader.isEmpty() && mayTakeMore()) {
       hasRoom = step(inTurn, now);
     }
     setWaiting(!hasRoom, now);
-    return tookPublish;
+    return client.session.unanswered() > before;
+  }
+
+  /** Queues an error in place of a command that is dropped. */
+  void reject(@Nullable PortCommand command, Reply error, boolean oversized, long now) {
+    client.session.submit(
+        new ReceivedCommand(client, command, List.of(), 0, now).dropped(error, oversized));
+  }
+
+  void answered(ReceivedCommand command, long replyBytes) {
+    memory.unansweredBytes -= command.heapBytes;
+    window =
+        Math.clamp(WINDOW_BYTES / Math.max(1, replyBytes), 1, Math.min(MAX_WINDOW, window + 1));
   }
 
   boolean waitsForRoom() {
@@ -77,7 +94,8 @@ final class CommandIntake {
 
   /** Before a login, the limits of the next command depend on the outcome of AUTH. */
   private boolean mayTakeMore() {
-    return unanswered.isEmpty() || (!unanswered.isFull() && client.identity().isAuthenticated());
+    int unanswered = client.session.unanswered();
+    return unanswered == 0 || (unanswered < window && client.identity.isAuthenticated());
   }
 
   /** Decodes or submits something. Returns false if it must wait. */
@@ -94,7 +112,7 @@ final class CommandIntake {
         if (reader.isInsideCommand() && !hasMemory(inTurn)) {
           return giveUp(NO_MEMORY, now);
         }
-        reader.decode(client.identity().isAuthenticated(), now);
+        reader.decode(client.identity.isAuthenticated(), now);
         // A part of a command is progress. A whole one must still be let in.
         if (reader.peek() == null) {
           setWaiting(false, now);
@@ -108,18 +126,17 @@ final class CommandIntake {
           return giveUp(oversized.error(), now);
         }
         reader.take();
-        unanswered.add(null, 0, now);
-        client.session().refuseOversized(oversized.error());
+        reject(null, oversized.error(), true, now);
       }
       case Decoded.Malformed malformed -> connection.fail(malformed.error(), CloseReason.NOT_REDIS);
-      case Decoded.HttpLine _ -> connection.drop(CloseReason.NOT_REDIS);
+      case Decoded.HttpLine _ -> connection.close(CloseReason.NOT_REDIS);
     }
     return true;
   }
 
   private boolean submit(Decoded.Words words, boolean inTurn, long now) {
     PortCommand command = service.find(words.words());
-    var _ = client.identity().permit(); // the right caller pays
+    var _ = client.identity.permit(); // the right caller pays
     if (!hasMemory(inTurn)) {
       return giveUp(NO_MEMORY, now);
     }
@@ -131,17 +148,21 @@ final class CommandIntake {
     }
     reader.take();
     setWaiting(false, now);
-    connection.noteProgress(now);
-    tookPublish |= command != null && command.spec.action() == SessionAction.PUBLISH;
+
     // EXEC takes over what the session has kept.
     boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
-    unanswered.add(
-        command,
-        words.words(),
-        words.heapBytes() + (isExec ? client.session().keptBytes() : 0),
-        now);
-    client.used(command, now);
-    client.session().submit(command == null ? null : command.spec, words.words());
+    long bytes = words.heapBytes() + (isExec ? client.session.keptBytes() : 0);
+    ReceivedCommand received = new ReceivedCommand(client, command, words.words(), bytes, now);
+    memory.unansweredBytes += bytes;
+    client.lastCommand = received.spec;
+    client.usedNanos = now;
+    client.session.submit(received);
+    boolean publishes = command != null && command.spec.action() == SessionAction.PUBLISH;
+    if (publishes && !heldPublish && clients.loops().size() > 1) {
+      // redis-py publishes without waiting for the confirmation of another connection's SUBSCRIBE.
+      heldPublish = true;
+      client.loop.afterAllHaveRead(clients.loops(), client.session.hold(received));
+    }
     return true;
   }
 
@@ -161,7 +182,7 @@ final class CommandIntake {
   private boolean needsPlace(CommandSpec command) {
     return command.needsCluster()
         && !connection.isBlocked()
-        && (!client.session().isRefusing() || command.action().changesSubscriptions());
+        && (!client.session.isRefusing() || command.action().changesSubscriptions());
   }
 
   private boolean hasMemory(boolean inTurn) {
@@ -195,8 +216,7 @@ final class CommandIntake {
     if (command != null && command.spec.action().changesSubscriptions()) {
       connection.finish(CloseReason.NO_ROOM); // after an error its client would not ask again
     } else if (!mayChangeConnection(command) && reader.dropCommand()) {
-      unanswered.add(command, 0, now);
-      client.session().refuse(error);
+      reject(command, error, false, now);
     } else {
       connection.fail(error, CloseReason.NO_ROOM);
     }
@@ -225,7 +245,7 @@ final class CommandIntake {
     if (waits != waitsForRoom) {
       waitsForRoom = waits;
       waitingSinceNanos = now;
-      connection.home().setWaiting(connection, waits);
+      client.loop.setWaiting(connection, waits);
     }
   }
 }

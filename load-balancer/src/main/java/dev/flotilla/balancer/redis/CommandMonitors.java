@@ -68,12 +68,12 @@ final class CommandMonitors {
   }
 
   private static boolean mayWatch(RedisClient client) {
-    return client.identity().has(Level.OBSERVE)
-        && client.identity().permit().permissions().mayRead(ALL_KEYS);
+    return client.identity.has(Level.OBSERVE)
+        && client.identity.permit().permissions().mayRead(ALL_KEYS);
   }
 
   private synchronized Reply begin(RedisClient client) {
-    Permit permit = client.identity().permit();
+    Permit permit = client.identity.permit();
     if (!mayWatch(client)) {
       permit.audit().denied(permit.caller(), "redis monitor", List.of());
       throw new CommandError(
@@ -83,25 +83,16 @@ final class CommandMonitors {
     if (permit.audit().refuses()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
-    if (!isMonitor(client)) {
+    if (client.endMonitor == null) {
       if (monitors.size() == MAX_MONITORS) {
         throw new CommandError("ERR this balancer has " + MAX_MONITORS + " monitors already");
       }
       permit.audit().admin(permit.caller(), "redis monitor", "began");
-      monitors.add(new Monitor(client, new AtomicLong()));
+      Monitor monitor = new Monitor(client, new AtomicLong());
+      monitors.add(monitor);
+      client.endMonitor = () -> monitors.remove(monitor);
     }
     return Reply.OK;
-  }
-
-  boolean isMonitor(RedisClient client) {
-    return monitors.stream().anyMatch(monitor -> monitor.client.equals(client));
-  }
-
-  /** The client has been reset or closed. */
-  void end(RedisClient client) {
-    if (!monitors.isEmpty()) {
-      monitors.removeIf(monitor -> monitor.client.equals(client));
-    }
   }
 
   /** As in Redis, commands of administration are left out. */
@@ -114,17 +105,12 @@ final class CommandMonitors {
     long bytes = line.length() + LINE_OVERHEAD_BYTES;
     for (Monitor monitor : monitors) {
       if (monitor.queuedBytes.addAndGet(bytes) <= MAX_UNREAD_BYTES) {
-        onLoop(monitor, () -> deliver(monitor, reply, bytes));
+        monitor.client.loop.execute(() -> deliver(monitor, reply, bytes));
       } else if (monitors.remove(monitor)) {
-        onLoop(monitor, () -> monitor.client.connection().drop(CloseReason.MONITOR_UNREAD));
+        monitor.client.loop.execute(
+            () -> monitor.client.connection.close(CloseReason.MONITOR_UNREAD));
       }
     }
-  }
-
-  /** Never at once, because the sender may be that connection, or share its loop. */
-  private static void onLoop(Monitor monitor, Runnable task) {
-    RedisConnection connection = monitor.client.connection();
-    connection.home().execute(() -> connection.act(_ -> task.run()));
   }
 
   private void deliver(Monitor monitor, Reply line, long bytes) {
@@ -134,13 +120,13 @@ final class CommandMonitors {
       return; // no line may follow the reply to RESET
     }
     if (!mayWatch(client)) {
-      end(client);
-      client.connection().drop(CloseReason.MONITOR_RIGHT_LOST);
-    } else if (client.unreadBytes() > MAX_UNREAD_BYTES) {
-      end(client);
-      client.connection().drop(CloseReason.MONITOR_UNREAD);
+
+      client.connection.close(CloseReason.MONITOR_RIGHT_LOST);
+    } else if (client.connection.unreadBytes() > MAX_UNREAD_BYTES) {
+
+      client.connection.close(CloseReason.MONITOR_UNREAD);
     } else {
-      client.push(line);
+      client.connection.push(line);
     }
   }
 
@@ -150,7 +136,7 @@ final class CommandMonitors {
     String micros = Integer.toString(1_000_000 + now.getNano() / 1_000).substring(1);
     StringBuilder line = new StringBuilder();
     line.append(now.getEpochSecond()).append('.').append(micros);
-    line.append(" [").append(sender.session().database()).append(' ');
+    line.append(" [").append(sender.session.database()).append(' ');
     line.append(sender.address()).append(']');
     for (int i = 0; i < words.size(); i++) {
       if (line.length() > MAX_LINE_CHARS) {

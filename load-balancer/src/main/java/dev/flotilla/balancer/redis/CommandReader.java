@@ -95,7 +95,7 @@ final class CommandReader {
     ByteBuffer bytes = unread == null ? buffers.element().nioBuffer() : unread;
     int before = bytes.remaining();
     if (!decoder.isInsideCommand()) {
-      excuse(nowNanos);
+      extendDeadline(nowNanos);
     }
     decoder.setAuthenticated(authenticated);
     next = decoder.next(bytes);
@@ -123,7 +123,7 @@ final class CommandReader {
   }
 
   /** The time until now was not the client's fault. */
-  void excuse(long nowNanos) {
+  void extendDeadline(long nowNanos) {
     deadlineNanos = nowNanos + GRACE_NANOS;
   }
 

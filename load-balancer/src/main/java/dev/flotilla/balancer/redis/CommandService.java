@@ -2,30 +2,36 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.RedisCommands;
+import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.RedisEngine;
-import dev.flotilla.redis.read.ReadPath;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.Workers;
-import dev.flotilla.redis.session.EngineAccess;
-import dev.flotilla.redis.session.RedisSession;
-import dev.flotilla.redis.session.SessionHome;
-import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.session.SessionContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.RedisKeys;
 import java.time.InstantSource;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** What runs the commands of all connections of a port. */
+/** The port's command table and engine. It admits commands, and runs the port's own ones. */
 final class CommandService {
+  private static final Logger log = LoggerFactory.getLogger(CommandService.class);
+
   private final RedisHost host;
   private final CommandTable table;
   private final RedisEngine engine;
   private final CommandMonitors monitors = new CommandMonitors(InstantSource.system());
-  private final Map<ConnectionLoop, ReadPath> readPaths = new IdentityHashMap<>();
+  private final Map<ConnectionLoop, SessionContext> sessions = new IdentityHashMap<>();
   private final Map<CommandSpec, PortCommand> commands = new IdentityHashMap<>();
 
   CommandService(RedisHost host, RedisClients clients, Workers workers, int port) {
@@ -46,26 +52,18 @@ final class CommandService {
     engine =
         new RedisEngine(
             host.router(),
-            clients.loops().getFirst().cache(),
+            clients.engineLoop().cache,
             table,
             new EngineEnvironment(
                 host.environment(),
                 System::currentTimeMillis,
-                clients.engineLock(),
+                clients.engineLoop(),
                 workers,
                 host.watches()),
             host.gate()::certainValueBytes,
             clients.metrics());
-    clients.loops().forEach(loop -> readPaths.put(loop, engine.readPath(loop)));
-    clients.engineLock().execute(engine.notifications()::refresh);
-  }
-
-  RedisHost host() {
-    return host;
-  }
-
-  CommandMonitors monitors() {
-    return monitors;
+    clients.loops().forEach(loop -> sessions.put(loop, engine.attach(loop, loop.cache)));
+    clients.engineLoop().execute(engine.notifications()::refresh);
   }
 
   CommandTable table() {
@@ -82,12 +80,8 @@ final class CommandService {
     return engine;
   }
 
-  SessionHome homeOn(ConnectionLoop loop, EngineAccess access, boolean readsStale) {
-    return new SessionHome(Objects.requireNonNull(readPaths.get(loop)), access, readsStale);
-  }
-
-  RedisSession open(SessionHome home, SessionPeer peer) {
-    return engine.open(home, peer);
+  SessionContext sessionsOn(ConnectionLoop loop) {
+    return Objects.requireNonNull(sessions.get(loop));
   }
 
   /** Null for an unknown command. */
@@ -98,5 +92,53 @@ final class CommandService {
 
   PortCommand get(CommandSpec spec) {
     return Objects.requireNonNull(commands.get(spec));
+  }
+
+  /** Checks the login, the cluster's level and the rate limit. Returns the error, or null. */
+  @Nullable Reply admit(RedisClient client, ReceivedCommand received) {
+    PortCommand command = Objects.requireNonNull(received.command);
+    Reply refusal = refusalOf(client, command, received.words);
+    received.admitted(command.spec, refusal != null);
+    if (refusal == null) {
+      monitors.started(client, command.spec, received.words);
+    }
+    return refusal;
+  }
+
+  private @Nullable Reply refusalOf(
+      RedisClient client, PortCommand command, List<ByteString> words) {
+    CommandSpec spec = command.spec;
+    if (!client.identity.isAuthenticated()) {
+      return spec.has(CommandFlag.NO_AUTH) ? null : client.identity.refusal();
+    }
+    if (!host.hasLevel(spec.level())) {
+      return host.levelError(spec.level());
+    }
+    if (!command.isOperation) {
+      return null;
+    }
+    int database = client.session.database();
+    Supplier<List<ByteString>> keys =
+        () -> spec.keys(words).stream().map(key -> RedisKeys.of(database, key)).toList();
+    var refused = client.identity.permit().countCommand(command.auditName, spec.mayWrite(), keys);
+    return refused == null ? null : Reply.error("TRYAGAIN " + refused.message());
+  }
+
+  CompletableFuture<Reply> runLocal(RedisClient client, CommandSpec spec, List<ByteString> words) {
+    try {
+      return Objects.requireNonNull(get(spec).local)
+          .run(client, words)
+          .exceptionally(failure -> error(Objects.requireNonNullElse(failure.getCause(), failure)));
+    } catch (RuntimeException e) {
+      return CompletableFuture.completedFuture(error(e));
+    }
+  }
+
+  private static Reply error(Throwable failure) {
+    if (failure instanceof CommandError error) {
+      return error.reply();
+    }
+    log.error("a Redis command failed unexpectedly", failure);
+    return Reply.error("ERR an unexpected error happened");
   }
 }

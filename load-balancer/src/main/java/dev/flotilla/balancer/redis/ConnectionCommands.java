@@ -124,7 +124,7 @@ final class ConnectionCommands {
         "ACL|WHOAMI",
         2,
         "Returns the connection's user.",
-        (client, _) -> Reply.bulk(client.identity().user()),
+        (client, _) -> Reply.bulk(client.identity.user()),
         NOSCRIPT,
         LOADING,
         STALE);
@@ -144,7 +144,7 @@ final class ConnectionCommands {
   }
 
   private static Reply quit(RedisClient client) {
-    client.quitAfterReply();
+    client.quitsAfterReply = true;
     return Reply.OK;
   }
 
@@ -162,17 +162,15 @@ final class ConnectionCommands {
   }
 
   private static CompletableFuture<Reply> logIn(RedisClient client, Login login) {
-    ClientIdentity identity = client.identity();
+    ClientIdentity identity = client.identity;
     CompletableFuture<Void> keys = identity.awaitKeys(login.password);
     return keys == null
         ? CompletableFuture.completedFuture(identity.logIn(login.user, login.password))
-        : keys.thenApplyAsync(
-            _ -> identity.logIn(login.user, login.password),
-            task -> client.connection().act(_ -> task.run()));
+        : keys.thenApplyAsync(_ -> identity.logIn(login.user, login.password), client.loop);
   }
 
   private static CompletableFuture<Reply> hello(RedisClient client, List<ByteString> words) {
-    RespVersion version = words.size() == 1 ? client.version() : version(words.get(1));
+    RespVersion version = words.size() == 1 ? client.version : version(words.get(1));
     Login login = null;
     String name = client.name;
     Options options = new Options(words, 2);
@@ -186,6 +184,7 @@ final class ConnectionCommands {
       }
     }
     String newName = name;
+    // A login that waits completes in a later task of this loop, so the greeting runs there too.
     return (login == null ? CompletableFuture.completedFuture(Reply.OK) : logIn(client, login))
         .thenApply(reply -> reply.equals(Reply.OK) ? greet(client, version, newName) : reply);
   }
@@ -199,15 +198,15 @@ final class ConnectionCommands {
   }
 
   private static Reply greet(RedisClient client, RespVersion version, String name) {
-    if (!client.identity().isAuthenticated()) {
-      return client.identity().lacksToken()
+    if (!client.identity.isAuthenticated()) {
+      return client.identity.lacksToken()
           ? Reply.error(
               "NOAUTH HELLO must be called with the client already authenticated, otherwise the"
                   + " HELLO AUTH <user> <pass> option can be used to authenticate the client and"
                   + " select the RESP protocol version at the same time")
-          : client.identity().refusal();
+          : client.identity.refusal();
     }
-    client.speak(version);
+    client.version = version;
     client.name = name;
     return Reply.map(
         List.of(

@@ -3,92 +3,62 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.net.Network;
-import dev.flotilla.redis.read.ReadLoop;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connections of one event loop, and whose turn it is. Only that loop touches its fields. */
-final class ConnectionLoop implements ReadLoop {
+/** An event loop and its connections. Other threads reach them only through tasks of this loop. */
+final class ConnectionLoop implements Executor {
   private static final Logger log = LoggerFactory.getLogger(ConnectionLoop.class);
 
-  /** Other protocols release the gate's room too, and tell nobody. */
+  /** Admission control is polled, because other protocols free its capacity without notice. */
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  private final EventLoop loop;
-  private final RollCalls cache;
-  private final Set<RedisConnection> all = new LinkedHashSet<>();
+  final EventLoop eventLoop;
+  final RollCalls cache;
 
-  /** Those that wait for room in the gate, the oldest first. */
-  private final Set<RedisConnection> waiting = new LinkedHashSet<>();
+  private final Set<ClientConnection> all = new LinkedHashSet<>();
 
-  /**
-   * Those with work for the end of this turn of the loop, so that one write carries many replies.
-   */
-  private List<RedisConnection> due = new ArrayList<>();
+  /** The connections that wait for admission, the oldest first. */
+  private final Set<ClientConnection> waiting = new LinkedHashSet<>();
 
+  /** The connections that write at the end of this iteration, so one write carries many replies. */
+  private List<ClientConnection> due = new ArrayList<>();
+
+  private List<Runnable> afterOthersRead = new ArrayList<>();
+  private boolean awaitsOthers;
   private boolean polling;
 
   ConnectionLoop(CacheLoop own) {
-    this.loop = own.loop();
+    this.eventLoop = own.loop();
     this.cache = own.cache();
   }
 
-  EventLoop loop() {
-    return loop;
-  }
-
-  @Override
-  public RollCalls cache() {
-    return cache;
-  }
-
-  @Override
-  public boolean isCurrent() {
-    return loop.inEventLoop();
-  }
-
-  @Override
-  public void execute(Runnable task) {
-    try {
-      loop.execute(task);
-    } catch (RejectedExecutionException ended) {
-      log.debug("a task came after the end of its loop", ended);
+  void checkIsCurrent() {
+    if (!eventLoop.inEventLoop()) {
+      throw new IllegalStateException("a connection is used outside its event loop");
     }
   }
 
-  /** Runs the task at once on the loop, and otherwise soon. */
-  private void run(Runnable task) {
-    var _ = Network.execute(loop, task);
-  }
-
-  void add(RedisConnection connection) {
+  void add(ClientConnection connection) {
     all.add(connection);
   }
 
-  // ---- from any thread ----
-
-  void remove(RedisConnection connection) {
-    run(() -> {
-      all.remove(connection);
-      waiting.remove(connection);
-    });
+  void remove(ClientConnection connection) {
+    all.remove(connection);
   }
 
-  /** Calls {@link RedisConnection#work} after the tasks that the loop has now. */
-  void workSoon(RedisConnection connection) {
-    if (!isCurrent()) {
-      execute(() -> inTurn(connection, RedisConnection::work));
-      return;
-    }
+  /** Calls {@link ClientConnection#work} after the tasks that are queued now. */
+  void workSoon(ClientConnection connection) {
     if (due.isEmpty()) {
       execute(this::workDue);
     }
@@ -96,76 +66,93 @@ final class ConnectionLoop implements ReadLoop {
   }
 
   private void workDue() {
-    List<RedisConnection> now = due;
+    List<ClientConnection> now = due;
     due = new ArrayList<>(now.size());
-    for (RedisConnection connection : now) {
-      inTurn(connection, RedisConnection::work);
+    now.forEach(connection -> guarded(connection, ClientConnection::work));
+  }
+
+  void setWaiting(ClientConnection connection, boolean waits) {
+    if (!waits) {
+      waiting.remove(connection);
+    } else if (waiting.add(connection)) {
+      pollSoon();
     }
   }
 
-  void setWaiting(RedisConnection connection, boolean waits) {
-    run(() -> {
-      if (!waits) {
-        waiting.remove(connection);
-      } else if (waiting.add(connection)) {
-        pollSoon();
-      }
-    });
-  }
-
   private void pollSoon() {
-    if (!polling && !waiting.isEmpty() && !loop.isShuttingDown()) {
+    if (!polling && !waiting.isEmpty() && !eventLoop.isShuttingDown()) {
       polling = true;
-      var _ = loop.schedule(this::poll, POLL_NANOS, TimeUnit.NANOSECONDS);
+      var _ = eventLoop.schedule(this::poll, POLL_NANOS, TimeUnit.NANOSECONDS);
     }
   }
 
   private void poll() {
-    List.copyOf(waiting).forEach(connection -> inTurn(connection, RedisConnection::retry));
+    List.copyOf(waiting).forEach(connection -> guarded(connection, ClientConnection::retry));
     polling = false;
     pollSoon();
   }
 
-  /** Completes when the loop has read what its sockets have now, or has ended. */
-  CompletableFuture<Void> nextRead() {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    // Unlike a task, one that the loop schedules itself waits for its next look at the sockets.
-    Runnable task =
-        () -> {
-          var _ = loop.schedule(() -> done.complete(null), 0, TimeUnit.NANOSECONDS);
-        };
-    return Network.execute(loop, task) ? done : CompletableFuture.allOf();
+  /** Runs the task once all loops have read what their sockets hold now. */
+  void afterAllHaveRead(List<ConnectionLoop> loops, Runnable task) {
+    afterOthersRead.add(task);
+    if (!awaitsOthers) {
+      awaitOthers(loops);
+    }
   }
 
-  /** Acts on one of its connections. */
-  void act(RedisConnection connection, Consumer<RedisConnection> action) {
-    run(() -> inTurn(connection, action));
+  private void awaitOthers(List<ConnectionLoop> loops) {
+    List<Runnable> tasks = afterOthersRead;
+    afterOthersRead = new ArrayList<>();
+    awaitsOthers = !tasks.isEmpty();
+    if (awaitsOthers) {
+      tasks.addFirst(() -> awaitOthers(loops));
+      var reads = loops.stream().filter(loop -> loop != this).map(ConnectionLoop::nextRead);
+      var _ =
+          CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+              .thenRun(() -> tasks.forEach(this::execute));
+    }
   }
 
-  /**
-   * Acts on each of its connections, the oldest first. Completes when it has, or the loop has
-   * ended.
-   */
-  CompletableFuture<Void> forEach(Consumer<RedisConnection> action) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    Runnable task =
-        () -> {
-          List.copyOf(all).forEach(connection -> inTurn(connection, action));
-          done.complete(null);
-        };
-    return Network.execute(loop, task) ? done : CompletableFuture.allOf();
-  }
-
-  /** One connection's failure must not keep the others from their turn. */
-  private static void inTurn(RedisConnection connection, Consumer<RedisConnection> action) {
-    connection.access.enter();
+  /** One connection's failure must not affect the others. */
+  private static void guarded(ClientConnection connection, Consumer<ClientConnection> action) {
     try {
       action.accept(connection);
     } catch (RuntimeException e) {
       log.error("a Redis connection failed unexpectedly", e);
-      connection.close();
-    } finally {
-      connection.access.leave();
+      connection.close(null);
     }
+  }
+
+  // ---- for any thread ----
+
+  @Override
+  public void execute(Runnable task) {
+    try {
+      eventLoop.execute(task);
+    } catch (RejectedExecutionException ended) {
+      log.debug("a task came after the end of its loop", ended);
+    }
+  }
+
+  /** Completes when the loop has read what its sockets hold now, or has ended. */
+  CompletableFuture<Void> nextRead() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    // A task that the loop schedules itself waits for the next poll of the sockets.
+    Runnable task =
+        () -> {
+          var _ = eventLoop.schedule(() -> done.complete(null), 0, TimeUnit.NANOSECONDS);
+        };
+    return Network.execute(eventLoop, task) ? done : CompletableFuture.allOf();
+  }
+
+  /** Acts on each connection, the oldest first. Completes afterwards, or if the loop has ended. */
+  CompletableFuture<Void> forEach(Consumer<ClientConnection> action) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    Runnable task =
+        () -> {
+          List.copyOf(all).forEach(connection -> guarded(connection, action));
+          done.complete(null);
+        };
+    return Network.execute(eventLoop, task) ? done : CompletableFuture.allOf();
   }
 }

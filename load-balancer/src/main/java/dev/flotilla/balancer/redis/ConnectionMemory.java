@@ -1,46 +1,33 @@
 package dev.flotilla.balancer.redis;
 
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
+import dev.flotilla.net.Network;
 
 /** Keeps what a connection holds in the gate, and beyond it, in line with what it uses. */
 final class ConnectionMemory {
+  /** The memory of the commands in the session's queue. */
+  long unansweredBytes;
+
+  private final RedisClient client;
   private final GateShare share;
   private final SpareMemory spare;
-  private final LongSupplier commandBytes;
-  private final LongSupplier otherBytes;
-  private final BooleanSupplier spared;
-  private final Runnable eviction;
+  private final CommandReader reader;
   private long overdraftBytes;
 
-  /**
-   * @param commandBytes of the commands that are arriving or running
-   * @param otherBytes of all else that it keeps
-   * @param spared whether others are closed first; any thread may ask
-   * @param eviction closes the connection
-   */
-  ConnectionMemory(
-      GateShare share,
-      SpareMemory spare,
-      LongSupplier commandBytes,
-      LongSupplier otherBytes,
-      BooleanSupplier spared,
-      Runnable eviction) {
+  ConnectionMemory(RedisClient client, GateShare share, SpareMemory spare, CommandReader reader) {
+    this.client = client;
     this.share = share;
     this.spare = spare;
-    this.commandBytes = commandBytes;
-    this.otherBytes = otherBytes;
-    this.spared = spared;
-    this.eviction = eviction;
+    this.reader = reader;
   }
 
   long usedBytes() {
-    return commandBytes.getAsLong() + otherBytes.getAsLong();
+    long input = reader.backlogBytes() + reader.commandBytes() + unansweredBytes;
+    return input + client.session.keptBytes() + client.connection.unreadBytes();
   }
 
   /** Commands count twice: one that is arriving grows, and one that is running is forwarded. */
   boolean tryHold() {
-    return share.tryHold(2 * commandBytes.getAsLong() + otherBytes.getAsLong());
+    return share.tryHold(usedBytes() + reader.commandBytes() + unansweredBytes);
   }
 
   /**
@@ -76,11 +63,11 @@ final class ConnectionMemory {
   }
 
   boolean isSpared() {
-    return spared.getAsBoolean();
+    return client.noEvict;
   }
 
   void evict() {
-    eviction.run();
+    Network.execute(client.loop.eventLoop, () -> client.connection.close(CloseReason.OVERDRAFT));
   }
 
   void close() {

@@ -18,7 +18,7 @@ final class GateShare {
   private static final int STEP_BYTES = 16 << 10;
 
   private final Gate gate;
-  private Permit permit;
+  private volatile Permit permit;
   private long reservedBytes;
   private @Nullable RequestKind counted;
   private boolean closed;

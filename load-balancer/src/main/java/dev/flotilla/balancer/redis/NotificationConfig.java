@@ -21,7 +21,8 @@ final class NotificationConfig {
 
   /** Applications ask for their events when they start, and give up if that is refused. */
   static CompletableFuture<Reply> set(
-      RedisHost host, NotificationSetting setting, RedisClient client, ByteString value) {
+      RedisClients clients, NotificationSetting setting, RedisClient client, ByteString value) {
+    RedisHost host = clients.host();
     EventFlags wanted = EventFlags.parse(value.toStringUtf8());
     if (wanted == null) {
       throw failure(
@@ -30,24 +31,24 @@ final class NotificationConfig {
               : "Invalid event class character. Use 'Ag$lshzxeKEtdn'.");
     }
     boolean hasLevel = host.hasLevel(Levels.V0_5);
-    boolean mayChange = client.identity().has(Level.OPERATE);
+    boolean mayChange = client.identity.has(Level.OPERATE);
     if (setting.is(wanted) || (!(hasLevel && mayChange) && setting.covers(wanted))) {
       return CompletableFuture.completedFuture(Reply.OK);
     }
     if (!hasLevel) {
       return CompletableFuture.completedFuture(host.levelError(Levels.V0_5));
     }
-    Permit permit = client.identity().permit();
+    Permit permit = client.identity.permit();
     if (!mayChange) {
-      client.denied(NotificationSetting.KEY, true);
+      client.connection.denied(NotificationSetting.KEY, true);
       throw failure("it is '" + setting.text() + "', and a change needs the privilege operate");
     }
     if (permit.audit().refuses()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
     permit.audit().admin(permit.caller(), "redis config set", NAME + " " + wanted.text());
-    return setting
-        .change(wanted)
+    return CompletableFuture.completedFuture(wanted)
+        .thenComposeAsync(setting::change, clients.engineLoop())
         .thenApply(answer ->
             answer instanceof KvAnswer.Failed failed ? EngineErrors.of(failed) : Reply.OK);
   }

@@ -41,7 +41,7 @@ final class PortCommand {
     this.writes = isOperation && spec.mayWrite();
     this.runsScript =
         spec.has(CommandFlag.RUNS_SCRIPT) && spec.keyPositions() instanceof KeyPositions.Counted;
-    this.auditName = "redis " + spec.name().replace('|', ' ');
+    this.auditName = ClientIdentity.auditName(spec.name());
   }
 
   void forgetCalls() {

@@ -9,11 +9,9 @@ import io.netty.channel.ChannelFutureListener;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
@@ -41,8 +39,6 @@ final class RedisClients {
   private final RedisOptions options;
   private final RedisHost host;
   private final List<ConnectionLoop> loops;
-  private final Map<ConnectionLoop, PublishOrder> publishOrders = new IdentityHashMap<>();
-  private final EngineLock engineLock;
   private final RedisMetrics metrics;
   private final SpareMemory spare;
   private final long startNanos;
@@ -57,8 +53,7 @@ final class RedisClients {
     this.options = options;
     this.host = host;
     this.loops = caches.stream().map(ConnectionLoop::new).toList();
-    loops.forEach(loop -> publishOrders.put(loop, new PublishOrder(loop, loops)));
-    this.engineLock = new EngineLock(loops.getFirst().loop());
+
     this.metrics = metrics;
     this.spare = new SpareMemory(host.gate().limits());
     this.startNanos = host.nanoTime();
@@ -68,17 +63,12 @@ final class RedisClients {
     return host;
   }
 
-  /** The engine runs on the first. */
   List<ConnectionLoop> loops() {
     return loops;
   }
 
-  PublishOrder publishOrder(ConnectionLoop loop) {
-    return Objects.requireNonNull(publishOrders.get(loop));
-  }
-
-  EngineLock engineLock() {
-    return engineLock;
+  ConnectionLoop engineLoop() {
+    return loops.getFirst();
   }
 
   RedisMetrics metrics() {
@@ -188,7 +178,7 @@ final class RedisClients {
         .thenApply(_ -> List.copyOf(answers.values()));
   }
 
-  private CompletableFuture<Void> forEach(Consumer<RedisConnection> action) {
+  private CompletableFuture<Void> forEach(Consumer<ClientConnection> action) {
     return CompletableFuture.allOf(
         loops.stream().map(loop -> loop.forEach(action)).toArray(CompletableFuture[]::new));
   }
@@ -199,7 +189,7 @@ final class RedisClients {
     if (unlogged > 0) {
       log.warn("event=redis-connection-closed more={}", unlogged);
     }
-    return forEach(RedisConnection::check);
+    return forEach(ClientConnection::check);
   }
 
   boolean isStopping() {
@@ -209,16 +199,12 @@ final class RedisClients {
   /** Call it on the first loop. */
   void stop() {
     stopping = true;
-    var _ = forEach(RedisConnection::retry);
-    var _ =
-        loops
-            .getFirst()
-            .loop()
-            .schedule(
-                () -> forEach(RedisConnection::finish), STOP_GRACE_NANOS, TimeUnit.NANOSECONDS);
+    var _ = forEach(ClientConnection::retry);
+    Runnable finishAll = () -> forEach(connection -> connection.finish(null));
+    var _ = engineLoop().eventLoop.schedule(finishAll, STOP_GRACE_NANOS, TimeUnit.NANOSECONDS);
   }
 
   CompletableFuture<Void> closeAll() {
-    return forEach(RedisConnection::close);
+    return forEach(connection -> connection.close(null));
   }
 }

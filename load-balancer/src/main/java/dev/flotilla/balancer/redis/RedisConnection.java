@@ -1,22 +1,36 @@
 package dev.flotilla.balancer.redis;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.session.EngineAccess;
-import dev.flotilla.redis.session.SessionPeer.Fate;
+import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.session.PendingCommand;
+import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.tls.TlsDetector;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The life of one connection: it reads commands, sends their replies in order, and ends. {@link
- * RedisClient} is the side that the engine and the commands see.
+ * The life of one connection: it reads commands, sends their replies in order, and ends. It is
+ * confined to its event loop.
  *
  * <p>Many clients write a whole pipeline before they read. So unread replies stop the commands only
  * when the gate has no more memory for them, and the reading only some MiB later.
@@ -24,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <p>After its input has ended, the commands that have arrived still run, also if nobody listens.
  * One that would block is dropped with all behind it, so a client that has gone takes no element.
  */
-final class RedisConnection {
+final class RedisConnection extends ChannelInboundHandlerAdapter implements ClientConnection {
+  private static final Logger log = LoggerFactory.getLogger(RedisConnection.class);
 
   /** A client that reads nothing for so long is gone, or soon fills the memory. */
   private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -32,7 +47,7 @@ final class RedisConnection {
   /** The same while its replies take much memory, or keep its next command waiting. */
   private static final long COSTLY_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final long STRANGER_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long LOGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** How much more a client may send before it reads why its connection is closed. */
@@ -69,16 +84,13 @@ final class RedisConnection {
     INTERRUPTED
   }
 
-  /** Whoever uses the connection on its own loop enters this first. */
-  final EngineAccess access;
-
   private final Channel channel;
-  private final ConnectionLoop home;
   private final RedisClients clients;
+  private final CommandService service;
+  private final CommandRecords records;
   private final GateShare share;
   private final RedisClient client;
   private final CommandReader reader = new CommandReader();
-  private final UnansweredCommands unanswered = new UnansweredCommands();
   private final ReplyWriter writer;
   private final ConnectionMemory memory;
   private final CommandIntake intake;
@@ -90,9 +102,6 @@ final class RedisConnection {
 
   /** Null unless the port has decided to close it. */
   private @Nullable CloseReason closedFor;
-
-  /** How often {@link PublishOrder} will call {@link #release}. */
-  private int holds;
 
   private boolean workIsDue;
   private long discardedBytes;
@@ -106,76 +115,50 @@ final class RedisConnection {
   RedisConnection(
       Channel channel,
       RedisClients clients,
-      ConnectionLoop home,
+      ConnectionLoop loop,
       CommandService service,
       boolean tls,
       boolean readsStale) {
-    this.home = home;
-    this.access =
-        clients.engineLock().forConnection(home.loop(), () -> client().session().isAlone());
     Gate gate = clients.host().gate();
     this.channel = channel;
     this.clients = clients;
+    this.service = service;
     this.share = new GateShare(gate, RedisClients.hostOf(channel));
-    this.writer = new ReplyWriter(channel, clients, access, this::workSoon);
-    this.refused = new RefusedPipeline(channel.eventLoop(), access, reader, this::workSoon);
-    this.closeNotify = tls ? new CloseNotifyDelay(access, this::owesReplies) : null;
+    this.writer = new ReplyWriter(channel, clients, this::workSoon);
+    this.refused = new RefusedPipeline(channel.eventLoop(), reader, this::workSoon);
+    this.closeNotify = tls ? new CloseNotifyDelay(this::owesReplies) : null;
     if (closeNotify != null) {
       channel.pipeline().addFirst(closeNotify);
     }
     this.graceSinceNanos = now();
+    this.records = new CommandRecords(gate.recorder(), clients.metrics(), now());
+    ClientIdentity identity = new ClientIdentity(gate, share, tls);
+    SessionContext sessions = service.sessionsOn(loop);
     this.client =
-        new RedisClient(
-            clients.nextId(),
-            this,
-            service,
-            service.homeOn(home, access, readsStale),
-            new ClientIdentity(gate, share, tls),
-            now());
-    this.memory =
-        new ConnectionMemory(
-            share,
-            clients.spare(),
-            () -> reader.commandBytes() + unanswered.heapBytes(),
-            () -> reader.backlogBytes() + client.session().keptBytes() + writer.heapBytes(),
-            () -> client.noEvict,
-            () -> act(self -> self.drop(CloseReason.OVERDRAFT)));
-    this.intake = new CommandIntake(this, clients, service, share, memory, reader, unanswered);
-    home.add(this);
+        new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, readsStale);
+    this.memory = new ConnectionMemory(client, share, clients.spare(), reader);
+    this.intake = new CommandIntake(client, clients, service, share, memory, reader);
+    loop.add(this);
   }
 
-  ConnectionLoop home() {
-    return home;
-  }
-
-  /** Acts on it in a turn of its own. Any thread may call it. */
-  void act(Consumer<RedisConnection> action) {
-    home.act(this, action);
-  }
-
-  RedisClient client() {
+  @Override
+  public RedisClient client() {
     return client;
   }
 
-  UnansweredCommands unanswered() {
-    return unanswered;
-  }
-
-  Channel channel() {
-    return channel;
-  }
-
-  long memoryBytes() {
+  @Override
+  public long memoryBytes() {
     return memory.usedBytes();
   }
 
-  long unsentBytes() {
+  @Override
+  public long unreadBytes() {
     return writer.heapBytes();
   }
 
-  /** Whether it has no command and no reply. */
-  boolean isQuiet() {
-    return unanswered.isEmpty() && writer.isEmpty();
+  @Override
+  public boolean isQuiet() {
+    return client.session.unanswered() == 0 && writer.isEmpty();
   }
 
   /** Whether it has more to send without any further input. */
@@ -189,14 +172,16 @@ final class RedisConnection {
 
   // ---- reading ----
 
-  void received(ByteBuf bytes) {
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    ByteBuf bytes = (ByteBuf) message;
     clients.metrics().receivedBytes.add(bytes.readableBytes());
     if (state != State.OPEN) {
       cutOff();
       discardedBytes += bytes.readableBytes();
       bytes.release();
       if (closedFor != null && discardedBytes > MAX_DISCARDED_BYTES) {
-        close();
+        close(null);
       }
       return;
     }
@@ -207,30 +192,45 @@ final class RedisConnection {
         fail(Reply.error("ERR this port speaks TLS"), CloseReason.NO_TLS);
         return;
       }
-      client.identity().inspect(TlsDetector.session(channel));
+      client.identity.inspect(TlsDetector.session(channel));
     }
     advance(false);
   }
 
-  void channelClosed() {
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
     if (input == Input.ENDED || writer.isDiscarding()) {
       writer.discard();
       endInput();
     } else {
-      close(); // the balancer has closed the channel, as for a revoked certificate
+      close(null); // the balancer has closed the channel, as for a revoked certificate
     }
   }
 
-  void broke() {
-    writer.discard();
-    channel.close();
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (cause instanceof IOException || cause instanceof DecoderException) {
+      log.debug("a Redis connection broke", cause);
+      writer.discard();
+      channel.close();
+    } else {
+      log.error("a Redis connection failed unexpectedly", cause);
+      close(null);
+    }
   }
 
-  void endInput() {
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent || event instanceof SslCloseCompletionEvent) {
+      endInput();
+    }
+  }
+
+  private void endInput() {
     input = Input.ENDED;
-    client.session().endInput();
+    client.session.endInput();
     if (state == State.LINGERING) {
-      close();
+      close(null);
     } else {
       work();
       advance(false);
@@ -241,8 +241,8 @@ final class RedisConnection {
     input = input == Input.ENDED ? input : Input.CUT_OFF;
   }
 
-  /** Tries again to get room in the gate. */
-  void retry() {
+  @Override
+  public void retry() {
     advance(true);
   }
 
@@ -250,15 +250,14 @@ final class RedisConnection {
     if (state != State.OPEN) {
       return;
     }
-    if (intake.take(inTurn, now()) && clients.publishOrder(home).hold(this)) {
-      holds++;
-    }
-    if (holds == 0 && state != State.CLOSED && !unanswered.isEmpty()) {
-      client.session().flush();
+    long now = now();
+    if (intake.take(inTurn, now)) {
+      writer.extendDeadline(now); // a client may write a whole pipeline before it reads
+      client.session.advance();
     }
     if ((input == Input.ENDED && reader.isEmpty())
         || (clients.isStopping() && isGoodMomentToStop())) {
-      finish();
+      finish(null);
     } else if (isBlocked() && reader.isFull() && input != Input.ENDED) {
       finish(CloseReason.BACKLOG);
     }
@@ -270,15 +269,9 @@ final class RedisConnection {
             || (!reader.isFull() && intake.waitsForRoom() && !writer.isEmpty()));
   }
 
-  /** Starts the commands that were held back with a PUBLISH. */
-  void release() {
-    holds--;
-    client.session().flush();
-  }
-
   /** Libraries send all of a pipeline again if its end is not answered. */
   private boolean isGoodMomentToStop() {
-    return isBlocked() || (reader.isBetweenCommands() && client.session().queuedInMulti() < 0);
+    return isBlocked() || (reader.isBetweenCommands() && client.session.queuedInMulti() < 0);
   }
 
   /** Netty closes a channel that is read again after the end of its input. */
@@ -288,86 +281,114 @@ final class RedisConnection {
     }
   }
 
-  /** A command has arrived, so the client is still busy with its side of the exchange. */
-  void noteProgress(long now) {
-    writer.excuse(now);
-  }
-
   private void settle() {
     if (state != State.CLOSED) {
-      if (unanswered.isEmpty()) {
+      if (client.session.unanswered() == 0) {
         share.stopCounting();
       }
       memory.settle();
     }
   }
 
-  // ---- replying ----
+  // ---- the session's calls ----
 
-  /**
-   * Takes the reply to the oldest unanswered command.
-   *
-   * @param wanted false if the client has asked not to get it
-   */
-  void answer(Reply reply, Fate fate, boolean wanted) {
-    TakenCommand oldest = unanswered.poll();
-    if (oldest == null) {
-      return; // it is closed, or has quit
+  @Override
+  public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
+    return service.admit(client, (ReceivedCommand) command);
+  }
+
+  @Override
+  public boolean isLocal(CommandSpec spec) {
+    return service.get(spec).local != null;
+  }
+
+  @Override
+  public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> words) {
+    return service.runLocal(client, spec, words);
+  }
+
+  @Override
+  public void denied(ByteString key, boolean write) {
+    Permit permit = client.identity.permit();
+    permit.audit().denied(permit.caller(), write ? "redis write" : "redis read", List.of(key));
+  }
+
+  @Override
+  public RespVersion version() {
+    return client.version;
+  }
+
+  @Override
+  public void disconnect(Subscriber.Fault fault) {
+    switch (fault) {
+      case TOO_MUCH_UNREAD -> close(CloseReason.MESSAGES_UNREAD);
+      case MISSED_MESSAGES -> finish(CloseReason.MISSED_MESSAGES);
+      case RIGHT_LOST -> finish(CloseReason.RIGHT_LOST);
+      case NOT_BEGUN -> finish(CloseReason.NOT_SUBSCRIBED);
     }
+  }
+
+  @Override
+  public void reply(PendingCommand answered) {
+    ReceivedCommand oldest = (ReceivedCommand) answered;
+    Reply reply = oldest.reply();
     workSoon();
     wasAheadOfReply = !reader.isBetweenCommands();
     if (wait == Wait.INTERRUPTED && reply instanceof Reply.Null) {
       if (closedFor == CloseReason.BACKLOG) {
-        writer.add(client.version(), closedFor.lastError(), now());
+        writer.add(client.version, closedFor.lastError(), now());
       }
       forgetUnanswered(); // it has not timed out; its client asks again at another balancer
       return;
     }
     wait = wait == Wait.INTERRUPTED ? Wait.NONE : wait;
     long now = now();
-    long bytes = wanted ? writer.add(client.version(), reply, now) : 0;
-    unanswered.noteReply(bytes);
+    long bytes = client.wants(reply) ? writer.add(client.version, reply, now) : 0;
+    intake.answered(oldest, bytes);
     boolean large = bytes > Gate.SMALL_BYTES;
     Reply sent = large && oldest.onlyReads() && !memory.fits() ? refuseReply() : reply;
-    if (fate == Fate.REFUSED) {
+    if (oldest.commandOutcome().isRefusal()) {
       refused.begin();
     }
-    clients.metrics().answered(oldest.command, sent, fate != Fate.RAN, now - oldest.sinceNanos);
-    client.records().answered(oldest, sent, fate, bytes, now);
+    records.answered(oldest, sent, bytes, now);
     if (large && !refused.holdsReplies()) {
       writer.write(); // what the socket takes needs no memory
     }
     if (large) {
       settle();
     }
+    if (client.quitsAfterReply) {
+      quit();
+    }
   }
 
   /** After TRYAGAIN, a library may send the later commands again, so none of them may write. */
   private Reply refuseReply() {
-    boolean mayRepeat = unanswered.allOnlyRead();
+    boolean mayRepeat = client.session.refuseRestIfReadOnly();
     Reply error = Reply.error((mayRepeat ? "TRYAGAIN " : "ERR ") + NO_MEMORY_FOR_REPLY);
-    writer.replaceLast(client.version(), error);
+    writer.replaceLast(client.version, error);
     if (mayRepeat) {
-      client.session().refuseRest();
+
       refused.begin();
     }
     return error;
   }
 
-  boolean continuesPipeline() {
+  @Override
+  public boolean continuesPipeline() {
     return wasAheadOfReply || refused.isOpen();
   }
 
-  /** Sends something that answers no command, after the replies that are ready. */
-  void push(Reply message) {
+  @Override
+  public void push(Reply message) {
     if (state == State.OPEN || state == State.FINISHING) {
-      writer.add(client.version(), message, now());
       workSoon();
+      writer.add(client.version, message, now());
     }
   }
 
-  /** Its oldest command is to wait, perhaps for ever. False if too many wait. */
-  boolean beginWaiting() {
+  @Override
+  public boolean beginWaiting() {
     if (!share.countAs(RequestKind.WAITING)) {
       return false;
     }
@@ -377,26 +398,30 @@ final class RedisConnection {
     return true;
   }
 
-  void endWaiting() {
+  @Override
+  public void endWaiting() {
+    records.resumedNanos = now();
     if (isBlocked()) {
       clients.metrics().blocked.decrementAndGet();
       wait = Wait.NONE;
     }
   }
 
-  boolean isBlocked() {
+  @Override
+  public boolean isBlocked() {
     return wait == Wait.BLOCKED;
   }
 
   private void workSoon() {
+    client.loop.checkIsCurrent();
     if (!workIsDue) {
       workIsDue = true;
-      home.workSoon(this);
+      client.loop.workSoon(this);
     }
   }
 
-  /** Sends replies, and takes the commands that have waited for them. */
-  void work() {
+  @Override
+  public void work() {
     workIsDue = false;
     if (state == State.CLOSED) {
       return;
@@ -407,18 +432,18 @@ final class RedisConnection {
     settle();
     boolean ending = state == State.FINISHING;
     if (ending) {
-      setReading(true); // only its own loop knows whether the input has ended meanwhile
+      setReading(true);
     }
     if (isBlocked() && input == Input.ENDED) {
       quit();
     } else if (ending
         && (isBlocked() || closedFor != null)
-        && unanswered.oldestChangesSubscriptions()) {
+        && client.session.isChangingSubscriptions()) {
       forgetUnanswered();
     } else if (ending && isBlocked()) {
       endWaiting();
       wait = Wait.INTERRUPTED;
-      var _ = client.session().unblock(false);
+      var _ = client.session.unblock(false);
     }
     if (state == State.OPEN && (!reader.isEmpty() || clients.isStopping())) {
       advance(false);
@@ -432,36 +457,36 @@ final class RedisConnection {
 
   // ---- timeouts and closing ----
 
-  /** Called every second. */
-  void check() {
+  @Override
+  public void check() {
     long now = now();
     if (state == State.LINGERING) {
       if (now - graceSinceNanos > LINGER_NANOS) {
-        close();
+        close(null);
       }
       return;
     }
     if (!reader.isEmpty()) {
-      reader.excuse(now); // it is the balancer that does not read
+      reader.extendDeadline(now); // it is the balancer that does not read
     }
-    if (client.identity().isAuthenticated()) {
+    if (client.identity.isAuthenticated()) {
       graceSinceNanos = now;
-    } else if (isBlocked() || now - graceSinceNanos > STRANGER_NANOS) {
-      drop(isBlocked() ? CloseReason.LOGIN_ENDED : CloseReason.NO_LOGIN);
+    } else if (isBlocked() || now - graceSinceNanos > LOGIN_NANOS) {
+      close(isBlocked() ? CloseReason.LOGIN_ENDED : CloseReason.NO_LOGIN);
       return;
     }
     boolean costly =
         intake.waitsForRoom()
             || memory.isOverdrawn()
-            || writer.heapBytes() > UnansweredCommands.WINDOW_BYTES;
+            || writer.heapBytes() > CommandIntake.WINDOW_BYTES;
     if (writer.stalledNanos(now) > (costly ? COSTLY_UNREAD_NANOS : UNREAD_NANOS)) {
       CloseReason reason = costly ? CloseReason.COSTLY_REPLIES_UNREAD : CloseReason.REPLIES_UNREAD;
       if (state == State.OPEN && !reader.isBetweenCommands()) {
         // It may be stuck writing. Once the rest is discarded, it gets one more chance to read.
-        writer.excuse(now);
+        writer.extendDeadline(now);
         fail(reason.lastError(), reason);
       } else {
-        drop(reason);
+        close(reason);
       }
     } else if (state == State.OPEN && reader.isTooSlow(now)) {
       fail(
@@ -470,30 +495,25 @@ final class RedisConnection {
     }
   }
 
-  private void note(CloseReason reason) {
-    if (closedFor == null && state != State.CLOSED) {
+  private void note(@Nullable CloseReason reason) {
+    if (reason != null && closedFor == null && state != State.CLOSED) {
       closedFor = reason;
       clients.noteClosed(reason, client.address());
     }
   }
 
-  /** Answers the next command with an error, after the earlier ones, and closes. */
-  void fail(Reply error, CloseReason reason) {
+  @Override
+  public void fail(Reply error, CloseReason reason) {
     cutOff();
-    unanswered.add(null, 0, now());
-    client.session().refuse(error);
+    intake.reject(null, error, false, now());
     finish(reason);
-    client.session().flush();
+    client.session.advance();
   }
 
-  void finish(CloseReason reason) {
+  @Override
+  public void finish(@Nullable CloseReason reason) {
     note(reason);
-    finish();
     workSoon();
-  }
-
-  /** Takes no more commands, and closes when those that it has taken are answered. */
-  void finish() {
     if (state != State.OPEN) {
       return;
     }
@@ -502,25 +522,24 @@ final class RedisConnection {
       cutOff();
     }
     intake.stop();
-    client.session().endInput();
-    workSoon();
+    client.session.endInput();
   }
 
   /** Closes after the replies that are ready. The commands behind them never run. */
-  void quit() {
-    finish();
+  private void quit() {
+    finish(null);
     forgetUnanswered();
   }
 
   private void forgetUnanswered() {
-    unanswered.clear();
-    endWaiting();
-    client.closeSession();
+    memory.unansweredBytes = 0;
+    client.session.close();
+    client.stopMonitoring();
   }
 
   private void end() {
     if (input != Input.CUT_OFF) {
-      close();
+      close(null);
       return;
     }
     state = State.LINGERING;
@@ -535,19 +554,14 @@ final class RedisConnection {
     }
   }
 
-  /** Closes at once, because the client has exceeded a limit. */
-  void drop(CloseReason reason) {
+  @Override
+  public void close(@Nullable CloseReason reason) {
     note(reason);
-    close();
-  }
-
-  /** Closes at once, without the replies that it has not sent. */
-  void close() {
     if (state == State.CLOSED) {
       return;
     }
     state = State.CLOSED;
-    home.remove(this);
+    client.loop.remove(this);
     forgetUnanswered();
     intake.stop();
     writer.discard();

@@ -198,12 +198,13 @@ public final class RedisPort implements AutoCloseable {
         channel.pipeline().addLast(new TlsDetector(tls));
       }
       ConnectionLoop home =
-          clients.loops().stream().filter(ConnectionLoop::isCurrent).findFirst().orElseThrow();
+          clients.loops().stream()
+              .filter(each -> each.eventLoop.inEventLoop())
+              .findFirst()
+              .orElseThrow();
       channel
           .pipeline()
-          .addLast(
-              new ConnectionEvents(
-                  new RedisConnection(channel, clients, home, loaded, tls != null, readsStale)));
+          .addLast(new RedisConnection(channel, clients, home, loaded, tls != null, readsStale));
     }
   }
 
@@ -228,7 +229,7 @@ public final class RedisPort implements AutoCloseable {
   private CompletableFuture<Void> startCheck() {
     CommandService loaded = service;
     if (loaded != null) {
-      clients.engineLock().execute(loaded::refresh);
+      clients.engineLoop().execute(loaded::refresh);
     }
     return clients.check();
   }

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.redis.session.EngineAccess;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.TimeUnit;
 
@@ -19,7 +18,6 @@ final class RefusedPipeline {
   private static final int MAX_HELD_TICKS = 10;
 
   private final EventLoop loop;
-  private final EngineAccess access;
   private final CommandReader reader;
   private final Runnable whenReleased;
   private boolean open;
@@ -29,9 +27,8 @@ final class RefusedPipeline {
   /**
    * @param whenReleased runs when replies may leave again
    */
-  RefusedPipeline(
-      EventLoop loop, EngineAccess access, CommandReader reader, Runnable whenReleased) {
-    this.access = access;
+  RefusedPipeline(EventLoop loop, CommandReader reader, Runnable whenReleased) {
+
     this.loop = loop;
     this.reader = reader;
     this.whenReleased = whenReleased;
@@ -56,16 +53,7 @@ final class RefusedPipeline {
   private void awaitTick() {
     bytesAtLastTick = reader.receivedBytes();
     if (!loop.isShuttingDown()) {
-      var _ = loop.schedule(this::tickInTurn, TICK_NANOS, TimeUnit.NANOSECONDS);
-    }
-  }
-
-  private void tickInTurn() {
-    access.enter();
-    try {
-      tick();
-    } finally {
-      access.leave();
+      var _ = loop.schedule(this::tick, TICK_NANOS, TimeUnit.NANOSECONDS);
     }
   }
 

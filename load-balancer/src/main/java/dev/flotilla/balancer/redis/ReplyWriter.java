@@ -3,7 +3,6 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
-import dev.flotilla.redis.session.EngineAccess;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -19,7 +18,6 @@ final class ReplyWriter implements ChannelFutureListener {
 
   private final Channel channel;
   private final RedisClients clients;
-  private final EngineAccess access;
   private final Runnable whenReady;
   private final RespEncoder encoder = new RespEncoder();
 
@@ -33,8 +31,8 @@ final class ReplyWriter implements ChannelFutureListener {
   /**
    * @param whenReady asks for another {@link #write}
    */
-  ReplyWriter(Channel channel, RedisClients clients, EngineAccess access, Runnable whenReady) {
-    this.access = access;
+  ReplyWriter(Channel channel, RedisClients clients, Runnable whenReady) {
+
     this.channel = channel;
     this.clients = clients;
     this.whenReady = whenReady;
@@ -46,7 +44,7 @@ final class ReplyWriter implements ChannelFutureListener {
       return 0;
     }
     if (isEmpty()) {
-      excuse(nowNanos);
+      extendDeadline(nowNanos);
     }
     long maxBytes = clients.spare().maxBytes();
     long bytes = encoder.add(version, reply);
@@ -100,22 +98,14 @@ final class ReplyWriter implements ChannelFutureListener {
 
   @Override
   public void operationComplete(ChannelFuture sent) {
-    access.enter();
-    try {
-      afterChunk(sent);
-    } finally {
-      access.leave();
-    }
-  }
 
-  private void afterChunk(ChannelFuture sent) {
     sendingBytes = 0;
     if (!sent.isSuccess()) {
       discard();
       channel.close();
       whenReady.run();
     } else if (!writing) {
-      excuse(clients.host().nanoTime());
+      extendDeadline(clients.host().nanoTime());
       whenReady.run();
     }
   }
@@ -126,7 +116,7 @@ final class ReplyWriter implements ChannelFutureListener {
   }
 
   /** The client is still busy with its side of the exchange. */
-  void excuse(long nowNanos) {
+  void extendDeadline(long nowNanos) {
     progressNanos = nowNanos;
   }
 

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -41,7 +42,10 @@ final class ServerInfo {
 
   private static final String UNITS = "BKMGT";
 
-  private record Section(String title, boolean isDefault, BiConsumer<RedisClient, Lines> fields) {}
+  /** What INFO needs to know of its client, because it runs on the engine loop. */
+  private record Viewer(int database, boolean readsStale, boolean mayObserve) {}
+
+  private record Section(String title, boolean isDefault, BiConsumer<Viewer, Lines> fields) {}
 
   private static final class Lines {
     final StringBuilder text = new StringBuilder();
@@ -101,7 +105,7 @@ final class ServerInfo {
 
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER);
-    local.add(
+    local.addWaiting(
         "INFO [section [section ...]]", -1, "Describes this balancer.", this::info, LOADING, STALE);
     local.add(
         "CONFIG|RESETSTAT",
@@ -151,8 +155,8 @@ final class ServerInfo {
         STALE);
   }
 
-  private Reply reset(RedisClient client) {
-    if (!client.identity().has(Level.OPERATE)) {
+  private synchronized Reply reset(RedisClient client) {
+    if (!client.identity.has(Level.OPERATE)) {
       return Reply.error(
           "NOPERM this user has no permissions to run the 'config|resetstat' command");
     }
@@ -183,7 +187,13 @@ final class ServerInfo {
         .toList();
   }
 
-  private Reply info(RedisClient client, List<ByteString> words) {
+  private CompletableFuture<Reply> info(RedisClient client, List<ByteString> words) {
+    boolean mayObserve = client.identity.has(Level.OBSERVE);
+    Viewer viewer = new Viewer(client.session.database(), client.readsStale, mayObserve);
+    return CompletableFuture.supplyAsync(() -> render(viewer, words), clients.engineLoop());
+  }
+
+  private synchronized Reply render(Viewer client, List<ByteString> words) {
     Set<String> asked = words.stream().skip(1).map(Arguments::keyword).collect(Collectors.toSet());
     boolean all = asked.contains("ALL") || asked.contains("EVERYTHING");
     boolean defaults = asked.isEmpty() || asked.contains("DEFAULT");
@@ -199,7 +209,7 @@ final class ServerInfo {
     return Reply.text(out.text.toString());
   }
 
-  private void server(RedisClient client, Lines out) {
+  private void server(Viewer client, Lines out) {
     Duration uptime = Duration.ofNanos(clients.uptimeNanos());
     out.add("redis_version", RedisRelease.TEXT)
         .add("flotilla_version", host.version())
@@ -226,7 +236,7 @@ final class ServerInfo {
         .add("total_blocking_keys", engine.get().awaitedKeys());
   }
 
-  private void memory(RedisClient client, Lines out) {
+  private void memory(Viewer client, Lines out) {
     long heap = Runtime.getRuntime().totalMemory();
     long used = Math.max(1, heap - Runtime.getRuntime().freeMemory());
     peakBytes = Math.max(peakBytes, used);
@@ -239,7 +249,7 @@ final class ServerInfo {
         .add("mem_fragmentation_ratio", String.format(Locale.ROOT, "%.2f", heap / (double) used))
         .add("maxmemory", 0)
         .add("maxmemory_human", human(0))
-        .add("maxmemory_policy", host.evictionPolicy(client.database()));
+        .add("maxmemory_policy", host.evictionPolicy(client.database));
   }
 
   /** As in {@code 1.50M}. */
@@ -327,8 +337,8 @@ final class ServerInfo {
   }
 
   /** The number includes the keys of other users, so it takes the level of the cluster's status. */
-  private void keyspace(RedisClient client, Lines out) {
-    long keys = client.identity().has(Level.OBSERVE) ? host.keys().getAsLong() : 0;
+  private void keyspace(Viewer client, Lines out) {
+    long keys = client.mayObserve ? host.keys().getAsLong() : 0;
     if (keys > 0) {
       out.add("db0", "keys=" + keys + ",expires=0,avg_ttl=0");
     }

@@ -42,6 +42,7 @@ final class ServerSettings {
   private static final String TRACKED_KEYS = "tracking-table-max-keys";
 
   private final RedisHost host;
+  private final RedisClients clients;
   private final Supplier<RedisEngine> engine;
   private final SlowLogCommands slowLog;
   private final SortedMap<String, String> settings = new TreeMap<>();
@@ -55,6 +56,7 @@ final class ServerSettings {
     this.engine = engine;
     this.slowLog = slowLog;
     this.host = host;
+    this.clients = clients;
     settings.put("appendfsync", "always");
     settings.put("appendonly", "yes");
     settings.put("cluster-enabled", "no");
@@ -149,7 +151,7 @@ final class ServerSettings {
         }
       });
     }
-    found.replace(POLICY, host.evictionPolicy(client.database()));
+    found.replace(POLICY, host.evictionPolicy(client.session.database()));
     found.replace(NotificationConfig.NAME, engine.get().notifications().text());
     List<Reply> items = new ArrayList<>();
     found.forEach((name, value) -> items.addAll(List.of(Reply.bulk(name), Reply.bulk(value))));
@@ -200,7 +202,7 @@ final class ServerSettings {
       return first;
     }
     return first.thenCombine(
-        NotificationConfig.set(host, engine.get().notifications(), client, events),
+        NotificationConfig.set(clients, engine.get().notifications(), client, events),
         (one, other) -> one.equals(Reply.OK) ? other : one);
   }
 
@@ -213,10 +215,10 @@ final class ServerSettings {
     if (count == tracked.maxKeys()) {
       return;
     }
-    if (!client.identity().has(Level.OPERATE)) {
+    if (!client.identity.has(Level.OPERATE)) {
       throw new CommandError(failure(TRACKED_KEYS, "a change needs the privilege operate"));
     }
-    Permit permit = client.identity().permit();
+    Permit permit = client.identity.permit();
     if (permit.audit().refuses()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }

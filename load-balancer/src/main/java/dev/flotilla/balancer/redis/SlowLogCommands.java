@@ -85,7 +85,7 @@ final class SlowLogCommands {
                 -1,
                 Long.MAX_VALUE,
                 "ERR count should be greater than or equal to -1");
-    Permissions reader = client.identity().permit().permissions();
+    Permissions reader = client.identity.permit().permissions();
     return entriesFor(client)
         .thenApply(entries ->
             Reply.array(
@@ -96,8 +96,8 @@ final class SlowLogCommands {
   }
 
   private CompletableFuture<List<SlowEntry>> entriesFor(RedisClient client) {
-    boolean seesAll = client.identity().has(Level.OBSERVE);
-    String user = client.identity().user();
+    boolean seesAll = client.identity.has(Level.OBSERVE);
+    String user = client.identity.user();
     return load.slow()
         .thenApply(slow ->
             slow.entries().stream()
@@ -185,9 +185,9 @@ final class SlowLogCommands {
 
   private static CompletableFuture<Reply> change(
       RedisClient client, String command, Supplier<CompletableFuture<SlowSettings>> change) {
-    Permit permit = client.identity().permit();
-    String audited = "redis " + command.replace('|', ' ');
-    if (!client.identity().has(Level.OPERATE)) {
+    Permit permit = client.identity.permit();
+    String audited = ClientIdentity.auditName(command);
+    if (!client.identity.has(Level.OPERATE)) {
       permit.audit().denied(permit.caller(), audited, List.of());
       throw new CommandError(
           "NOPERM this user has no permissions to run the '%s' command; it needs the level operate"

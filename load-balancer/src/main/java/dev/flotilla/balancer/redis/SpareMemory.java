@@ -50,7 +50,7 @@ final class SpareMemory {
 
   /** Records what a connection uses beyond its reservation. This may close it, or others. */
   void setOverdraft(ConnectionMemory connection, long bytes) {
-    // Outside the monitor, because closing may need the engine's lock.
+    // Outside the monitor, because closing a connection calls back.
     record(connection, bytes).forEach(ConnectionMemory::evict);
   }
 

@@ -170,9 +170,7 @@ final class TrackingCommands {
   private CompletableFuture<Reply> tracking(RedisClient client, List<ByteString> words) {
     Request request = new Request(new Options(words, 3));
     if (Arguments.is(words.get(2), "OFF")) {
-      if (client.session().tracker() != null) {
-        client.session().tracking().turnOff();
-      }
+      client.session.tracking().turnOff();
       return CompletableFuture.completedFuture(Reply.OK);
     }
     if (!Arguments.is(words.get(2), "ON")) {
@@ -181,19 +179,18 @@ final class TrackingCommands {
     if (!clients.host().hasLevel(Levels.V0_5)) {
       return CompletableFuture.completedFuture(clients.host().levelError(Levels.V0_5));
     }
-    Tracker present = client.session().tracker();
-    TrackingMode mode = request.mode(present == null ? null : present.mode());
-    SessionTracking tracking = client.session().tracking();
+    SessionTracking tracking = client.session.tracking();
+    TrackingMode mode = request.mode(tracking.mode());
     Long id = request.redirect;
     if (id == null) {
       return tracking.turnOn(mode, null).thenApply(_ -> Reply.OK);
     }
     // Nobody may send another user's connection what that has not asked for.
-    String login = client.identity().login();
+    String login = client.identity.login();
     return clients
         .<SessionTracking>ask(other ->
-            other.id == id && Objects.equals(other.identity().login(), login)
-                ? other.session().tracking()
+            other.id == id && Objects.equals(other.identity.login(), login)
+                ? other.session.tracking()
                 : null)
         .thenComposeAsync(
             found -> {
@@ -202,13 +199,13 @@ final class TrackingCommands {
               }
               return tracking.turnOn(mode, new Tracker.Redirect(id, found.getFirst()));
             },
-            clients.engineLock())
+            client.loop)
         .thenApply(_ -> Reply.OK);
   }
 
   private static Reply caching(RedisClient client, List<ByteString> words) {
-    Tracker tracker = client.session().tracker();
-    if (tracker == null) {
+    TrackingMode mode = client.session.tracking().mode();
+    if (mode == null) {
       throw new CommandError(
           "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled");
     }
@@ -217,57 +214,52 @@ final class TrackingCommands {
     if (!yes && !answer.equals("NO")) {
       throw Errors.syntax();
     }
-    if (tracker.mode().choice()
-        != (yes ? TrackingMode.Choice.OPT_IN : TrackingMode.Choice.OPT_OUT)) {
+    if (mode.choice() != (yes ? TrackingMode.Choice.OPT_IN : TrackingMode.Choice.OPT_OUT)) {
       throw new CommandError(
           "ERR CLIENT CACHING %s is only valid when tracking is enabled in %s mode."
               .formatted(answer, yes ? "OPTIN" : "OPTOUT"));
     }
-    client.session().tracking().chooseNext();
+    client.session.tracking().chooseNext();
     return Reply.OK;
   }
 
-  /** The id of the connection that gets its invalidations; 0 = itself, -1 = it tracks no keys. */
+  /** The id of the connection that gets the invalidations; 0 = itself, -1 = tracking is off. */
   static long redirectOf(RedisClient client) {
-    Tracker tracker = client.session().tracker();
-    if (tracker == null) {
-      return -1;
-    }
-    Tracker.Redirect to = tracker.redirect();
-    return to == null ? 0 : to.id();
+    Tracker.Redirect to = client.session.tracking().redirect();
+    return client.session.tracking().mode() == null ? -1 : to == null ? 0 : to.id();
   }
 
   /** Its letters among the flags of CLIENT LIST. */
   static String flagsOf(RedisClient client) {
-    Tracker tracker = client.session().tracker();
-    return tracker == null
+    TrackingMode mode = client.session.tracking().mode();
+    return mode == null
         ? ""
         : "t"
-            + (isBroken(tracker) ? "R" : "")
-            + (tracker.mode().choice() == TrackingMode.Choice.BROADCAST ? "B" : "");
+            + (isBroken(client) ? "R" : "")
+            + (mode.choice() == TrackingMode.Choice.BROADCAST ? "B" : "");
   }
 
-  private static boolean isBroken(Tracker tracker) {
-    Tracker.Redirect to = tracker.redirect();
+  private static boolean isBroken(RedisClient client) {
+    Tracker.Redirect to = client.session.tracking().redirect();
     return to != null && to.inbox().isClosed();
   }
 
   private static Reply describe(RedisClient client) {
-    Tracker tracker = client.session().tracker();
-    List<String> flags = new ArrayList<>(List.of(tracker == null ? "off" : "on"));
-    if (tracker != null) {
-      boolean chosen = client.session().tracking().isNextChosen();
+    TrackingMode mode = client.session.tracking().mode();
+    List<String> flags = new ArrayList<>(List.of(mode == null ? "off" : "on"));
+    if (mode != null) {
+      boolean chosen = client.session.tracking().isNextChosen();
       flags.addAll(
-          switch (tracker.mode().choice()) {
+          switch (mode.choice()) {
             case ALL_READS -> List.of();
             case BROADCAST -> List.of("bcast");
             case OPT_IN -> chosen ? List.of("optin", "caching-yes") : List.of("optin");
             case OPT_OUT -> chosen ? List.of("optout", "caching-no") : List.of("optout");
           });
-      if (tracker.mode().noLoop()) {
+      if (mode.noLoop()) {
         flags.add("noloop");
       }
-      if (isBroken(tracker)) {
+      if (isBroken(client)) {
         flags.add("broken_redirect");
       }
     }
@@ -276,6 +268,6 @@ final class TrackingCommands {
             Reply.bulk("flags"), Reply.set(flags.stream().map(Reply::bulk).toList()),
             Reply.bulk("redirect"), Reply.integer(redirectOf(client)),
             Reply.bulk("prefixes"),
-                Reply.bulks(tracker == null ? List.of() : List.copyOf(tracker.mode().prefixes()))));
+                Reply.bulks(mode == null ? List.of() : List.copyOf(mode.prefixes()))));
   }
 }

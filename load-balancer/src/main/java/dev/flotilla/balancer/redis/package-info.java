@@ -2,7 +2,9 @@
  * The port for Redis's clients: its connections with their limits, who they are, and the commands
  * that concern a connection or this server. The module {@code redis} runs all other commands.
  *
- * <p>Each connection stays on one event loop, and takes the engine's lock to hand a command over.
+ * <p>Only its own {@code ConnectionLoop} touches a connection. Commands go from {@code
+ * CommandReader} through {@code CommandIntake} into the session's queue, and replies leave through
+ * {@code ReplyWriter}. The package {@code redis.engine} describes the threads.
  *
  * <p>A connection takes commands while the gate has room for them and for its unsent replies, and
  * otherwise stops reading. The size of a reply is not known in advance, so replies may overdraw the

@@ -194,12 +194,13 @@ final class RedisConnectionTest {
     spared.call("CLIENT NO-EVICT ON");
     narrow().call("PING");
     Reply message = Reply.bulk(MEBIBYTE);
-    RedisConnection other = port.port().clients().ask(RedisClient::connection).join().getLast();
+    RedisClient other = port.clients().getLast();
     try (Permit _ = fillTheGate()) {
       port.onConnection(
           connection -> IntStream.range(0, 28).forEach(_ -> connection.push(message)));
-      other.act(connection -> IntStream.range(0, 20).forEach(_ -> connection.push(message)));
-      await(() -> !other.channel().isOpen());
+      TestRedisPort.onLoopOf(
+          other, connection -> IntStream.range(0, 20).forEach(_ -> connection.push(message)));
+      await(() -> !other.channel.isOpen());
       assertThat(port.dropped("memory")).isOne();
       port.onConnection(
           connection -> IntStream.range(0, 28).forEach(_ -> connection.push(message)));

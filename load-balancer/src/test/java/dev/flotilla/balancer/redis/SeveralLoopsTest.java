@@ -41,23 +41,21 @@ final class SeveralLoopsTest {
       all.add(port.connect(narrow));
       assertThat(all.getLast().call("CLIENT ID")).isEqualTo(":" + id);
     }
-    assertThat(connections()).extracting(RedisConnection::home).doesNotHaveDuplicates();
+    assertThat(connections()).extracting(client -> client.loop).doesNotHaveDuplicates();
     return all;
   }
 
-  private List<RedisConnection> connections() throws IOException {
-    return port.port().clients().ask(RedisClient::connection).join();
+  private List<RedisClient> connections() {
+    return port.clients();
   }
 
   /** Returns once the loop hangs in a task, which ends with {@link #goOn}. */
-  private void stall(RedisConnection connection) {
+  private void stall(RedisClient connection) {
     CompletableFuture<Void> stalled = new CompletableFuture<>();
-    connection
-        .home()
-        .execute(() -> {
-          stalled.complete(null);
-          goOn.join();
-        });
+    connection.loop.execute(() -> {
+      stalled.complete(null);
+      goOn.join();
+    });
     stalled.join();
   }
 
@@ -105,7 +103,7 @@ final class SeveralLoopsTest {
   @Test
   void aPublishDoesNotOvertakeASubscriptionThatABusyLoopHasNotReadYet() throws IOException {
     List<RespSocket> all = connectAll();
-    List<RedisConnection> connections = connections();
+    List<RedisClient> connections = connections();
     RedisMetrics metrics = port.port().clients().metrics();
     long received = metrics.receivedBytes.sum();
     stall(connections.getFirst());
@@ -114,7 +112,7 @@ final class SeveralLoopsTest {
     all.get(1).write("publish news hello\r\n");
     await(() -> metrics.receivedBytes.sum() > received);
     // A PUBLISH that was not held back has run by now.
-    connections.get(1).home().nextRead().join();
+    connections.get(1).loop.nextRead().join();
     assertThat(all.get(2).call("SET a b")).isEqualTo("+OK");
     goOn.complete(null);
 
@@ -124,7 +122,7 @@ final class SeveralLoopsTest {
   @Test
   void theConnectionWithTheMostRepliesIsClosedAlsoIfAnotherLoopPassesTheLimit() throws IOException {
     List<RespSocket> all = connectAll();
-    List<RedisConnection> connections = connections();
+    List<RedisClient> connections = connections();
     try (Permit full = port.gate().uncounted(port.gate().connect("127.0.0.1"))) {
       assertThat(full.bodies().tryAdd(32 << 20)).isTrue();
       push(connections.getFirst(), 30);
@@ -140,10 +138,11 @@ final class SeveralLoopsTest {
     }
   }
 
-  private static void push(RedisConnection connection, int mebibytes) {
+  private static void push(RedisClient connection, int mebibytes) {
     Reply message = Reply.bulk("v".repeat(1 << 20));
-    connection.act(self -> IntStream.range(0, mebibytes).forEach(_ -> self.push(message)));
-    connection.home().nextRead().join();
+    TestRedisPort.onLoopOf(
+        connection, self -> IntStream.range(0, mebibytes).forEach(_ -> self.push(message)));
+    connection.loop.nextRead().join();
   }
 
   @Test
@@ -163,17 +162,26 @@ final class SeveralLoopsTest {
   }
 
   @Test
-  void aThreadThatUsesAConnectionInAnothersTurnFailsAndLeavesTheEngineFree() throws IOException {
+  void anotherThreadCannotUseAConnection() throws IOException {
     List<RespSocket> all = connectAll();
-    RedisConnection first = connections().getFirst();
-    CompletableFuture<Void> inTurn = new CompletableFuture<>();
-    first.act(_ -> {
-      inTurn.complete(null);
-      goOn.join();
-    });
-    inTurn.join();
+    ClientConnection first = connections().getFirst().connection;
+    assertThatThrownBy(() -> first.push(Reply.ONE)).hasMessageContaining("outside its event loop");
+    assertThat(all.getFirst().call("SET a b")).isEqualTo("+OK");
+  }
 
-    assertThatThrownBy(first.access::join).hasMessageContaining("outside its turn");
+  @Test
+  void aStalledLoopDelaysNoWriteOfTheOthers() throws IOException {
+    List<RespSocket> all = connectAll();
+    stall(connections().getFirst());
     assertThat(all.get(1).call("SET a b")).isEqualTo("+OK");
+    assertThat(all.get(1).call("HSET h f v")).isEqualTo(":1");
+  }
+
+  @Test
+  void aPlainSetDoesNotNeedTheEngineLoop() throws IOException {
+    List<RespSocket> all = connectAll();
+    assertThat(all.getFirst().call("PING")).isEqualTo("+PONG"); // the engine has read its settings
+    stall(connections().getLast());
+    assertThat(all.getFirst().call("SET a b")).isEqualTo("+OK");
   }
 }

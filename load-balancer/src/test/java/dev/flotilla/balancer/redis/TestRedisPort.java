@@ -246,9 +246,17 @@ final class TestRedisPort implements AutoCloseable {
   }
 
   /** Acts on the oldest connection, as the engine would. */
-  void onConnection(Consumer<RedisConnection> action) {
-    RedisConnection oldest = port.clients().ask(RedisClient::connection).join().getFirst();
-    oldest.home().loop().submit(() -> oldest.act(action)).syncUninterruptibly();
+  void onConnection(Consumer<ClientConnection> action) {
+    onLoopOf(clients().getFirst(), action);
+  }
+
+  /** The connected clients, the oldest first. */
+  List<RedisClient> clients() {
+    return port.clients().ask(client -> client).join();
+  }
+
+  static void onLoopOf(RedisClient client, Consumer<ClientConnection> action) {
+    client.loop.eventLoop.submit(() -> action.accept(client.connection)).syncUninterruptibly();
   }
 
   /** How many writes of keys have reached the cluster. */

@@ -4,40 +4,43 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.LaneContext;
-import dev.flotilla.redis.lane.Lanes;
+import dev.flotilla.redis.lane.LaneScheduler;
 import dev.flotilla.redis.lane.ReadMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.pubsub.SubscriberCensus;
-import dev.flotilla.redis.read.ReadLoop;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
-import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.session.SessionContext;
-import dev.flotilla.redis.session.SessionHome;
-import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.Waiters;
 import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
-/**
- * Runs the Redis commands of one balancer. Only the environment's loop may use it, or a session
- * that has {@linkplain EngineAccess joined} it.
- */
+/** Owns what the sessions of all connection loops share. It is confined to the engine loop. */
 public final class RedisEngine {
-  private final SessionContext parts;
-  private final LaneContext laneContext;
+  private final CommandTable table;
+  private final EngineEnvironment environment;
+  private final IntSupplier maxValueBytes;
   private final EngineEvents events;
+  private final DatabaseListing listing;
+  private final Waiters waiters;
+  private final Broker broker;
+  private final TrackedKeys trackedKeys;
+  private final LaneContext laneContext;
+  private final LaneScheduler lanes;
 
   /**
-   * @param cache that of the environment's loop
+   * @param cache the engine loop's read cache
    * @param maxValueBytes the groups' limit of a value, which may rise; any thread may ask
    */
   public RedisEngine(
@@ -47,12 +50,15 @@ public final class RedisEngine {
       EngineEnvironment environment,
       IntSupplier maxValueBytes,
       EngineEvents events) {
-    RandomGenerator random = new SplittableRandom(environment.router().random().nextLong());
-    DatabaseListing listing = new DatabaseListing(router, environment.router(), environment.loop());
-    TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
-    Waiters waiters = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
-    Broker broker = new Broker(router, environment.watches(), tasks, RedisKeys.ALL_DATABASES);
+    this.table = table;
+    this.environment = environment;
+    this.maxValueBytes = maxValueBytes;
     this.events = events;
+    TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
+    listing = new DatabaseListing(router, environment.router(), environment.loop());
+    waiters = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
+    broker = new Broker(router, environment.watches(), tasks, RedisKeys.ALL_DATABASES);
+    trackedKeys = new TrackedKeys(environment.watches(), tasks);
     laneContext =
         new LaneContext(
             router,
@@ -64,62 +70,63 @@ public final class RedisEngine {
             listing,
             waiters,
             broker,
-            random);
-    Lanes lanes = new Lanes(laneContext);
-    parts =
-        new SessionContext(
-            table,
-            maxValueBytes,
-            environment,
-            lanes,
-            listing,
-            waiters,
-            broker,
-            new TrackedKeys(environment.watches(), tasks),
-            random);
+            newRandom());
+    lanes = new LaneScheduler(laneContext);
   }
 
-  /** The way of the reads of one event loop's sessions. */
-  public ReadPath readPath(ReadLoop loop) {
-    return new ReadPath(
-        loop,
-        laneContext,
-        events,
-        new SplittableRandom(parts.environment().router().random().nextLong()));
+  private RandomGenerator newRandom() {
+    return new SplittableRandom(environment.router().random().nextLong());
   }
 
-  /** A session for a new connection. Any loop may call it. */
-  public RedisSession open(SessionHome home, SessionPeer peer) {
-    return new RedisSession(parts, home, peer);
+  /**
+   * Connects a connection loop to the engine, before either is in use.
+   *
+   * @param loop runs tasks in order, and never inside the call
+   * @param cache that loop's read cache
+   */
+  public SessionContext attach(Executor loop, RollCalls cache) {
+    LoopLink link = new LoopLink(loop, environment.loop());
+    return new SessionContext(
+        table,
+        maxValueBytes,
+        environment,
+        link,
+        new ReadPath(cache, laneContext, events, newRandom()),
+        new DirectSets(laneContext, lanes, link),
+        lanes,
+        listing,
+        waiters,
+        broker,
+        trackedKeys);
   }
 
   public SubscriberCensus census() {
-    return parts.broker().census();
+    return broker.census();
   }
 
   public Channels channels() {
-    return parts.broker().channels();
+    return broker.channels();
   }
 
-  /** For how many keys any blocked command waits. */
+  /** The number of keys for which a blocked command waits. */
   public int awaitedKeys() {
-    return parts.waiters().awaitedKeys();
+    return waiters.awaitedKeys();
   }
 
   public TrackedKeys trackedKeys() {
-    return parts.trackedKeys();
+    return trackedKeys;
   }
 
   public NotificationSetting notifications() {
-    return parts.broker().notifications();
+    return broker.notifications();
   }
 
   ReadMemory memory() {
-    return parts.lanes().memory();
+    return lanes.memory();
   }
 
   /** Whether no command is in a lane or holds memory. */
   public boolean isIdle() {
-    return parts.lanes().isIdle();
+    return lanes.isIdle();
   }
 }

@@ -1,4 +1,25 @@
-/** Puts the sessions, the lanes and the subscriptions of one balancer together. */
+/**
+ * Wires up the Redis commands of one balancer. Each object is confined to one thread, and threads
+ * exchange messages.
+ *
+ * <ul>
+ *   <li>A <i>connection loop</i> owns its connections, their sessions and a read cache. It answers
+ *       cached reads and sends plain SETs by itself.
+ *   <li>The <i>engine loop</i> owns the lanes, the blocked commands, the subscriptions and the
+ *       tracked keys. In a balancer, the first connection loop is also the engine loop, and uses
+ *       the same messages as the others.
+ *   <li><i>Worker threads</i> run scripts and large commands, on a batch that the engine loop
+ *       leaves alone meanwhile.
+ * </ul>
+ *
+ * <p>Each connection loop has one {@code Mailbox} to the engine loop and one from it. A mailbox
+ * keeps the order of its messages, on which two guarantees rest: a pipeline's jobs reach the lanes
+ * in order, and a message or an invalidation never overtakes the reply that must precede it.
+ *
+ * <p>Threads share only what must take effect before a message could arrive: a client's current
+ * rights, the cancellation flags in {@code JobSource}, the counters in {@code KeysInUse}, and the
+ * clock of {@code TrackedKeys}.
+ */
 @NullMarked
 package dev.flotilla.redis.engine;
 

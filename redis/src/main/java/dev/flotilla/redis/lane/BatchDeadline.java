@@ -1,92 +1,92 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvService;
-import dev.flotilla.redis.runtime.Patience;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** For how long a batch makes new attempts, and how long it pauses between them. */
+/** Times a batch: how long it retries, how long it backs off, and what it has waited for. */
 final class BatchDeadline {
-  /** A piece of a batch whose time is over tries for this much longer. */
-  private static final long PIECE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /** The extra time for each piece of a batch that is split at its deadline. */
+  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * How long other commands may keep a batch from its keys. Few libraries repeat a command after
-   * TRYAGAIN, so it outlasts the locks of a balancer that has died.
+   * How long contention may extend the deadline. Few libraries retry after TRYAGAIN, so a batch
+   * must outlast the locks of a balancer that has died.
    */
   private static final long CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  private static final long MIN_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
-
   /**
    * Libraries time out after a second or more. A client that closes its side sooner, as nc does,
-   * should not lose its commands to a redirect or a passing lock.
+   * should not lose its commands to a redirect or a brief lock.
    */
-  private static final long LONG_REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long KEEPS_FAILING_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
-  private static final long OUTCOME_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MIN_BACKOFF_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  // The router uses these on other threads.
-  private volatile long startNanos;
-  private volatile boolean refused;
-
-  /** When other commands last kept it from its keys; its start if they never did. */
-  private volatile long contendedNanos;
-
+  final PartTimer timer;
   private final KvService router;
-  private boolean excused;
   private long deadlineNanos;
-  private int pauses;
+  private boolean excludedRun;
+  private int backoffs;
+
+  // The router's threads use these three too.
+  private volatile long startNanos;
+  private volatile long contendedNanos;
+  private volatile boolean hasFailed;
 
   BatchDeadline(KvService router, long nowNanos) {
-    this(router, nowNanos, nowNanos + Patience.nanos(router));
+    this(router, nowNanos, new PartTimer(TimePart.QUEUED, nowNanos));
   }
 
-  private BatchDeadline(KvService router, long startNanos, long deadlineNanos) {
+  private BatchDeadline(KvService router, long startNanos, PartTimer timer) {
     this.router = router;
+    this.timer = timer;
     this.startNanos = startNanos;
     this.contendedNanos = startNanos;
-    this.deadlineNanos = deadlineNanos;
+    this.deadlineNanos = startNanos + ClusterTimeouts.nanos(router);
+  }
+
+  BatchDeadline copy() {
+    BatchDeadline copy = new BatchDeadline(router, startNanos, timer.copy());
+    copy.deadlineNanos = deadlineNanos;
+    copy.contendedNanos = contendedNanos;
+    copy.hasFailed = hasFailed;
+    return copy;
   }
 
   BatchDeadline forPiece(long nowNanos) {
-    BatchDeadline piece = new BatchDeadline(router, startNanos, nowNanos + pieceNanos());
-    piece.refused = refused;
-    piece.contendedNanos = contendedNanos;
+    BatchDeadline piece = copy();
+    piece.deadlineNanos = nowNanos + remainingNanos(nowNanos);
     return piece;
   }
 
-  private long pieceNanos() {
-    return PIECE_NANOS + Patience.forDistance(router);
+  /** The time until the deadline, but at least enough for one more request. */
+  long remainingNanos(long nowNanos) {
+    return Math.max(GRACE_NANOS + ClusterTimeouts.forDistance(router), deadlineNanos - nowNanos);
   }
 
-  void noteRefusal() {
-    refused = true;
+  void noteFailure() {
+    hasFailed = true;
   }
 
-  void noteContention(long nowNanos) {
-    contendedNanos = nowNanos;
+  void noteWait(TimePart part, int group, long fromNanos, long toNanos) {
+    timer.waited(part, group, fromNanos, toNanos);
+    if (part == TimePart.LOCK) {
+      contendedNanos = toNanos;
+    }
   }
 
-  boolean isRefusedForLong(long nowNanos) {
-    return refused && ageNanos(nowNanos) >= LONG_REFUSAL_NANOS;
+  boolean keepsFailing(long nowNanos) {
+    return hasFailed && ageNanos(nowNanos) >= KEEPS_FAILING_NANOS;
   }
 
-  /** Not for long, because it may turn out to write nothing that the other batch reads. */
-  boolean mayAwaitTurn(long nowNanos) {
-    return ageNanos(nowNanos) < TURN_NANOS;
-  }
-
-  /** Whether it may still wait to learn the outcome of its commit. */
-  boolean mayAwaitOutcome(long nowNanos) {
-    return ageNanos(nowNanos) < OUTCOME_NANOS;
-  }
-
-  /** The time of its first lengthy run was no wait, so that does not count. */
-  void excuse(long nanos) {
-    if (!excused) {
-      excused = true;
+  /** Extends the deadline by the batch's first lengthy run, which was work and not a wait. */
+  void excludeRun(long nanos) {
+    if (!excludedRun) {
+      excludedRun = true;
       startNanos += nanos;
       deadlineNanos += nanos;
     }
@@ -101,11 +101,11 @@ final class BatchDeadline {
   }
 
   /**
-   * Gives it more time if other commands have used its time up, so that a failover or a move which
-   * follows gets the usual patience. No other connection may suffer from it.
+   * Extends the deadline if contention has used the time up, so that a failover or a move which
+   * follows gets the usual timeout. Returns whether it has.
    */
   boolean extend(long nowNanos) {
-    long laterNanos = contendedNanos + Patience.nanos(router);
+    long laterNanos = contendedNanos + ClusterTimeouts.nanos(router);
     if (laterNanos - nowNanos <= 0 || ageNanos(nowNanos) >= CONTENTION_NANOS) {
       return false;
     }
@@ -113,15 +113,12 @@ final class BatchDeadline {
     return true;
   }
 
-  long readTimeoutNanos(long nowNanos) {
-    return Math.max(pieceNanos(), deadlineNanos - nowNanos);
-  }
-
-  long nextPauseNanos(Setback setback, RandomGenerator random) {
-    if (setback.maxPauseNanos == 0) {
+  /** Exponential backoff with jitter. */
+  long nextBackoffNanos(RetryCause cause, RandomGenerator random) {
+    if (cause.maxBackoffNanos == 0) {
       return 0;
     }
-    long limit = Math.min(setback.maxPauseNanos, MIN_PAUSE_NANOS << Math.min(++pauses, 16));
+    long limit = Math.min(cause.maxBackoffNanos, MIN_BACKOFF_NANOS << Math.min(++backoffs, 16));
     return random.nextLong(limit / 2, limit);
   }
 }

@@ -46,14 +46,17 @@ final class BatchKey {
   int leftOutBytes;
 
   /** Reads may leave out a larger string. */
-  int wantedStringBytes = BatchReads.SHORT_STRING_BYTES;
+  int wantedStringBytes = ReadSet.SHORT_STRING_BYTES;
 
   long changeRevision;
+
+  /** The change revision after the commit; 0 = unknown. */
+  long committedRevision;
 
   /**
    * Whether it was not really read, so that nothing may depend on it without the commit's check.
    */
-  boolean guessed;
+  boolean speculative;
 
   /** False only if the stored key certainly has none. */
   boolean mayHaveParts = true;
@@ -73,6 +76,9 @@ final class BatchKey {
 
   /** Whether a client's command has looked at it as it is stored. */
   boolean seen;
+
+  /** Whether a client that tracks keys has read a version that this run wrote. */
+  boolean trackedAfterWrite;
 
   /** How many jobs have used it, and the number of the last. */
   int uses;
@@ -126,6 +132,7 @@ final class BatchKey {
     version = null;
     checked = false;
     seen = false;
+    trackedAfterWrite = false;
     uses = 0;
     lastJob = 0;
   }

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
@@ -12,11 +13,13 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +34,9 @@ final class BatchReader {
   /** What each wait of a script adds to that. The limit of its keys and bytes bounds them. */
   private static final long NANOS_PER_WAIT = TimeUnit.MILLISECONDS.toNanos(5);
 
+  /** A batch yields to a writer only briefly, because the two may turn out not to conflict. */
+  private static final long MAX_YIELD_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
+
   private static final Outcome TOO_MANY_READS =
       new OverLimit(
           "ERR the reads of a command, MULTI or script may take at most 30 seconds, and one command may need "
@@ -40,7 +46,7 @@ final class BatchReader {
   private static final Outcome TOO_MANY_BYTES =
       new OverLimit(
           "ERR a command, MULTI or script may read at most "
-              + EngineErrors.mebibytes(BatchReads.MAX_BYTES));
+              + EngineErrors.mebibytes(ReadSet.MAX_BYTES));
 
   /** How a round ends. */
   sealed interface Outcome {}
@@ -52,7 +58,7 @@ final class BatchReader {
     /** A key that the commit would check has already changed. */
     KEY_CHANGED,
     /** Another balancer's batch is about to write the keys. */
-    NOT_ITS_TURN,
+    WRITER_AHEAD,
     NO_MEMORY
   }
 
@@ -60,28 +66,40 @@ final class BatchReader {
 
   record RequestFailed(Failed failed) implements Outcome {}
 
-  final BatchReads reads;
+  final ReadSet reads;
 
   /** Whether one connection has plain reads of several keys, which must not be out of order. */
   final boolean orderedReads;
 
   private final LaneContext context;
-  private final LaneBatch batch;
+  private final Batch batch;
+  private final Executor steps;
+  private final boolean speculates;
   private long deadlineNanos;
   private int rounds;
   private boolean wantsSnapshot;
-  private boolean mayGuess;
+
   private boolean usesCache;
   private boolean hasAskedLeaders;
 
-  BatchReader(LaneContext context, LaneBatch batch) {
+  /**
+   * @param steps runs the batch's next step on the engine loop
+   * @param snapshot whether the first request reads at one instant, which unlike validation cannot
+   *     starve
+   * @param speculates whether cached records may stand in for reads, which the commit then
+   *     validates
+   */
+  BatchReader(
+      LaneContext context, Batch batch, Executor steps, boolean snapshot, boolean speculates) {
+    this.steps = steps;
+    this.speculates = speculates;
     this.context = context;
     this.batch = batch;
     this.deadlineNanos = context.nanoTime() + MAX_NANOS;
-    this.reads = new BatchReads(context.cache);
+    this.reads = new ReadSet(context.cache);
     this.orderedReads = hasOrderedReads(batch.jobs());
-    this.wantsSnapshot = orderedReads;
-    this.usesCache = batch.jobs().stream().noneMatch(job -> job.missedCache);
+    this.wantsSnapshot = snapshot || orderedReads;
+    this.usesCache = !batch.anyJob(job -> job.missedCache);
     batch.jobs().forEach(this::wantNamedKeys);
   }
 
@@ -111,7 +129,7 @@ final class BatchReader {
     for (Job job : jobs) {
       if (job.isPlainRead()) {
         for (ByteString key : job.keys) {
-          ByteString first = firstKeys.putIfAbsent(job.caller, key);
+          ByteString first = firstKeys.putIfAbsent(job.source, key);
           if (first != null && !first.equals(key)) {
             return true;
           }
@@ -119,16 +137,6 @@ final class BatchReader {
       }
     }
     return false;
-  }
-
-  /** Has the first request read its keys at one instant. Unlike a check, that cannot starve. */
-  void beginWithSnapshot() {
-    wantsSnapshot = true;
-  }
-
-  /** Lets guesses stand in for reads. The commit must then check them. */
-  void allowGuesses() {
-    mayGuess = true;
   }
 
   /** Counts a run that has lacked something, and returns how many there were. */
@@ -139,7 +147,7 @@ final class BatchReader {
   /** Reads all that is wanted for a run on a worker, which waits meanwhile. */
   Outcome readFromWorker() {
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-    batch.later(() -> {
+    steps.execute(() -> {
       deadlineNanos += NANOS_PER_WAIT;
       read(outcome::complete);
     });
@@ -150,9 +158,9 @@ final class BatchReader {
   /** Reads all that is wanted. */
   void read(Consumer<Outcome> next) {
     DatabaseListing.Question question = reads.nextListing();
-    if (reads.bytes() > BatchReads.MAX_BYTES) {
+    if (reads.bytes() > ReadSet.MAX_BYTES) {
       next.accept(TOO_MANY_BYTES);
-    } else if (!batch.hold(reads.bytes())) {
+    } else if (!batch.useMemory(reads.bytes())) {
       next.accept(Progress.NO_MEMORY);
     } else if (!reads.wantsKeys() && question == null) {
       next.accept(Progress.COMPLETE);
@@ -166,8 +174,9 @@ final class BatchReader {
   }
 
   private void list(DatabaseListing.Question question, Consumer<Outcome> next) {
-    batch.await(
-        context.listing.list(question, listBytes -> batch.hold(reads.bytes() + listBytes)),
+    Handover.then(
+        context.listing.list(question, listBytes -> batch.useMemory(reads.bytes() + listBytes)),
+        steps,
         result -> {
           Failed failure = result.passingFailure();
           if (failure != null) {
@@ -182,14 +191,14 @@ final class BatchReader {
   }
 
   private void readKeys(Consumer<Outcome> next) {
-    if (mayGuess && reads.guess(context.guesses, context.nanoTime())) {
+    if (speculates && reads.speculate(context.speculation, context.nanoTime())) {
       wantsSnapshot = false;
       if (!reads.wantsKeys()) {
         read(next);
         return;
       }
     }
-    List<BatchKey> keys = usesCache && !batch.claimsKeys() ? reads.wantedRecords() : null;
+    List<BatchKey> keys = usesCache && !batch.reservesKeys() ? reads.wantedRecords() : null;
     if (keys == null || !context.records.read(new FromCache(keys, next))) {
       readAtLeaders(next);
     }
@@ -213,7 +222,7 @@ final class BatchReader {
 
     @Override
     protected void found() {
-      batch.later(() -> {
+      steps.execute(() -> {
         reads.accept(keys, this, wantsSnapshot);
         wantsSnapshot = false;
         read(next);
@@ -222,7 +231,7 @@ final class BatchReader {
 
     @Override
     protected void missed() {
-      batch.later(() -> {
+      steps.execute(() -> {
         usesCache = false;
         readAtLeaders(next);
       });
@@ -231,12 +240,14 @@ final class BatchReader {
 
   private void readAtLeaders(Consumer<Outcome> next) {
     List<Command> ops = reads.nextRequest(context.router.layout().level());
-    Claim claim = batch.claim(ops);
+    Claim claim = batch.reservesKeys() ? batch.reservations.reserve(ops) : null;
+    long timeoutNanos = batch.deadline.remainingNanos(context.nanoTime());
     boolean snapshot = wantsSnapshot;
     wantsSnapshot = false;
     KvRequest.Txn request = snapshot ? KvRequest.Txn.ordered(ops, claim) : looseRead(ops, claim);
-    batch.await(
-        context.router.execute(request, batch.readOptions()),
+    Handover.then(
+        context.router.execute(request, new CallOptions(timeoutNanos, null, batch)),
+        steps,
         answer -> {
           if (answer instanceof KvAnswer.Committed committed) {
             if (reads.accept(committed.results(), snapshot)) {
@@ -245,7 +256,7 @@ final class BatchReader {
               next.accept(Progress.KEY_CHANGED);
             }
           } else if (answer instanceof KvAnswer.Claimed) {
-            next.accept(Progress.NOT_ITS_TURN);
+            next.accept(Progress.WRITER_AHEAD);
           } else if (snapshot && failureOf(answer).code() == FailureCode.TOO_LARGE) {
             read(next); // in pieces, which the commit then checks
           } else {
@@ -260,8 +271,8 @@ final class BatchReader {
     hasAskedLeaders = true;
     return claim != null
             && isFirst
-            && batch.deadline.mayAwaitTurn(context.nanoTime())
-            && batch.jobs().stream().anyMatch(Job::mayWrite)
+            && batch.deadline.ageNanos(context.nanoTime()) < MAX_YIELD_NANOS
+            && batch.anyJob(Job::mayWrite)
         ? KvRequest.Txn.looseReadInTurn(ops, claim)
         : KvRequest.Txn.looseRead(ops, claim);
   }

@@ -9,16 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs commands that only read on records of the cache, outside any lane and on any loop. */
 public final class CachedRun {
-  private static final Job.Listener NOBODY =
-      new Job.Listener() {
-        @Override
-        public void ended(JobResult result) {}
-
-        @Override
-        public void inDoubt() {}
-      };
-
-  private static final JobSource NO_CONNECTION = new JobSource((_, _) -> false);
+  private static final JobSource NO_CONNECTION = new JobSource();
 
   private CachedRun() {}
 
@@ -32,34 +23,34 @@ public final class CachedRun {
       int database,
       Lookup lookup,
       RandomGenerator random) {
-    BatchReads reads = new BatchReads(context.cache);
+    ReadSet reads = new ReadSet(context.cache);
     List<Job> jobs = new ArrayList<>(commands.size());
     List<BatchKey> keys = new ArrayList<>();
     for (Invocation command : commands) {
-      jobs.add(new Job(NO_CONNECTION, List.of(command), database, null, random.nextLong(), NOBODY));
+      jobs.add(new Job(NO_CONNECTION, List.of(command), database, null, _ -> {}));
+      jobs.getLast().seed = random.nextLong();
       command.keys().forEach(key -> keys.add(reads.key(key)));
     }
     reads.accept(keys, lookup, true);
-    LaneRun run = new LaneRun(context, reads, null, jobs, random.nextLong());
-    if (run.pace != JobPace.LOOP) {
+    Workspace workspace = new Workspace(context, reads, null, jobs, random.nextLong());
+    if (workspace.tier != ExecutionTier.LOOP) {
       return null;
     }
+    BatchRun run = new BatchRun(workspace, jobs, QuotaJudge.NONE);
     run.run();
-    if (run.ran < jobs.size()
-        || run.isDiscarded()
-        || run.stale
-        || run.outgrown
-        || run.isTooLarge()) {
+    if (run.jobsRun < jobs.size() || run.hasStopped() || workspace.isDiscarded()) {
       return null;
     }
     List<Reply> replies = new ArrayList<>(jobs.size());
     for (Job job : jobs) {
-      if (!job.result.independent || job.result.denial != null || !job.result.unnamed.isEmpty()) {
+      if (!job.result.independent
+          || job.result.denial != null
+          || !job.result.undeclared.isEmpty()) {
         return null;
       }
       replies.add(job.result.reply);
     }
-    context.events.lookedUp(run.hits, run.misses);
+    run.succeeded();
     return replies;
   }
 }

@@ -1,16 +1,17 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -18,7 +19,7 @@ import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.tree.PageDiff;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.redis.waiting.Waiters;
+import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The transaction that makes a run count: its writes, and the checks of what it has read. */
 final class CommitPlan {
-  private final BatchReads reads;
+  private final ReadSet reads;
   private final List<Command> ops = new ArrayList<>();
   private boolean writes;
   private boolean checksAbsence;
@@ -41,14 +42,14 @@ final class CommitPlan {
    * @param makesRoom whether a group with a full disk is to accept it
    */
   CommitPlan(
-      BatchReads reads,
+      ReadSet reads,
       @Nullable ByteString contended,
       List<Command> messages,
       Map<BatchKey, ByteString> notes,
       boolean makesRoom) {
     this.reads = reads;
-    int anchor = 0;
-    int anchorRank = -1;
+    int primary = 0;
+    int primaryRank = -1;
     for (BatchKey key : reads.keys()) {
       Command op = operation(key);
       if (op == null) {
@@ -60,18 +61,18 @@ final class CommitPlan {
       bytes += CommandOperation.of(op).bytes(op);
       edits += op.getPut().getEditsCount();
       int rank = key.name.equals(contended) ? Integer.MAX_VALUE : rank(key, op);
-      if (rank > anchorRank) {
-        anchor = ops.size();
-        anchorRank = rank;
+      if (rank > primaryRank) {
+        primary = ops.size();
+        primaryRank = rank;
       }
       ops.add(op);
     }
-    if (anchor > 0) {
+    if (primary > 0) {
       // The first key's group takes no locks, so the busiest key goes there.
-      Collections.swap(ops, 0, anchor);
+      Collections.swap(ops, 0, primary);
     }
     if (!messages.isEmpty()) {
-      // As the anchor they appear at the commit, and so in the order of commits.
+      // As the primary they appear at the commit, and so in the order of commits.
       ops.addAll(0, messages);
       writes = true;
       messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
@@ -118,15 +119,22 @@ final class CommitPlan {
     return bytes > maxBytes ? EngineErrors.tooMuchWritten(maxBytes) : null;
   }
 
-  /** Null if nothing has to be sent, because the run has only read, and all at one instant. */
-  KvRequest.@Nullable Txn request(Claim claim) {
+  long bytes() {
+    return bytes;
+  }
+
+  /**
+   * Whether the run has only read, and all at one instant, so that there is nothing to validate.
+   */
+  boolean needsNoRequest() {
+    return !writes && (ops.isEmpty() || hasReadOneInstant());
+  }
+
+  KvRequest.Txn transaction(Claim owner) {
     if (writes) {
-      return KvRequest.Txn.ordered(ops, claim);
+      return KvRequest.Txn.ordered(ops, owner);
     }
-    if (ops.isEmpty() || hasReadOneInstant()) {
-      return null;
-    }
-    // One round cannot see that an absent key has come and gone.
+    // One round of checks cannot see that an absent key was created and deleted again.
     return checksAbsence ? KvRequest.Txn.ordered(ops, null) : KvRequest.Txn.looseRead(ops, null);
   }
 
@@ -142,45 +150,63 @@ final class CommitPlan {
     return seen <= 1 || snapshot;
   }
 
-  /** Call it once the transaction has taken effect. */
-  void fill(PageCache cache) {
-    for (BatchKey key : reads.keys()) {
-      Map<Long, BatchKey.Edit> edits = key.version == null ? null : key.version.edits();
-      if (edits != null) {
-        edits.forEach((number, edit) -> {
-          if (edit.after().isEmpty()) {
-            cache.remove(key.name, number);
-          } else {
-            cache.put(key.name, number, edit.after());
-          }
-        });
-      }
-    }
-  }
-
   /**
-   * A key that is still locked has its new revision too: the next commit travels behind its end.
+   * Tells the caches and the blocked commands of the commit. This precedes the replies, so that a
+   * blocked command runs before the writer's next one.
+   *
+   * @param results empty if the answer has none
+   * @param isLatest whether no later batch can have changed the keys
    */
-  void remember(Guesses guesses, KvAnswer.Committed answer) {
+  void committed(LaneContext context, List<CommandResult> results, boolean isLatest) {
     for (int i = 0; i < ops.size(); i++) {
       Command op = ops.get(i);
       BatchKey key = reads.key(CommandOperation.of(op).key(op));
-      long revision =
-          op.hasPut() && !answer.results().isEmpty() ? answer.results().get(i).getRevision() : 0;
-      if (!key.checked
+      // A key that is still locked has its revision too, and the next commit follows its unlocking.
+      long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
+      key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
+      if (!isLatest
+          || !key.checked
           || key.lacksValue()
           || op.hasTouch()
           || op.getPut().getTtlMillis() != 0
-          || (op.hasPut() && revision == 0)) {
-        guesses.forget(key.name);
+          || (op.hasPut() && key.committedRevision == 0)) {
+        context.speculation.forget(key.name);
       } else {
-        guesses.remember(key, op.hasCheck() ? key.changeRevision : revision);
+        context.speculation.remember(key, key.committedRevision);
+      }
+    }
+    for (BatchKey key : reads.keys()) {
+      if (key.version != null) {
+        Map<Long, BatchKey.Edit> edits = key.version.edits();
+        Item item = key.version.item();
+        if (edits != null) {
+          edits.forEach((number, edit) -> cachePart(context.cache, key, number, edit.after()));
+        }
+        context.waiters.changed(key.name, item == null ? null : item.type());
       }
     }
   }
 
+  private static void cachePart(PageCache cache, BatchKey key, long number, ByteString content) {
+    if (content.isEmpty()) {
+      cache.remove(key.name, number);
+    } else {
+      cache.put(key.name, number, content);
+    }
+  }
+
+  /** Published messages do not count as strings: all batches write them to the same key. */
+  boolean onlyOverwritesStrings() {
+    return ops.stream()
+        .allMatch(op ->
+            op.hasPut()
+                && !op.getPut().hasCondition()
+                && op.getPut().getType() == ValueType.VALUE_TYPE_STRING
+                && RedisKeys.ALL_DATABASES.contains(op.getPut().getKey()));
+  }
+
   /** The same as one plain write, if it changes one key that has no parts; otherwise null. */
-  @Nullable Command asWrite() {
+  @Nullable Command asSingleKeyWrite() {
     Command op = ops.size() == 1 ? ops.getFirst() : null;
     if (op == null || op.hasCheck() || op.getMakesRoom()) {
       return null;
@@ -192,16 +218,6 @@ final class CommitPlan {
     return key.checked && !key.mayKeepParts()
         ? op.toBuilder().setPut(op.getPut().toBuilder().setKeepParts(false)).build()
         : null;
-  }
-
-  /** Call it before the replies, so that a waiter is ahead of the writer's next command. */
-  void wake(Waiters waiters) {
-    for (BatchKey key : reads.keys()) {
-      if (key.version != null) {
-        Item item = key.version.item();
-        waiters.changed(key.name, item == null ? null : item.type());
-      }
-    }
   }
 
   private static @Nullable Command operation(BatchKey key) {
@@ -219,7 +235,8 @@ final class CommitPlan {
       Delete.Builder delete = Delete.newBuilder().setKey(key.name);
       return op.setDelete(condition == null ? delete : delete.setCondition(condition)).build();
     }
-    if (!version.valueChanged()) {
+    // The answer to a Touch lacks the change revision, which client tracking needs.
+    if (!version.valueChanged() && (!key.trackedAfterWrite || key.lacksValue())) {
       Touch.Builder touch =
           Touch.newBuilder().setKey(key.name).setExpiresAtMillis(item.expiresAtMillis());
       return op.setTouch(condition == null ? touch : touch.setCondition(condition)).build();

@@ -15,42 +15,42 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The keys with one prefix, as one job sees them. */
-final class DatabaseView implements KeyView {
-  private final LaneRun run;
-  private final ByteString prefix;
+class DatabaseView implements KeyView {
+  final Workspace workspace;
+  ByteString prefix;
 
   /** Null for the port's own keys. */
-  private final @Nullable JobContext caller;
+  private final @Nullable JobAccess access;
 
-  DatabaseView(LaneRun run, ByteString prefix, @Nullable JobContext caller) {
-    this.run = run;
+  DatabaseView(Workspace workspace, ByteString prefix, @Nullable JobAccess access) {
+    this.workspace = workspace;
     this.prefix = prefix;
-    this.caller = caller;
+    this.access = access;
   }
 
   private BatchKey open(ByteString key, boolean write) {
     ByteString name = prefix.concat(key);
-    if (caller != null) {
-      caller.require(name, write);
+    if (access != null) {
+      access.require(name, write);
     }
-    BatchKey opened = caller == null ? run.useInternal(name) : run.use(name);
-    if (caller == null && write) {
+    BatchKey opened = access == null ? workspace.useInternal(name) : workspace.use(name);
+    if (access == null && write) {
       // Two balancers may change the same list of scripts.
       opened.checked |= opened.isRead();
-      run.space.grows();
+      workspace.space.grows();
     }
-    if (caller != null && caller.trace != null) {
-      caller.trace.open(opened, write);
+    if (access != null && access.trace != null) {
+      access.trace.open(opened, write);
     }
     return opened;
   }
 
   private @Nullable Item look(BatchKey key) {
     BatchKey.Version version = key.version;
-    if (caller != null || version != null) {
-      run.look(key);
+    if (access != null || version != null) {
+      workspace.look(key);
     } else {
-      run.need(key);
+      workspace.need(key);
     }
     Item item = key.current();
     return item == null || version == null || version.ttlMillis() == 0
@@ -62,13 +62,13 @@ final class DatabaseView implements KeyView {
   public @Nullable Item get(ByteString key) {
     BatchKey source = open(key, false);
     if (source.lacksValue()) {
-      run.reads.wantValue(source);
-      run.miss();
+      workspace.reads.wantValue(source);
+      workspace.miss();
     }
     Item item = look(source);
-    if (caller != null) {
-      caller.lookedUp(item != null);
-      caller.touched(item == null ? 0 : item.value().size());
+    if (access != null) {
+      access.lookedUp(item != null);
+      access.touched(item == null ? 0 : item.value().size());
     }
     return source.lacksValue() ? null : item;
   }
@@ -77,8 +77,8 @@ final class DatabaseView implements KeyView {
   public @Nullable ItemSummary peek(ByteString key) {
     BatchKey source = open(key, false);
     Item item = look(source);
-    if (caller != null) {
-      caller.lookedUp(item != null);
+    if (access != null) {
+      access.lookedUp(item != null);
     }
     if (item == null) {
       return null;
@@ -92,11 +92,12 @@ final class DatabaseView implements KeyView {
     BatchKey target = open(key, true);
     checkSize(touched(value));
     Item item = isPast(expiresAtMillis) ? null : new Item(type, value, bounded(expiresAtMillis));
-    run.writes.replace(target, item, 0);
+    workspace.writes.replace(target, item, 0);
   }
 
   void put(ByteString key, PlainSet set) {
-    run.writes.replace(open(key, true), new Item(KeyType.STRING, set.value(), 0), set.ttlMillis());
+    workspace.writes.replace(
+        open(key, true), new Item(KeyType.STRING, set.value(), 0), set.ttlMillis());
   }
 
   @Override
@@ -107,7 +108,8 @@ final class DatabaseView implements KeyView {
     if (old != null && old.type() != type) {
       throw CommandError.wrongType();
     }
-    run.writes.change(target, new Item(type, value, old == null ? 0 : old.expiresAtMillis()), true);
+    workspace.writes.change(
+        target, new Item(type, value, old == null ? 0 : old.expiresAtMillis()), true);
   }
 
   @Override
@@ -118,9 +120,10 @@ final class DatabaseView implements KeyView {
       return;
     }
     if (isPast(expiresAtMillis)) {
-      run.writes.replace(target, null, 0);
+      workspace.writes.replace(target, null, 0);
     } else {
-      run.writes.change(target, new Item(old.type(), old.value(), bounded(expiresAtMillis)), false);
+      workspace.writes.change(
+          target, new Item(old.type(), old.value(), bounded(expiresAtMillis)), false);
     }
   }
 
@@ -129,14 +132,14 @@ final class DatabaseView implements KeyView {
     BatchKey target = open(key, true);
     boolean present = look(target) != null;
     if (present) {
-      run.writes.replace(target, null, 0);
+      workspace.writes.replace(target, null, 0);
     }
     return present;
   }
 
   /** Deletes the key without reading it. */
   void erase(ByteString key) {
-    run.writes.replace(open(key, true), null, 0);
+    workspace.writes.replace(open(key, true), null, 0);
   }
 
   private boolean isPast(long expiresAtMillis) {
@@ -148,7 +151,7 @@ final class DatabaseView implements KeyView {
   }
 
   private void checkSize(ByteString value) {
-    int max = run.context.maxValueBytes.getAsInt();
+    int max = workspace.context.maxValueBytes.getAsInt();
     if (value.size() > max) {
       throw new LimitExceeded(
           "ERR string exceeds maximum allowed size (limits.value-bytes is " + max + ")");
@@ -171,7 +174,7 @@ final class DatabaseView implements KeyView {
     look(owner);
     ByteString part = known(owner, number);
     if (part == null) {
-      part = run.context.cache.get(owner.name, number, stamp);
+      part = workspace.context.cache.get(owner.name, number, stamp);
       return part == null ? lack(owner, number) : touched(part);
     }
     if (!PageCache.hasStamp(part, stamp)) {
@@ -181,15 +184,15 @@ final class DatabaseView implements KeyView {
   }
 
   private ByteString touched(ByteString bytes) {
-    if (caller != null) {
-      caller.touched(bytes.size());
+    if (access != null) {
+      access.touched(bytes.size());
     }
     return bytes;
   }
 
   private @Nullable ByteString lack(BatchKey owner, long number) {
-    run.reads.want(owner, number);
-    run.miss();
+    workspace.reads.want(owner, number);
+    workspace.miss();
     return null;
   }
 
@@ -213,27 +216,28 @@ final class DatabaseView implements KeyView {
   public void prefetchPart(ByteString key, long number) {
     BatchKey owner = open(key, false);
     if (known(owner, number) == null) {
-      run.reads.want(owner, number);
+      workspace.reads.want(owner, number);
     }
   }
 
   @Override
   public void prefetchPart(ByteString key, long number, long stamp) {
     BatchKey owner = open(key, false);
-    if (known(owner, number) == null && run.context.cache.get(owner.name, number, stamp) == null) {
-      run.reads.want(owner, number);
+    if (known(owner, number) == null
+        && workspace.context.cache.get(owner.name, number, stamp) == null) {
+      workspace.reads.want(owner, number);
     }
   }
 
   @Override
   public void putPart(ByteString key, long number, ByteString before, ByteString after) {
     BatchKey owner = open(key, true);
-    int max = TxnLimits.maxPartBytes(run.context.maxTxnBytes());
+    int max = TxnLimits.maxPartBytes(workspace.context.maxTxnBytes());
     if (after.size() > max) {
       throw new LimitExceeded("ERR an element may have at most " + max + " bytes with its field");
     }
     look(owner);
-    run.writes.edit(owner, number, before, touched(after));
+    workspace.writes.edit(owner, number, before, touched(after));
   }
 
   @Override
@@ -243,11 +247,11 @@ final class DatabaseView implements KeyView {
 
   @Override
   public long newStamp() {
-    return run.stamps.nextLong();
+    return workspace.stamps.nextLong();
   }
 
   @Override
   public long now() {
-    return run.now();
+    return workspace.now();
   }
 }

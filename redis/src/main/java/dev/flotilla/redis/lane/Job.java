@@ -4,87 +4,87 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.CommandOutcome;
+import dev.flotilla.redis.view.KeyRights;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a lane runs for one reply: a command, or a whole MULTI. */
+/** The unit of work in a lane: one command, or a whole MULTI. */
 public final class Job {
-  /** Hears of the job's end, on the loop. */
-  public interface Listener {
-    /** The job has left its lane with this result. */
-    void ended(JobResult result);
-
-    /**
-     * The job has left its lane, but it may take long to learn whether it has taken effect. Of a
-     * connection's jobs in one commit, only the last is told.
-     */
-    void inDoubt();
-  }
-
-  /** More arguments than these take too long for the loop. */
+  /** A job with more arguments would block the event loop for too long. */
   private static final int MAX_WORDS_ON_LOOP = 4096;
 
-  final JobSource caller;
+  final JobSource source;
   final List<Invocation> commands;
   final int database;
 
-  /** The change revisions of the keys that its MULTI watches; null = it is no MULTI. */
+  /** The change revisions of the keys that a MULTI watches; null for a single command. */
   final @Nullable Map<ByteString, Long> watched;
 
-  /** The stored names of its keys, which choose its lane. */
+  /** The stored names of the declared keys. */
   final List<ByteString> keys;
 
-  final long seed;
-  final Listener listener;
+  final long bytes;
+  final boolean runsScript;
+  private final boolean mayWrite;
+  private final Consumer<JobResult> onResult;
 
-  /** Whether it shares no batch, because a group has refused one that it was in. */
-  boolean alone;
+  /** The lane assignments of {@link #keys}, while the job is in a lane. */
+  List<Lane.Assignment> assignments = List.of();
 
-  /** Whether the cache has just failed to answer it. */
-  boolean missedCache;
+  /** Gives a command such as SPOP the same random numbers in each run. */
+  long seed;
 
-  JobPace pace;
+  ExecutionTier tier;
 
-  /** Of its latest batch; null before the first. */
-  @Nullable PartTimer timer;
-
-  /** The keys that the audit log has been told of, beyond those that its commands name. */
-  Set<JobResult.Access> audited = Set.of();
-
-  /** Whether it has stood behind a batch that was refused for long. */
-  volatile boolean delayed;
-
-  /** Whether its commit had no room for its scripts: a disk is full, or it has too many keys. */
-  boolean storesNoScripts;
-
-  /** Whether its command has blocked before. */
-  boolean retry;
-
-  /** Of its last run. */
+  /** The result of the latest run. */
   JobResult result;
 
-  /** The router reads it on other threads. */
-  private volatile boolean withdrawn;
+  /** Whether the job must stay queued, because something outside the lanes has to finish first. */
+  boolean suspended;
+
+  /** Whether the job runs alone, because a group has rejected a batch that it was in. */
+  boolean isolated;
 
   /**
-   * @param watched null for a single command
+   * Whether its commit had no room to store its scripts: a disk is full, or it has too many keys.
+   */
+  boolean storesNoScripts;
+
+  boolean missedCache;
+  boolean hasBlocked;
+
+  /** Whether the job only finds out if its command would block, and discards any writes. */
+  boolean isProbe;
+
+  /** Whether the job was queued behind a batch that kept failing. */
+  volatile boolean delayed;
+
+  private volatile boolean auditFailed;
+  private Set<JobResult.Access> audited = Set.of();
+  private long pipelineStart;
+  private long number;
+
+  /**
+   * @param onResult is called once, on the engine loop
    */
   public Job(
-      JobSource caller,
+      JobSource source,
       List<Invocation> commands,
       int database,
       @Nullable Map<ByteString, Long> watched,
-      long seed,
-      Listener listener) {
-    this.caller = caller;
+      Consumer<JobResult> onResult) {
+    this.source = source;
     this.commands = commands;
     this.database = database;
     this.watched = watched;
-    this.seed = seed;
-    this.listener = listener;
+    this.onResult = onResult;
     this.result = new JobResult(database);
     if (watched == null) {
       keys = commands.getFirst().keys();
@@ -94,106 +94,120 @@ public final class Job {
       keys = List.copyOf(all);
     }
     int words = 0;
+    long size = 0;
+    boolean script = false;
+    boolean writes = false;
     for (Invocation command : commands) {
       words += command.arguments().size();
+      size += command.bytes();
+      script |= command.spec().has(CommandFlag.RUNS_SCRIPT);
+      writes |= command.writes() || command.spec().has(CommandFlag.MAY_WRITE);
     }
-    this.pace = runsScript() || words > MAX_WORDS_ON_LOOP ? JobPace.BRIEF : JobPace.LOOP;
+    this.bytes = size;
+    this.runsScript = script;
+    this.mayWrite = writes;
+    this.tier = script || words > MAX_WORDS_ON_LOOP ? ExecutionTier.BRIEF : ExecutionTier.LOOP;
   }
 
   /**
-   * Another run of a blocking command.
-   *
-   * @param hasBlocked false while all its runs have failed
+   * Makes the lanes refuse this job if they have refused an earlier one of its pipeline. The
+   * session would hear of that too late. Both numbers count the connection's commands from 1.
    */
-  public Job again(Invocation command, boolean hasBlocked) {
-    Job next = new Job(caller, List.of(command), database, null, seed, listener);
-    next.retry = hasBlocked;
-    return next;
+  public Job inPipeline(long firstCommand, long ownCommand) {
+    pipelineStart = firstCommand;
+    number = ownCommand;
+    return this;
   }
 
-  /** The cache has just failed to answer it, so its batch need not ask again. */
-  public Job afterCache() {
+  public Job blocking(boolean probe, boolean blockedBefore) {
+    isProbe = probe;
+    hasBlocked = blockedBefore;
+    return this;
+  }
+
+  /** Notes that the cache has just failed to answer the job, so its batch need not ask again. */
+  public Job afterCacheMiss() {
     missedCache = true;
     return this;
   }
 
-  /** It is not to take effect, unless its transaction has been sent. */
-  public void withdraw() {
-    withdrawn = true;
+  private boolean followsRefusal() {
+    long refused = source.refusedCommand;
+    return pipelineStart <= refused && refused < number;
   }
 
   /**
-   * Whether it is to get no further attempt. A client that has waited in vain and closed its
-   * connection has probably sent the command again.
-   *
-   * @param refusedForLong whether its batch has been
+   * Whether the job gets no further attempt. A client that has closed its connection after a long
+   * wait has probably sent the command again. Any thread may ask.
    */
-  boolean isGivenUp(boolean refusedForLong) {
-    return withdrawn || (caller.hasEndedInput() && (refusedForLong || delayed));
+  boolean isCancelled(boolean batchKeepsFailing) {
+    return auditFailed
+        || followsRefusal()
+        || (source.hasEndedInput() && (batchKeepsFailing || delayed))
+        || (source.isClosed() && mayBlock());
   }
 
   /**
-   * Whether it would rather wait for its outcome than get TIMEOUT. Workers exit after that error,
-   * and the element of a pop would be lost.
+   * Whether the job waits for an unknown outcome instead of getting TIMEOUT. Queue workers exit
+   * after that error, and the element of a pop would be lost.
    */
   boolean awaitsOutcome() {
-    return (watched != null || mayBlock()) && !withdrawn && !caller.hasEndedInput();
+    return (watched != null || mayBlock()) && !source.hasEndedInput();
   }
 
-  boolean sharesNoBatch() {
-    return alone || pace.isLengthy();
+  boolean runsAlone() {
+    return isolated || tier.isLengthy();
   }
 
-  /** Whether it may run many commands. */
   boolean isCompound() {
-    return watched != null || runsScript();
+    return watched != null || runsScript;
   }
 
   boolean mayBlock() {
     return watched == null && commands.getFirst().spec().has(CommandFlag.BLOCKING);
   }
 
-  /** Whether it is a single command that only reads. Its keys need no check at the commit. */
+  /** Whether the job is a single command that only reads, which a commit need not validate. */
   boolean isPlainRead() {
-    return watched == null && !commands.getFirst().writes() && !runsScript();
+    return isProbe || (!isCompound() && !commands.getFirst().writes());
   }
 
   boolean mayWrite() {
-    for (Invocation command : commands) {
-      if (command.writes() || command.spec().has(CommandFlag.MAY_WRITE)) {
-        return true;
-      }
+    return mayWrite && !isProbe;
+  }
+
+  /** Logs the undeclared keys that the latest run has used. A failure cancels the job. */
+  void auditUndeclaredKeys() {
+    if (result.undeclared.isEmpty()) {
+      return;
     }
-    return false;
+    // Writes come first, because a line of the log has room for only so many keys.
+    Map<String, Set<ByteString>> lines = new LinkedHashMap<>();
+    result.undeclared.stream()
+        .filter(access -> !audited.contains(access))
+        .sorted(Comparator.comparing(access -> !access.write()))
+        .forEach(
+            use -> lines.computeIfAbsent(use.command(), _ -> new LinkedHashSet<>()).add(use.key()));
+    audited = result.undeclared;
+    KeyRights rights = commands.getFirst().rights();
+    auditFailed =
+        !lines.entrySet().stream()
+            .allMatch(line -> rights.audit(line.getKey(), List.copyOf(line.getValue())));
   }
 
-  boolean runsScript() {
-    for (Invocation command : commands) {
-      if (command.spec().has(CommandFlag.RUNS_SCRIPT)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  long bytes() {
-    long bytes = 0;
-    for (Invocation command : commands) {
-      bytes += command.bytes();
-    }
-    return bytes;
-  }
-
-  /** Tells its listener of its result. */
-  void end() {
-    result.timer = timer;
-    listener.ended(result);
-  }
-
-  /** Forgets its runs, and gives it this reply. */
-  void answer(Reply reply, JobResult.Outcome outcome) {
+  /** Replaces the result of the latest run. */
+  void answer(Reply reply, CommandOutcome outcome) {
     result = new JobResult(database);
     result.reply = reply;
     result.outcome = outcome;
+  }
+
+  /** Hands the result over to the connection. */
+  void end(PartTimer timer) {
+    if (number > 0 && result.endsPipeline(source) && !followsRefusal()) {
+      source.refusedCommand = number;
+    }
+    result.timer = timer;
+    onResult.accept(result);
   }
 }

@@ -1,7 +1,6 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.PlainSet;
@@ -14,10 +13,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
 import dev.flotilla.redis.view.DatabaseKeys;
-import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.ItemSummary;
 import dev.flotilla.redis.view.KeyEvent;
-import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
@@ -28,55 +24,44 @@ import dev.flotilla.redis.view.RunAborted;
 import dev.flotilla.redis.waiting.Wait;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the commands of one job, and is the context of their handlers. */
-final class JobContext implements CommandContext {
+/** Runs the commands of one job. Their handlers see it as their context and selected database. */
+final class JobContext extends DatabaseView implements CommandContext {
   private static final Reply NOT_READ = Reply.error("ERR not read yet");
 
   /** Each command has a limit, but thousands of them could hold a shared thread for hours. */
   private static final int MAX_MULTI_SECONDS = 10;
 
-  private final LaneRun run;
   private final Job job;
   private final JobResult result;
-  final @Nullable JobTrace trace;
-  private KeyRights rights = KeyRights.ALL;
-  private DatabaseView view;
+  private final JobAccess access;
+  private final QuotaJudge quotas;
+  private final @Nullable JobTrace trace;
   private @Nullable RandomGenerator random;
   private boolean inScript;
-  private boolean countsLookups;
-  private long bytesTouched;
   private long startNanos;
 
-  /** The command as the client has sent it, also while a script calls others. */
-  private @Nullable Invocation running;
-
-  /** Its keys, once the audit log needs them. */
-  private @Nullable Set<ByteString> named;
-
-  JobContext(LaneRun run, Job job) {
-    this.run = run;
+  JobContext(Workspace workspace, Job job, JobAccess access, QuotaJudge quotas) {
+    super(workspace, RedisKeys.prefix(job.database), access);
     this.job = job;
     this.result = job.result;
-    this.trace = JobTrace.isWanted(run.context, job) ? new JobTrace(run) : null;
-    result.trace = trace;
-    this.view = inDatabase(job.database);
+    this.access = access;
+    this.quotas = quotas;
+    this.trace = access.trace;
   }
 
   /**
    * @throws RunAborted if the job must have no effect
    */
   Reply run() {
-    startNanos = job.isCompound() ? run.context.nanoTime() : 0;
+    startNanos = job.isCompound() ? workspace.context.nanoTime() : 0;
     Map<ByteString, Long> watched = job.watched;
     if (watched == null) {
       return run(job.commands.getFirst());
@@ -88,7 +73,7 @@ final class JobContext implements CommandContext {
     MultiReplies room = new MultiReplies();
 
     for (Invocation command : job.commands) {
-      if (checkPace() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)) {
+      if (checkTime() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)) {
         throw new LimitExceeded(
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
@@ -101,9 +86,9 @@ final class JobContext implements CommandContext {
   }
 
   /** Returns for how long the job has run. */
-  private long checkPace() {
-    long nanos = run.context.nanoTime() - startNanos;
-    if (nanos > run.pace.maxNanos) {
+  private long checkTime() {
+    long nanos = workspace.context.nanoTime() - startNanos;
+    if (nanos > workspace.tier.maxNanos) {
       throw NeedsMoreTime.INSTANCE;
     }
     return nanos;
@@ -112,21 +97,19 @@ final class JobContext implements CommandContext {
   private boolean hasChanged(Map<ByteString, Long> watched) {
     List<BatchKey> keys = new ArrayList<>(watched.size());
     for (Map.Entry<ByteString, Long> entry : watched.entrySet()) {
-      BatchKey key = run.use(entry.getKey());
-      run.need(key);
+      BatchKey key = workspace.use(entry.getKey());
+      workspace.need(key);
       if (key.version != null || (key.isRead() && key.changeRevision != entry.getValue())) {
         return true;
       }
       keys.add(key);
     }
-    keys.forEach(run::look);
+    keys.forEach(workspace::look);
     return false;
   }
 
   private Reply run(Invocation command) {
-    running = command;
-    named = null;
-    rights = command.rights();
+    access.begin(command);
     int database = result.database;
     Reply reply = invoke(command.spec(), command.arguments(), command.plainSet());
     if (command.spec().has(CommandFlag.RUNS_SCRIPT)) {
@@ -140,20 +123,22 @@ final class JobContext implements CommandContext {
     if (handler == null) {
       return Reply.error("ERR the command '" + spec.name() + "' cannot be used here");
     }
-    countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
-    run.space.note(spec, inScript);
-    WriteBuffer.Savepoint start = run.writes.savepoint();
+    access.countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
+    workspace.space.note(spec, inScript);
+    WriteBuffer.Savepoint start = workspace.writes.savepoint();
     boolean waits =
-        run.pace == JobPace.WAITING && !run.isDiscarded() && !spec.has(CommandFlag.RUNS_SCRIPT);
+        workspace.tier == ExecutionTier.WAITING
+            && !workspace.isDiscarded()
+            && !spec.has(CommandFlag.RUNS_SCRIPT);
     Reply reply =
         waits
             ? handleWithWaits(handler, arguments, set, start)
             : handle(handler, arguments, set, start);
-    run.quotas.note(spec, run, start);
+    quotas.note(spec, workspace, start);
     if (trace != null && !(reply instanceof Reply.Failure)) {
       trace.end(spec, arguments, database());
     }
-    run.writes.release(start);
+    workspace.writes.release(start);
     return reply;
   }
 
@@ -163,23 +148,23 @@ final class JobContext implements CommandContext {
       @Nullable PlainSet set,
       WriteBuffer.Savepoint start) {
     if (trace != null) {
-      trace.begin(countsLookups);
+      trace.begin(access.countsLookups);
     }
     try {
       if (set == null) {
         return handler.run(this, arguments);
       }
-      view.put(arguments.get(1), set);
+      put(arguments.get(1), set);
       return Reply.OK;
     } catch (CommandError e) {
-      run.writes.rollBack(start);
+      workspace.writes.rollBack(start);
       forgetTrace();
       return e.reply();
     } catch (NotReadYet e) {
-      if (!run.isDiscarded() || run.interruption != null) {
+      if (!workspace.isDiscarded() || workspace.interruption != null) {
         throw e;
       }
-      run.writes.rollBack(start);
+      workspace.writes.rollBack(start);
       forgetTrace();
       return NOT_READ;
     }
@@ -198,28 +183,28 @@ final class JobContext implements CommandContext {
       @Nullable PlainSet set,
       WriteBuffer.Savepoint start) {
     long seed = random().nextLong();
-    long bytesBefore = bytesTouched;
+    long bytesBefore = access.bytesTouched;
     while (true) {
       random = new SplittableRandom(seed);
       try {
         Reply reply = handle(handler, arguments, set, start);
-        if (!run.isDiscarded()) {
+        if (!workspace.isDiscarded()) {
           return reply;
         }
       } catch (RunAborted | RuntimeException e) {
-        if (!run.isDiscarded() || run.isTooLarge()) {
+        if (!workspace.isDiscarded() || workspace.isTooLarge()) {
           throw e;
         }
       }
-      run.writes.rollBack(start);
-      bytesTouched = bytesBefore;
-      run.awaitReads();
+      workspace.writes.rollBack(start);
+      access.bytesTouched = bytesBefore;
+      workspace.awaitReads();
     }
   }
 
   @Override
   public Reply call(List<ByteString> arguments, boolean readOnly) {
-    CommandSpec spec = run.context.table.find(arguments);
+    CommandSpec spec = workspace.context.table.find(arguments);
     if (spec == null) {
       return Reply.error("ERR Unknown Redis command called from script");
     }
@@ -229,47 +214,47 @@ final class JobContext implements CommandContext {
     if (spec.has(CommandFlag.NOSCRIPT) || spec.handler() == null) {
       return Reply.error("ERR This Redis command is not allowed from script");
     }
-    int level = run.context.router.layout().level();
+    int level = workspace.context.router.layout().level();
     if (spec.level() > level) {
       return EngineErrors.needsLevel("this command", spec.level(), level);
     }
     if (readOnly && spec.mayWrite()) {
       return Reply.error("ERR Write commands are not allowed from read-only scripts.");
     }
-    var _ = checkPace();
+    var _ = checkTime();
     inScript = true;
     try {
       return invoke(spec, arguments, null);
     } finally {
       inScript = false;
-      countsLookups = false;
+      access.countsLookups = false;
     }
   }
 
   @Override
   public @Nullable Boolean permits(List<ByteString> arguments) {
-    CommandSpec spec = run.context.table.find(arguments);
+    CommandSpec spec = workspace.context.table.find(arguments);
     if (spec == null) {
       return null;
     }
     return !spec.accepts(arguments.size())
-        || Invocation.of(spec, arguments, database(), rights, maxValueBytes()).forbiddenKey()
+        || Invocation.of(spec, arguments, database(), access.rights, maxValueBytes()).forbiddenKey()
             == null;
   }
 
   @Override
   public void requireInternalWrite(ByteString key) {
-    require(RedisKeys.ROOT.concat(key), true);
+    access.require(RedisKeys.ROOT.concat(key), true);
   }
 
   @Override
   public void requireInternalRead(ByteString key) {
-    require(RedisKeys.ROOT.concat(key), false);
+    access.require(RedisKeys.ROOT.concat(key), false);
   }
 
   @Override
   public String user() {
-    return rights.user();
+    return access.rights.user();
   }
 
   @Override
@@ -279,90 +264,35 @@ final class JobContext implements CommandContext {
 
   @Override
   public void allowOnFullDisk() {
-    run.space.allowScript();
+    workspace.space.allowScript();
   }
 
   @Override
   public long bytesTouched() {
-    return bytesTouched;
+    return access.bytesTouched;
   }
 
   @Override
   public void charge(long bytes) {
-    touched(bytes);
-  }
-
-  // ---- for the views ----
-
-  void touched(long bytes) {
-    bytesTouched += bytes;
-    if (bytesTouched > run.pace.maxBytes) {
-      throw NeedsMoreTime.INSTANCE;
-    }
+    access.touched(bytes);
   }
 
   @Override
   public void select(int database) {
     result.database = database;
-    view = inDatabase(database);
+    prefix = RedisKeys.prefix(database);
   }
 
   @Override
   public void watch(List<ByteString> keys) {
     Map<ByteString, Long> revisions = new LinkedHashMap<>();
     for (ByteString name : keys) {
-      BatchKey key = run.use(RedisKeys.of(database(), name));
-      run.need(key);
+      BatchKey key = workspace.use(RedisKeys.of(database(), name));
+      workspace.need(key);
       revisions.put(key.name, key.changeRevision);
     }
     result.revisions = revisions;
   }
-
-  void require(ByteString name, boolean write) {
-    if (!(write ? rights.mayWrite(name) : rights.mayRead(name))) {
-      throw denial(name, write);
-    }
-    if (rights.isAudited(write)) {
-      noteUnlessNamed(Objects.requireNonNull(running), name, write);
-    }
-  }
-
-  private void noteUnlessNamed(Invocation command, ByteString name, boolean write) {
-    if (named == null) {
-      named = new LinkedHashSet<>(command.keys());
-    }
-    if (!named.contains(name)) {
-      result.unnamed = result.unnamed.isEmpty() ? new LinkedHashSet<>() : result.unnamed;
-      result.unnamed.add(new JobResult.Access(command.spec(), name, write));
-    }
-  }
-
-  void require(KeyInterval keys, boolean write) {
-    if (!(write ? rights.mayWrite(keys) : rights.mayRead(keys))) {
-      throw denial(keys.start(), write);
-    }
-  }
-
-  private CommandError denial(ByteString name, boolean write) {
-    return denial(name, write, EngineErrors.NO_PERMISSION);
-  }
-
-  private CommandError denial(ByteString name, boolean write, String error) {
-    if (result.denial == null) {
-      result.denial = new JobResult.Denial(name, write);
-    }
-    return new CommandError(error);
-  }
-
-  void lookedUp(boolean found) {
-    if (countsLookups && found) {
-      run.hits++;
-    } else if (countsLookups) {
-      run.misses++;
-    }
-  }
-
-  // ---- the context ----
 
   @Override
   public int database() {
@@ -371,17 +301,17 @@ final class JobContext implements CommandContext {
 
   @Override
   public DatabaseView inDatabase(int number) {
-    return new DatabaseView(run, RedisKeys.prefix(number), this);
+    return new DatabaseView(workspace, RedisKeys.prefix(number), access);
   }
 
   @Override
   public DatabaseKeys keyspace(int database) {
-    return new ListedKeys(this, run, database);
+    return new ListedKeys(access, workspace, database);
   }
 
   @Override
   public KeyView internal() {
-    return new DatabaseView(run, RedisKeys.ROOT, null);
+    return new DatabaseView(workspace, RedisKeys.ROOT, null);
   }
 
   @Override
@@ -394,17 +324,17 @@ final class JobContext implements CommandContext {
 
   @Override
   public int maxValueBytes() {
-    return run.context.maxValueBytes.getAsInt();
+    return workspace.context.maxValueBytes.getAsInt();
   }
 
   @Override
   public boolean isDiscarded() {
-    return run.isDiscarded();
+    return workspace.isDiscarded();
   }
 
   @Override
   public boolean mustBeBrief() {
-    return !run.pace.isLengthy();
+    return !workspace.tier.isLengthy();
   }
 
   @Override
@@ -419,7 +349,7 @@ final class JobContext implements CommandContext {
 
   @Override
   public boolean isRetry() {
-    return job.retry;
+    return job.hasBlocked;
   }
 
   @Override
@@ -437,7 +367,9 @@ final class JobContext implements CommandContext {
       List<ByteString> again) {
     if (mayBlock()) {
       KeyType type = Objects.requireNonNull(job.commands.getFirst().spec().awaitedType());
-      List<ByteString> stored = keys.stream().map(key -> RedisKeys.of(database(), key)).toList();
+      // A waiter shares the names with its command, because idle workers may hold many.
+      List<ByteString> stored =
+          keys.size() == job.keys.size() ? job.keys : keys.stream().map(prefix::concat).toList();
       result.unserved = new JobResult.Unserved(new Wait(stored, type, group, timeoutMillis), again);
     }
     return onTimeout;
@@ -446,10 +378,10 @@ final class JobContext implements CommandContext {
   @Override
   public long publish(ByteString channel, ByteString message, boolean isSharded) {
     ByteString key = MessageLog.rightsKey(channel);
-    if (!rights.mayWrite(key)) {
-      throw denial(key, true, PubSubCommands.NO_PERMISSION);
+    if (!access.rights.mayWrite(key)) {
+      throw access.deny(key, true, PubSubCommands.NO_PERMISSION);
     }
-    run.writes.publish(new MessageLog.Message(channel, message, isSharded));
+    workspace.writes.publish(new MessageLog.Message(channel, message, isSharded));
     return isSharded ? channels().shardedSubscribers(channel) : channels().receivers(channel);
   }
 
@@ -462,88 +394,16 @@ final class JobContext implements CommandContext {
 
   @Override
   public Channels channels() {
-    return run.context.channels;
+    return workspace.context.channels;
   }
 
   @Override
   public boolean maySubscribe(ByteString channel) {
-    return rights.mayRead(MessageLog.rightsKey(channel));
-  }
-
-  // ---- the selected database ----
-
-  @Override
-  public @Nullable Item get(ByteString key) {
-    return view.get(key);
-  }
-
-  @Override
-  public @Nullable ItemSummary peek(ByteString key) {
-    return view.peek(key);
-  }
-
-  @Override
-  public void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis) {
-    view.put(key, type, value, expiresAtMillis);
-  }
-
-  @Override
-  public void update(ByteString key, KeyType type, ByteString value) {
-    view.update(key, type, value);
-  }
-
-  @Override
-  public void expire(ByteString key, long expiresAtMillis) {
-    view.expire(key, expiresAtMillis);
-  }
-
-  @Override
-  public boolean delete(ByteString key) {
-    return view.delete(key);
-  }
-
-  @Override
-  public @Nullable ByteString part(ByteString key, long number) {
-    return view.part(key, number);
-  }
-
-  @Override
-  public @Nullable ByteString part(ByteString key, long number, long stamp) {
-    return view.part(key, number, stamp);
-  }
-
-  @Override
-  public void prefetchPart(ByteString key, long number) {
-    view.prefetchPart(key, number);
-  }
-
-  @Override
-  public void prefetchPart(ByteString key, long number, long stamp) {
-    view.prefetchPart(key, number, stamp);
-  }
-
-  @Override
-  public void putPart(ByteString key, long number, ByteString before, ByteString after) {
-    view.putPart(key, number, before, after);
-  }
-
-  @Override
-  public void deletePart(ByteString key, long number) {
-    view.deletePart(key, number);
-  }
-
-  @Override
-  public long newStamp() {
-    return view.newStamp();
+    return access.rights.mayRead(MessageLog.rightsKey(channel));
   }
 
   @Override
   public long roughNow() {
-    return run.reads.roughMillis() != 0 ? run.reads.roughMillis() : now();
-  }
-
-  @Override
-  public long now() {
-    return view.now();
+    return workspace.reads.roughMillis() != 0 ? workspace.reads.roughMillis() : now();
   }
 }

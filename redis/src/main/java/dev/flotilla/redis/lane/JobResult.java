@@ -2,66 +2,44 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.PartTimer;
-import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.waiting.Wait;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What one run of a {@link Job} has produced, beside its writes. */
+/** What one run of a job has produced, apart from its writes. */
 public final class JobResult {
-  /** An access for which the caller had no right. */
-  public record Denial(ByteString key, boolean write) {}
+  /** A command's use of a stored key. */
+  public record Access(String command, ByteString key, boolean write) {}
 
   /**
-   * What a blocking command leaves behind when it has found nothing. Its reply is that of the
-   * timeout.
+   * Describes a blocking command that has found nothing. Its reply is the one for a timeout.
    *
    * @param again the arguments of later runs
    */
   public record Unserved(Wait what, List<ByteString> again) {}
 
-  /** The use of a key that its command does not name. */
-  record Access(CommandSpec command, ByteString key, boolean write) {}
-
-  /** How far the job has come. */
-  public enum Outcome {
-    /** Its reply is final, even if that is an error. */
-    ANSWERED,
-    /** It may or may not take effect. */
-    UNKNOWN,
-    /** It was not allowed to run, and would not be if it were sent again. */
-    REJECTED,
-    /** It had no effect, and may be sent again. */
-    REFUSED,
-    /** The same, because a group does not answer. */
-    GROUP_DOWN;
-
-    public boolean isRefusal() {
-      return this == REFUSED || this == GROUP_DOWN;
-    }
-  }
-
   Reply reply = EngineErrors.INTERNAL;
-  Outcome outcome = Outcome.ANSWERED;
+  CommandOutcome outcome = CommandOutcome.ANSWERED;
   int database;
 
   /** Whether the reply holds even if the batch's transaction fails. */
   boolean independent;
 
+  /** The uses of keys that the command does not name, if the audit log wants them. */
+  Set<Access> undeclared = Set.of();
+
+  boolean discardedWrites;
   Map<ByteString, Long> revisions = Map.of();
-  @Nullable Denial denial;
+  Map<ByteString, Long> keysRead = Map.of();
+  Map<ByteString, Long> keysChanged = Map.of();
+  @Nullable Access denial;
   @Nullable Unserved unserved;
   @Nullable PartTimer timer;
-
-  /** Only those that the audit log wants. */
-  Set<Access> unnamed = Set.of();
-
-  @Nullable JobTrace trace;
 
   JobResult(int database) {
     this.database = database;
@@ -71,11 +49,16 @@ public final class JobResult {
     return reply;
   }
 
-  public Outcome outcome() {
+  public CommandOutcome outcome() {
     return outcome;
   }
 
-  /** The database that is selected afterwards. */
+  /** Whether the client may send the rest of the pipeline again, so that it must not run. */
+  public boolean endsPipeline(JobSource source) {
+    return outcome.isRefusal() || (outcome == CommandOutcome.UNKNOWN && source.hasEndedInput());
+  }
+
+  /** The database that is selected after the job. */
   public int database() {
     return database;
   }
@@ -85,27 +68,31 @@ public final class JobResult {
     return revisions;
   }
 
-  /** The first one, if there was any. */
-  public @Nullable Denial denial() {
+  /** The first access for which the caller had no right. */
+  public @Nullable Access denial() {
     return denial;
   }
 
-  /** Where the time of its batch went; null if it was in none. */
   public @Nullable PartTimer timer() {
     return timer;
   }
 
-  /** Not null if its command would block. */
   public @Nullable Unserved unserved() {
     return unserved;
   }
 
-  /** The stored keys that it has read and their change revisions, if its connection tracks them. */
-  public Map<ByteString, Long> keysRead() {
-    return trace == null ? Map.of() : trace.read();
+  /** Whether a probe has tried to write. Its reply is void, and the command must run again. */
+  public boolean discardedWrites() {
+    return discardedWrites;
   }
 
-  public Collection<ByteString> keysChanged() {
-    return trace == null ? List.of() : trace.changed();
+  /** The change revisions of the keys that were read, if the connection tracks keys. */
+  public Map<ByteString, Long> keysRead() {
+    return keysRead;
+  }
+
+  /** The new change revisions of the keys that were written, if the connection tracks keys. */
+  public Map<ByteString, Long> keysChanged() {
+    return keysChanged;
   }
 }

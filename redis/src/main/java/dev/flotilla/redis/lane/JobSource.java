@@ -1,52 +1,43 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.command.CommandSpec;
-import java.util.List;
 
-/** A connection as the lanes see it. */
+/** A connection as the lanes see it. The connection's loop sets only the cancellation flags. */
 public final class JobSource {
-  /** Writes to the audit log. */
-  @FunctionalInterface
-  public interface Auditor {
-    /**
-     * @param keys that the command has used without naming them
-     * @return false if the command must not take effect, because the log cannot be written
-     */
-    boolean audit(CommandSpec command, List<ByteString> keys);
-  }
+  final Lane.Assignment assignment = new Lane.Assignment(ByteString.EMPTY);
 
-  final Lanes.Seat seat = new Lanes.Seat();
-  final Auditor auditor;
+  /** The number of the first refused command in the latest pipeline that had one. */
+  volatile long refusedCommand;
 
-  /** The router reads it on other threads. */
-  private volatile boolean inputEnded;
+  /** Whether the results of its jobs list the keys that they read and change. */
+  boolean tracksKeys;
 
-  /** Whether its jobs tell which keys they read and change. */
-  boolean tracks;
-
-  /** Marks its changes, so that it can tell them from those of others; 0 = it need not. */
+  /** Marks the connection's changes for CLIENT TRACKING NOLOOP; 0 = no mark. */
   long origin;
 
-  public JobSource(Auditor auditor) {
-    this.auditor = auditor;
-  }
-
-  public boolean tracksKeys() {
-    return tracks;
-  }
+  private volatile boolean inputEnded;
+  private volatile boolean closed;
 
   public void setTracking(boolean on, long mark) {
-    tracks = on;
+    tracksKeys = on;
     origin = mark;
   }
 
-  /** No further command will come, so the client may have gone. */
+  /** Notes that no further command will come, so the client may have gone. */
   public void endInput() {
     inputEnded = true;
   }
 
   public boolean hasEndedInput() {
     return inputEnded;
+  }
+
+  public void close() {
+    inputEnded = true;
+    closed = true;
+  }
+
+  public boolean isClosed() {
+    return closed;
   }
 }

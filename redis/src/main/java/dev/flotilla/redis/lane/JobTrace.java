@@ -13,7 +13,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,28 +31,40 @@ final class JobTrace {
   private record Before(
       BatchKey.@Nullable Version version, boolean existed, List<KeyEvent> reported) {}
 
-  private final LaneRun run;
+  private final Workspace workspace;
+  private final Job job;
   private final Set<BatchKey> opened = new LinkedHashSet<>();
-  private final Map<ByteString, Long> read = new LinkedHashMap<>();
+
+  /** The version that the first reading command saw of each key; empty = the stored one. */
+  private final Map<BatchKey, Optional<BatchKey.Version>> read = new LinkedHashMap<>();
+
   private final Map<BatchKey, List<KeyEvent>> changed = new LinkedHashMap<>();
   private final Map<BatchKey, Before> ofCommand = new LinkedHashMap<>();
   private boolean onlyReads;
 
-  JobTrace(LaneRun run) {
-    this.run = run;
+  JobTrace(Workspace workspace, Job job) {
+    this.job = job;
+    this.workspace = workspace;
   }
 
-  static boolean isWanted(LaneContext context, Job job) {
-    return job.caller.tracks || (context.notifications.wantsNotes() && job.mayWrite());
-  }
-
-  /** The stored keys that its commands for reading have looked at, with their change revisions. */
-  Map<ByteString, Long> read() {
-    return read;
-  }
-
-  List<ByteString> changed() {
-    return changed.keySet().stream().map(key -> key.name).toList();
+  /**
+   * Gives client tracking the revisions that the job has read and written. A read of the batch's
+   * last write has seen the commit's revision, so that commit does not invalidate it.
+   */
+  @SuppressWarnings("ReferenceEquality") // each write makes a version, even an equal one
+  void fillResult() {
+    if (job.source.tracksKeys) {
+      job.result.keysRead = new LinkedHashMap<>();
+      job.result.keysChanged = new LinkedHashMap<>();
+      read.forEach((key, seen) -> {
+        long committed = seen.orElse(null) == key.version ? key.committedRevision : 0;
+        job.result.keysRead.put(key.name, Math.max(key.changeRevision, committed));
+      });
+      for (BatchKey key : changed.keySet()) {
+        job.result.keysChanged.put(
+            key.name, Math.max(key.changeRevision + 1, key.committedRevision));
+      }
+    }
   }
 
   /** A handler begins, perhaps again. */
@@ -64,15 +78,16 @@ final class JobTrace {
     if (write) {
       before(key);
     } else if (onlyReads) {
-      read.putIfAbsent(key.name, key.changeRevision);
+      read.putIfAbsent(key, Optional.ofNullable(key.version));
+      key.trackedAfterWrite |= key.version != null && job.source.tracksKeys;
     }
   }
 
   private Before before(BatchKey key) {
     Before before = ofCommand.get(key);
     if (before == null) {
-      if (run.context.notifications.wantsNewKeys()) {
-        run.look(key); // also before a write that needs no read
+      if (workspace.context.notifications.wantsNewKeys()) {
+        workspace.look(key); // also before a write that needs no read
       }
       before = new Before(key.version, key.current() != null, new ArrayList<>(0));
       ofCommand.put(key, before);
@@ -81,7 +96,7 @@ final class JobTrace {
   }
 
   void report(ByteString name, KeyEvent event) {
-    before(run.reads.key(name)).reported.add(event);
+    before(workspace.reads.key(name)).reported.add(event);
   }
 
   /** The handler has returned, and its writes stay. */
@@ -90,7 +105,7 @@ final class JobTrace {
     CommandTrait.Notifies row = spec.notifies();
     BatchKey first =
         row != null && row.always()
-            ? run.reads.key(RedisKeys.of(database, spec.keys(arguments).getFirst()))
+            ? workspace.reads.key(RedisKeys.of(database, spec.keys(arguments).getFirst()))
             : null;
     if (first != null) {
       before(first);
@@ -107,10 +122,10 @@ final class JobTrace {
 
   private void add(BatchKey key, List<KeyEvent> events) {
     if (key.version == null) {
-      run.writes.change(key, key.current(), false); // only a write carries a note
+      workspace.writes.change(key, key.current(), false); // only a write carries a note
     }
     changed.computeIfAbsent(key, _ -> new ArrayList<>(2)).addAll(events);
-    run.writes.grow(EVENT_BYTES * events.size());
+    workspace.writes.grow(EVENT_BYTES * events.size());
   }
 
   private List<KeyEvent> eventsOf(
@@ -137,7 +152,7 @@ final class JobTrace {
             || own == KeyEvent.RENAME_TO
             || own == KeyEvent.COPY_TO
             || own == KeyEvent.RESTORE;
-    if (isNew && run.context.notifications.wantsNewKeys()) {
+    if (isNew && workspace.context.notifications.wantsNewKeys()) {
       events.add(KeyEvent.NEW);
     }
     boolean hasNewTtl = key.version != null && key.version.ttlMillis() != 0;
@@ -156,44 +171,28 @@ final class JobTrace {
     return arguments.stream().skip(3).anyMatch(word -> Arguments.is(word, "KEEPTTL"));
   }
 
-  /** The notes for the commit of these jobs. */
-  static Map<BatchKey, ByteString> notes(LaneContext context, List<Job> jobs) {
-    Map<BatchKey, ChangeNote> notes = null;
-    for (int i = 0; i < jobs.size(); i++) {
-      Job job = jobs.get(i);
-      JobTrace trace = job.result.trace;
-      if (trace != null && (job.caller.origin != 0 || context.notifications.wantsNotes())) {
-        notes = notes == null ? new LinkedHashMap<>() : notes;
-        for (Map.Entry<BatchKey, List<KeyEvent>> change : trace.changed.entrySet()) {
-          notes
-              .computeIfAbsent(
-                  change.getKey(),
-                  key -> new ChangeNote(originOf(key, job.caller, jobs), new ArrayList<>()))
-              .events()
-              .addAll(change.getValue());
-        }
-      }
-    }
-    if (notes == null) {
+  /** Encodes what a commit tells the watchers of each key: its events, and who caused them. */
+  static Map<BatchKey, ByteString> notes(List<JobTrace> traces) {
+    if (traces.isEmpty()) {
       return Map.of();
+    }
+    Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
+    for (JobTrace trace : traces) {
+      JobSource source = trace.job.source;
+      if (source.origin != 0 || trace.workspace.context.notifications.wantsNotes()) {
+        trace.changed.forEach((key, events) ->
+            notes.computeIfAbsent(key, _ -> newNote(key, source, traces)).events().addAll(events));
+      }
     }
     Map<BatchKey, ByteString> encoded = new LinkedHashMap<>();
     notes.forEach((key, note) -> encoded.put(key, note.encode()));
     return encoded;
   }
 
-  /** That of the connection if no other has used the key, and otherwise 0. */
-  private static long originOf(BatchKey key, JobSource caller, List<Job> jobs) {
-    if (caller.origin == 0) {
-      return 0;
-    }
-    long own =
-        jobs.stream()
-            .filter(job ->
-                job.caller == caller
-                    && job.result.trace != null
-                    && job.result.trace.opened.contains(key))
-            .count();
-    return own == key.uses ? caller.origin : 0;
+  /** A note names its connection only if no other connection of the batch has used the key. */
+  private static ChangeNote newNote(BatchKey key, JobSource source, List<JobTrace> traces) {
+    Predicate<JobTrace> ownUse = trace -> trace.job.source == source && trace.opened.contains(key);
+    boolean isOwn = source.origin != 0 && traces.stream().filter(ownUse).count() == key.uses;
+    return new ChangeNote(isOwn ? source.origin : 0, new ArrayList<>());
   }
 }

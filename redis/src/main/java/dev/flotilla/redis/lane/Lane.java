@@ -1,34 +1,54 @@
 package dev.flotilla.redis.lane;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A queue of jobs that has one batch in flight, or several just after a merge or a split. */
+/** A queue of jobs that runs one batch at a time, or several just after a merge or a split. */
 final class Lane {
+  /** Ties a key or a connection to a lane while it has jobs there. */
+  static final class Assignment {
+    /** Empty for a connection. */
+    final ByteString key;
+
+    @Nullable Lane lane;
+    int jobs;
+
+    /** How many stalled jobs the later jobs of this key or connection must wait for. */
+    int holds;
+
+    Assignment(ByteString key) {
+      this.key = key;
+    }
+  }
+
   private static final int MAX_JOBS = 256;
-
-  /** Of the arguments of a batch. A larger job runs alone. */
-  private static final int MAX_BYTES = 1 << 20;
-
+  private static final int MAX_ARGUMENT_BYTES = 1 << 20;
   private static final int MAX_KEYS = 4096;
-
-  private static final long CLAIMING_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RESERVING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Deque<Job> queue = new ArrayDeque<>(1);
+
+  /** The jobs that {@link #take} has skipped, in order. They precede those in the queue. */
+  private final List<Job> deferred = new ArrayList<>();
+
+  private Set<JobSource> deferredSources = Set.of();
   private @Nullable Lane mergedInto;
-  private int batches;
+  private @Nullable Long conflictNanos;
 
-  /** The length of the queue that the next batch waits for. */
-  private int awaited;
+  /** The batches in flight that have not stalled. */
+  int activeBatches;
 
-  private boolean conflicted;
-  private long conflictNanos;
+  /** The queue length that the next batch waits for. */
+  private int lingersFor;
 
-  /** This lane, or the one that has taken its place. */
+  /** This lane, or the one that it was merged into. */
   Lane current() {
     Lane current = this;
     while (current.mergedInto != null) {
@@ -40,19 +60,22 @@ final class Lane {
     return current;
   }
 
-  /** Both must be current. They share no key and no connection, so any order of jobs is right. */
+  /**
+   * Merges two current lanes. They share no key and no connection, so any order of jobs is right.
+   */
   Lane merge(Lane other) {
     if (other == this) {
       return this;
     }
-    if (other.queue.size() > queue.size()) {
+    if (other.queue.size() + other.deferred.size() > queue.size() + deferred.size()) {
       return other.merge(this);
     }
+    other.requeueDeferred();
     queue.addAll(other.queue);
     other.queue.clear();
-    batches += other.batches;
+    activeBatches += other.activeBatches;
     other.mergedInto = this;
-    if (other.conflicted && (!conflicted || other.conflictNanos - conflictNanos > 0)) {
+    if (other.conflictNanos != null) {
       noteConflict(other.conflictNanos);
     }
     return this;
@@ -64,61 +87,78 @@ final class Lane {
 
   /** Takes back jobs that a batch leaves to the next. */
   void putBack(List<Job> jobs) {
+    requeueDeferred();
     jobs.reversed().forEach(queue::addFirst);
   }
 
-  boolean isReady() {
-    return batches == 0 && !queue.isEmpty() && queue.size() >= awaited;
+  void requeueDeferred() {
+    while (!deferred.isEmpty()) {
+      queue.addFirst(deferred.removeLast());
+    }
+    deferredSources = Set.of();
   }
 
-  /** Holds the next batch back for more jobs. False if it is empty or full, and does not wait. */
+  boolean isReady() {
+    return activeBatches == 0 && !queue.isEmpty() && queue.size() >= lingersFor;
+  }
+
+  /** Delays the next batch until more jobs have come. Returns false if it is empty or full. */
   boolean linger(int moreJobs) {
-    awaited = queue.isEmpty() ? 0 : Math.min(MAX_JOBS, queue.size() + moreJobs);
-    return queue.size() < awaited;
+    lingersFor = queue.isEmpty() ? 0 : Math.min(MAX_JOBS, queue.size() + moreJobs);
+    return queue.size() < lingersFor;
   }
 
   void stopLingering() {
-    awaited = 0;
+    lingersFor = 0;
   }
 
-  /** The jobs of the next batch; at least one. */
+  /** Removes the jobs of the next batch. The list is empty if all jobs must wait. */
   List<Job> take() {
-    awaited = 0;
+    lingersFor = 0;
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), MAX_JOBS));
     long bytes = 0;
     int keys = 0;
-    do {
+    while (!queue.isEmpty() && jobs.size() < MAX_JOBS) {
       Job job = queue.getFirst();
-      bytes += job.bytes();
+      if (mustWait(job)) {
+        deferredSources = deferred.isEmpty() ? new LinkedHashSet<>() : deferredSources;
+        deferredSources.add(job.source);
+        deferred.add(queue.removeFirst());
+        continue;
+      }
+      bytes += job.bytes;
       keys += job.keys.size();
-      if (!jobs.isEmpty() && (job.sharesNoBatch() || bytes > MAX_BYTES || keys > MAX_KEYS)) {
+      boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= MAX_KEYS && !job.runsAlone();
+      if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
         break;
       }
       jobs.add(queue.removeFirst());
-    } while (!queue.isEmpty() && jobs.size() < MAX_JOBS && !jobs.getFirst().sharesNoBatch());
+    }
     return jobs;
   }
 
-  /** The queued jobs have waited for a batch that was refused for long. */
+  private boolean mustWait(Job job) {
+    for (Assignment key : job.assignments) {
+      if (key.holds > 0) {
+        return true;
+      }
+    }
+    return job.suspended || job.source.assignment.holds > 0 || deferredSources.contains(job.source);
+  }
+
+  /** Marks the queued jobs as having waited for a batch that kept failing. */
   void noteDelay() {
     queue.forEach(job -> job.delayed = true);
   }
 
-  void batchBegun() {
-    batches++;
+  void noteConflict(long nanos) {
+    if (conflictNanos == null || nanos - conflictNanos > 0) {
+      conflictNanos = nanos;
+    }
   }
 
-  void batchEnded() {
-    batches--;
-  }
-
-  void noteConflict(long nowNanos) {
-    conflicted = true;
-    conflictNanos = nowNanos;
-  }
-
-  /** Whether its reads claim their keys. */
-  boolean claims(long nowNanos) {
-    return conflicted && nowNanos - conflictNanos < CLAIMING_NANOS;
+  /** Whether the lane's batches reserve the keys that they read, because of a recent conflict. */
+  boolean reservesKeys(long nowNanos) {
+    return conflictNanos != null && nowNanos - conflictNanos < RESERVING_NANOS;
   }
 }

@@ -1,5 +1,8 @@
 package dev.flotilla.redis.lane;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -7,11 +10,13 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.waiting.Waiters;
+import dev.flotilla.slot.Slots;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
@@ -31,9 +36,8 @@ public final class LaneContext {
   final RandomGenerator random;
   final PageCache cache = new PageCache(CACHE_BYTES);
   final RollCalls records;
-  final Guesses guesses;
-  final LoneWrites lone;
-  final SharedCommits shared;
+  final SpeculativeReads speculation;
+  final KeysInUse keysInUse = new KeysInUse();
   final ReadMemory memory = new ReadMemory();
   final FullQuotas fullQuotas = new FullQuotas(this::nanoTime);
 
@@ -59,9 +63,7 @@ public final class LaneContext {
     this.notifications = broker.notifications();
     this.random = random;
     this.records = records;
-    this.shared = new SharedCommits(router, environment.loop());
-    this.guesses = new Guesses(records);
-    this.lone = new LoneWrites(router, records, waiters, environment);
+    this.speculation = new SpeculativeReads(records);
   }
 
   /** The limit of what one transaction writes. */
@@ -75,5 +77,17 @@ public final class LaneContext {
 
   long wallMillis() {
     return environment.wallMillis().getAsLong();
+  }
+
+  void after(long delayNanos, Runnable task) {
+    environment.after(delayNanos, environment.loop(), task);
+  }
+
+  int groupOf(ByteString key) {
+    return router.slots().groupOf(Slots.of(key));
+  }
+
+  CallOptions call(Persistence retryPolicy) {
+    return new CallOptions(ClusterTimeouts.nanos(router), null, retryPolicy);
   }
 }

@@ -1,123 +1,108 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each job the lane that has one of its keys or an unanswered job of its connection, and
- * starts the lanes' batches. Lanes only give speed and order; the checks of a commit give
- * correctness.
+ * Assigns each job to the lane of its connection and its keys, and merges lanes where these differ.
+ * Lanes give order and avoid conflicts; isolation comes from the checks of a commit.
  */
-public final class Lanes {
-  /** The lane of a key or of a connection, while it has jobs there. */
-  static final class Seat {
-    private @Nullable Lane lane;
-    private int jobs;
-
-    private @Nullable Lane join(@Nullable Lane other) {
-      if (lane == null) {
-        return other;
-      }
-      return other == null ? lane.current() : other.merge(lane.current());
-    }
-
-    private void take(Lane chosen) {
-      lane = chosen;
-      jobs++;
-    }
-
-    private boolean leave() {
-      if (--jobs == 0) {
-        lane = null;
-      }
-      return jobs == 0;
-    }
-  }
-
-  private static final int MIN_RETURNING = 4;
+final class Lanes {
+  private static final int MIN_CLIENTS_TO_LINGER = 4;
   private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final LaneContext context;
+  private final Consumer<Lane> onReady;
+  private final Map<ByteString, Lane.Assignment> keys = new HashMap<>();
 
-  private final Map<ByteString, Seat> keys = new HashMap<>();
-  private final Deque<Lane> ready = new ArrayDeque<>();
-  private boolean scheduled;
+  /** Probes have lanes of their own, so that idle queue workers never delay a push. */
+  private final Map<ByteString, Lane.Assignment> probedKeys = new HashMap<>();
 
-  public Lanes(LaneContext context) {
+  Lanes(LaneContext context, Consumer<Lane> onReady) {
     this.context = context;
+    this.onReady = onReady;
   }
 
-  public void add(Job job) {
-    Seat[] seats = new Seat[job.keys.size()];
-    Lane lane = job.caller.seat.join(null);
-    for (int i = 0; i < seats.length; i++) {
-      seats[i] = keys.computeIfAbsent(job.keys.get(i), unused -> new Seat());
-      lane = seats[i].join(lane);
+  /** Returns the job's lane, to which its keys and connection belong until {@link #release}. */
+  Lane assign(Job job) {
+    Map<ByteString, Lane.Assignment> byKey = job.isProbe ? probedKeys : keys;
+    job.assignments = new ArrayList<>(job.keys.size());
+    Lane lane = merge(null, job.source.assignment.lane);
+    for (ByteString key : job.keys) {
+      Lane.Assignment assignment = byKey.computeIfAbsent(key, Lane.Assignment::new);
+      if (assignment.jobs++ == 0 && !job.isProbe) {
+        context.keysInUse.acquire(key);
+      }
+      job.assignments.add(assignment);
+      lane = merge(lane, assignment.lane);
     }
-    if (lane == null) {
-      lane = open(job);
+    lane = lane == null ? open(job) : lane;
+    for (Lane.Assignment assignment : job.assignments) {
+      assignment.lane = lane;
     }
-    job.caller.seat.take(lane);
-    for (Seat seat : seats) {
-      seat.take(lane);
-    }
-    lane.add(job);
-    offer(lane);
+    job.source.assignment.lane = lane;
+    job.source.assignment.jobs++;
+    return lane;
   }
 
-  /**
-   * The lane of a busy key ends whenever all its clients have their replies, but the rival stays.
-   */
+  private static @Nullable Lane merge(@Nullable Lane current, @Nullable Lane other) {
+    if (other == null) {
+      return current;
+    }
+    return current == null ? other.current() : current.merge(other.current());
+  }
+
+  /** A new lane inherits its keys' conflicts, because a lane ends whenever it is empty. */
   private Lane open(Job job) {
     Lane lane = new Lane();
-    for (int i = 0; i < job.keys.size() && context.guesses.distrustsAny(); i++) {
-      Long conflictNanos = context.guesses.distrustedSince(job.keys.get(i), context.nanoTime());
-      if (conflictNanos != null && job.mayWrite()) {
-        lane.noteConflict(conflictNanos);
-        break;
+    if (job.mayWrite() && context.speculation.hasConflicts()) {
+      long now = context.nanoTime();
+      for (ByteString key : job.keys) {
+        Long conflictNanos = context.speculation.lastConflict(key, now);
+        if (conflictNanos != null) {
+          lane.noteConflict(conflictNanos);
+        }
       }
     }
     return lane;
   }
 
-  /** A batch is over, and these jobs leave the lane. */
-  void ended(Lane lane, List<Job> jobs, long tookNanos) {
-    int answeredConnections = release(jobs);
-    lane.current().batchEnded();
-    linger(lane.current(), answeredConnections, tookNanos);
-    offer(lane.current());
-  }
-
-  /** Takes jobs out of their lane. Returns how many clients may now send again. */
+  /** Takes jobs out of their lane. Returns how many clients will probably send again at once. */
   int release(List<Job> jobs) {
-    int answeredConnections = 0;
+    int answeredClients = 0;
     for (Job job : jobs) {
-      if (job.caller.seat.leave() && !job.mayBlock()) {
-        answeredConnections++;
+      if (--job.source.assignment.jobs == 0) {
+        job.source.assignment.lane = null;
+        answeredClients += job.mayBlock() ? 0 : 1;
       }
-      for (ByteString key : job.keys) {
-        keys.computeIfPresent(key, (unused, seat) -> seat.leave() ? null : seat);
+      for (Lane.Assignment assignment : job.assignments) {
+        if (--assignment.jobs == 0 && job.isProbe) {
+          probedKeys.remove(assignment.key);
+        } else if (assignment.jobs == 0) {
+          keys.remove(assignment.key);
+          context.keysInUse.release(assignment.key);
+        }
       }
     }
-    return answeredConnections;
+    return answeredClients;
   }
 
   /**
-   * Clients of a busy key usually send again at once. Without a wait for most of them, they would
-   * form two halves that take turns, and pay for two commits.
+   * Delays the lane's next batch until most clients of the last one have sent again. Otherwise the
+   * clients of a hot key would form two alternating halves, and pay for two commits.
    */
-  private void linger(Lane lane, int answeredConnections, long batchNanos) {
+  void linger(Lane lane, int answeredClients, long batchNanos) {
     long nanos = Math.min(MAX_LINGER_NANOS, batchNanos / 3);
-    if (answeredConnections >= MIN_RETURNING
+    if (answeredClients >= MIN_CLIENTS_TO_LINGER
         && nanos > 0
-        && lane.linger(answeredConnections * 3 / 4)) {
-      context.environment.after(
+        && lane.linger(answeredClients * 3 / 4)) {
+      context.after(
           nanos,
           () -> {
             lane.current().stopLingering();
@@ -126,37 +111,14 @@ public final class Lanes {
     }
   }
 
-  /** The start waits for the loop's next turn, so that what arrives together shares a batch. */
-  private void offer(Lane lane) {
-    if (lane.isReady() && ready.peekLast() != lane) {
-      ready.add(lane);
-      if (!scheduled) {
-        scheduled = true;
-        context.environment.loop().execute(this::startBatches);
-      }
+  /** Has the lane's next batch started, if the lane is ready for one. */
+  void offer(Lane lane) {
+    if (lane.isReady()) {
+      onReady.accept(lane);
     }
   }
 
-  private void startBatches() {
-    scheduled = false;
-    for (int left = ready.size(); left > 0; left--) {
-      Lane lane = ready.remove().current();
-      if (lane.isReady()) {
-        LaneBatch batch = new LaneBatch(context, new BatchJobs(this, lane, lane.take()));
-        if (batch.dropGivenUp() && !context.lone.set(batch)) {
-          batch.start();
-        }
-      }
-    }
-    context.lone.send();
-  }
-
-  public ReadMemory memory() {
-    return context.memory;
-  }
-
-  /** Whether no job is in a lane or holds memory. */
-  public boolean isIdle() {
-    return keys.isEmpty() && context.memory.isFree();
+  boolean isEmpty() {
+    return keys.isEmpty() && probedKeys.isEmpty();
   }
 }

@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class ListedKeys implements DatabaseKeys {
   private static final ByteString ANY = ByteString.copyFromUtf8("*");
 
-  private final JobContext job;
-  private final LaneRun run;
+  private final JobAccess access;
+  private final Workspace workspace;
   private final int database;
 
-  ListedKeys(JobContext job, LaneRun run, int database) {
-    this.job = job;
-    this.run = run;
+  ListedKeys(JobAccess access, Workspace workspace, int database) {
+    this.access = access;
+    this.workspace = workspace;
     this.database = database;
   }
 
@@ -36,7 +36,14 @@ final class ListedKeys implements DatabaseKeys {
   public Page scan(ByteString pattern, @Nullable ByteString type, long cursor, int limit) {
     Question question =
         new Question(
-            job.user(), RedisKeys.prefix(database), pattern, type, cursor, limit, false, null);
+            access.rights.user(),
+            RedisKeys.prefix(database),
+            pattern,
+            type,
+            cursor,
+            limit,
+            false,
+            null);
     DatabaseListing.Result listed = ask(question, false);
     return new Page(listed.cursor(), names(question, listed));
   }
@@ -56,9 +63,10 @@ final class ListedKeys implements DatabaseKeys {
     List<ByteString> found = new ArrayList<>();
     // One list is enough, unless this batch has deleted keys of it.
     for (long asked = limit; found.size() < limit && !rest.isEmpty(); asked *= 2) {
-      Question question = new Question(job.user(), base, ANY, null, 0, asked, false, rest);
+      Question question =
+          new Question(access.rights.user(), base, ANY, null, 0, asked, false, rest);
       DatabaseListing.Result listed = ask(question, false);
-      if (run.reads.listing(question) == null) {
+      if (workspace.reads.listing(question) == null) {
         throw NotReadYet.INSTANCE;
       }
       found.addAll(names(question, listed));
@@ -73,7 +81,7 @@ final class ListedKeys implements DatabaseKeys {
     DatabaseListing.Result listed = ask(all(ANY, true), false);
     long count = listed.count();
     for (BatchKey key : written(listed)) {
-      run.need(key);
+      workspace.need(key);
       count += (key.current() == null ? 0 : 1) - (key.stored == null ? 0 : 1);
     }
     return Math.max(0, count);
@@ -82,19 +90,27 @@ final class ListedKeys implements DatabaseKeys {
   @Override
   public void clear() {
     Question question = all(ANY, false);
-    names(question, ask(question, true)).forEach(job.inDatabase(database)::erase);
+    DatabaseView view = new DatabaseView(workspace, RedisKeys.prefix(database), access);
+    names(question, ask(question, true)).forEach(view::erase);
   }
 
   private Question all(ByteString pattern, boolean countOnly) {
     return new Question(
-        job.user(), RedisKeys.prefix(database), pattern, null, 0, Long.MAX_VALUE, countOnly, null);
+        access.rights.user(),
+        RedisKeys.prefix(database),
+        pattern,
+        null,
+        0,
+        Long.MAX_VALUE,
+        countOnly,
+        null);
   }
 
   private DatabaseListing.Result ask(Question question, boolean write) {
-    job.require(question.range(), write);
-    DatabaseListing.Result listed = run.reads.listing(question);
+    access.require(question.range(), write);
+    DatabaseListing.Result listed = workspace.reads.listing(question);
     if (listed == null) {
-      run.miss();
+      workspace.miss();
       return new DatabaseListing.Result(question.range());
     }
     Reply.Failure error = listed.error();
@@ -125,9 +141,9 @@ final class ListedKeys implements DatabaseKeys {
 
   private List<BatchKey> written(DatabaseListing.Result listed) {
     List<BatchKey> written = new ArrayList<>();
-    for (BatchKey key : run.reads.keys()) {
+    for (BatchKey key : workspace.reads.keys()) {
       if (key.version != null && listed.covers(key.name)) {
-        run.look(key);
+        workspace.look(key);
         written.add(key);
       }
     }

@@ -50,13 +50,13 @@ final class QuotaJudge {
    * Call it after each command. One that may add does not count as removing, so that a stream which
    * XADD trims opens no way around a quota.
    */
-  void note(CommandSpec command, LaneRun run, WriteBuffer.Savepoint start) {
+  void note(CommandSpec command, Workspace workspace, WriteBuffer.Savepoint start) {
     if (!full.isEmpty() && command.has(CommandFlag.MAKES_ROOM)) {
-      run.writes.forEachChange(
+      workspace.writes.forEachChange(
           start,
           (key, before) -> {
             if (!Objects.equals(valueOf(key, before), valueOf(key, key.version))) {
-              removingJob = run.job;
+              removingJob = workspace.job;
             }
           });
     }
@@ -72,18 +72,18 @@ final class QuotaJudge {
    *
    * @throws LimitExceeded if the job is refused
    */
-  void judge(LaneRun run, WriteBuffer.Savepoint start) {
-    if (full.isEmpty() || removingJob == run.job) {
+  void judge(Workspace workspace, WriteBuffer.Savepoint start) {
+    if (full.isEmpty() || removingJob == workspace.job) {
       return;
     }
     Map<ByteString, Long> added = new LinkedHashMap<>();
-    run.writes.forEachChange(
+    workspace.writes.forEachChange(
         start,
         (key, before) -> {
           ByteString prefix = fullOver(key.name);
           // Scripts that are stored belong to no caller.
           if (prefix != null && RedisKeys.ALL_DATABASES.contains(key.name)) {
-            long bytes = bytesOf(run, key, key.version) - bytesOf(run, key, before);
+            long bytes = bytesOf(workspace, key, key.version) - bytesOf(workspace, key, before);
             added.merge(prefix, bytes, Long::sum);
           }
         });
@@ -95,11 +95,12 @@ final class QuotaJudge {
     });
   }
 
-  private static long bytesOf(LaneRun run, BatchKey key, BatchKey.@Nullable Version version) {
+  private static long bytesOf(
+      Workspace workspace, BatchKey key, BatchKey.@Nullable Version version) {
     if (version != null && version.valueChanged()) {
       return bytesOf(key, version.item());
     }
-    run.need(key);
+    workspace.need(key);
     return bytesOf(key, key.stored) + key.leftOutBytes;
   }
 

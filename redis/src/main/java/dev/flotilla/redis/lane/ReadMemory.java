@@ -2,7 +2,7 @@ package dev.flotilla.redis.lane;
 
 /** Limits what all batches together have read. */
 public final class ReadMemory {
-  public static final long MAX_BYTES = 2 * BatchReads.MAX_BYTES;
+  public static final long MAX_BYTES = 2 * ReadSet.MAX_BYTES;
 
   /** A batch that holds less is never refused, so that large reads do not stop small ones. */
   private static final long SMALL_BYTES = 64 << 10;

@@ -1,27 +1,29 @@
 /**
- * Runs the jobs of all connections in batches, and commits each batch as one transaction.
+ * Optimistic concurrency control with group commit: runs commands in batches on copies of their
+ * keys, and commits each batch as one transaction that validates its read set.
  *
- * <p>{@link dev.flotilla.redis.lane.Lanes} queues jobs that share a key or a connection in one
- * lane. A batch of that lane then makes <i>attempts</i>:
+ * <p>A {@code Job} is one command or one MULTI. {@code Lanes} queues jobs that share a key or a
+ * connection in one {@code Lane}, so they do not conflict, and a pipeline keeps its order. {@code
+ * LaneScheduler} takes a {@code Batch} from each free lane, and a {@code BatchProcessor} makes
+ * attempts to commit it:
  *
  * <ol>
- *   <li>{@code BatchReader} reads the keys that the jobs name, or takes {@code Guesses} for them.
- *   <li>{@code LaneRun} runs the jobs on those records, and buffers their writes. If a job needed a
- *       record that was not read, that is read, and the jobs run again.
- *   <li>{@code CommitPlan} makes one transaction of the writes, which checks that nothing that was
- *       read has changed. Only then do the replies count.
+ *   <li>{@code BatchReader} fills the {@code ReadSet}, from the groups or from {@code
+ *       SpeculativeReads}.
+ *   <li>{@code BatchRun} runs the jobs in a {@code Workspace}, which buffers their writes. If a job
+ *       needed a record that was not read, the record is read, and the jobs run again.
+ *   <li>{@code CommitPlan} lists the writes and the checks, and {@code Committer} sends them.
+ *       Replies leave only after the commit.
  * </ol>
  *
- * <p>Another attempt follows only a {@code Setback}, which certainly had no effect. After an
- * unknown outcome the jobs get an error that says so.
+ * <p>An attempt is repeated only if it certainly had no effect. Unlike in the textbook, a batch
+ * reserves its keys after a conflict ({@code KeyReservations}), so that a slow batch is not
+ * starved.
  *
- * <p>A batch has up to 256 jobs. After 64 rounds of reading, a script waits for each further record
- * instead of running again. After a failed check, the batch asks the leaders to keep younger
- * batches away from its keys. Batches run on the balancer's first event loop; scripts, and commands
- * that turn out to be large, move to other threads.
+ * <p>A batch that takes long <i>stalls</i>: its lane goes on without it, except for the jobs of the
+ * same connections and keys. A single plain SET needs no lane at all ({@code DirectSets}).
  *
- * <p>A group refuses a write under a full quota when it applies it, and cannot tell a batch's
- * commands apart. So after such a refusal {@code QuotaJudge} judges them one by one.
+ * <p>All classes are confined to the engine loop, unless they say otherwise.
  */
 @NullMarked
 package dev.flotilla.redis.lane;

@@ -11,9 +11,9 @@ import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
-import dev.flotilla.redis.runtime.Patience;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
@@ -196,7 +196,7 @@ public final class DatabaseListing {
               ? KvRequest.Scan.names(rest, keys)
               : new KvRequest.Scan(rest, keys, false);
       then(
-          scan.page(request, Patience.call(router)),
+          scan.page(request, ClusterTimeouts.call(router)),
           done,
           answer -> {
             if (answer instanceof KvAnswer.Keys page) {
@@ -274,7 +274,7 @@ public final class DatabaseListing {
       done.complete(EngineErrors.of(failure));
     } else if (progress.rest() != null) {
       then(
-          deletes.step(progress, RangeDelete.MAX_STEP_KEYS, Patience.nanos(router)),
+          deletes.step(progress, RangeDelete.MAX_STEP_KEYS, ClusterTimeouts.nanos(router)),
           done,
           next -> delete(next, ranges, done));
     } else if (ranges.hasNext()) {

@@ -9,7 +9,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.redis.listing.UserCursors.Cursor;
-import dev.flotilla.redis.runtime.Patience;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -74,7 +74,7 @@ final class ScanCursors {
     return router.execute(
         KvRequest.Read.ofValue(
             name(number).toByteArray(), KvRequest.INLINE_BYTES, KvRequest.Consistency.LINEARIZABLE),
-        Patience.call(router));
+        ClusterTimeouts.call(router));
   }
 
   /** Notes that the call with this cursor has listed the last key. */
@@ -101,7 +101,7 @@ final class ScanCursors {
   }
 
   private CompletableFuture<KvAnswer> write(Command.Builder command) {
-    return router.execute(new KvRequest.Write(command), Patience.call(router));
+    return router.execute(new KvRequest.Write(command), ClusterTimeouts.call(router));
   }
 
   private boolean hasExpired(long issuedNanos) {

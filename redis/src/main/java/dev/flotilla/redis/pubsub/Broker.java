@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.List;
@@ -48,13 +49,16 @@ public final class Broker {
     return subscriptions;
   }
 
-  public Subscriber newSubscriber(Subscriber.Connection connection) {
-    return new Subscriber(this, connection);
-  }
-
-  /** What a PUBLISH to this channel should wait for, which takes some seconds at most; or null. */
-  public @Nullable CompletableFuture<?> changesOf(ByteString channel) {
-    return pending.of(channel);
+  /**
+   * What a command must wait for, some seconds at most, or null. PUBLISH waits for this balancer's
+   * earlier changes of the channel's subscribers, and a count for the other balancers' counts.
+   */
+  public @Nullable CompletableFuture<?> awaitedBy(CommandSpec spec, List<ByteString> words) {
+    return switch (spec.action()) {
+      case PUBLISH -> pending.of(words.get(1));
+      case COUNT_SUBSCRIBERS -> census().refresh();
+      default -> null;
+    };
   }
 
   /**

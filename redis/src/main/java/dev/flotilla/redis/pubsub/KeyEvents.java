@@ -136,7 +136,6 @@ final class KeyEvents implements StandingWatch.User {
         sendKeyevent(database, KeyEvent.DEL, key);
       }
     }
-    subscriptions.flush();
   }
 
   private static List<KeyEvent> eventsOf(Event change) {

@@ -153,7 +153,7 @@ final class MessageFeed implements StandingWatch.User {
         }
       }
     }
-    subscriptions.flush();
+
     advance();
   }
 

@@ -6,7 +6,9 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -19,7 +21,7 @@ public final class Subscriber {
   public static final long MAX_UNREAD_BYTES = 32 << 20;
 
   /** How long a subscription waits for the groups. */
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long MAX_BYTES = 16 << 20;
@@ -36,38 +38,55 @@ public final class Subscriber {
 
   /** What a subscriber needs of its connection. */
   public interface Connection {
-    /** With the rights that the caller has now. */
+    /** Checks the client's current rights. */
     boolean mayRead(KeyInterval keys);
 
-    /** One of its commands was refused for lack of a right to this key or range. */
-    void denied(ByteString key, boolean write);
+    /** Reports that a subscription lacked the right to this key or range. */
+    void denied(ByteString key);
 
-    /** Writes something that answers no command. */
+    /** Sends something that answers no command. */
     void push(Reply reply);
 
-    /** No further reply is ready for now. */
-    void flush();
+    /** Reports that the oldest change waits for a group, perhaps for long. */
+    void waiting();
 
-    /** What has been written, but not taken by the client. */
-    long unreadBytes();
-
-    /** Its oldest command is about to wait, perhaps for long. False refuses that. */
-    boolean beginWaiting();
-
-    void endWaiting();
-
-    /** Closes it. A change of subscriptions that is under way gets no reply. */
+    /** Closes the connection. Changes that are under way get no reply. */
     void disconnect(Fault fault);
+  }
+
+  /**
+   * A SUBSCRIBE, an UNSUBSCRIBE, or one of their variants.
+   *
+   * @param number counts the connection's commands
+   * @param lastReceived the number of the last command that had arrived when this one started
+   * @param answer gets the last confirmation or an error. Earlier confirmations are pushed
+   */
+  public record Change(
+      CommandSpec spec,
+      List<ByteString> words,
+      long number,
+      long lastReceived,
+      Consumer<Reply> answer) {}
+
+  /** The number of subscriptions of each kind. */
+  public record Counts(int channels, int patterns, int shardedChannels) {
+    public static final Counts NONE = new Counts(0, 0, 0);
+
+    public boolean hasAny() {
+      return channels + patterns + shardedChannels > 0;
+    }
   }
 
   private final Broker broker;
   private final Connection connection;
   private final Set<Topic> topics = new LinkedHashSet<>();
+  private final Deque<Change> changes = new ArrayDeque<>(1);
+  private boolean changing;
+  private boolean draining;
   private long bytes;
   private int patterns;
   private int sharded;
   private boolean closed;
-  private boolean waiting;
 
   /** The numbers of the running command, and of the last one that its connection has received. */
   private long running;
@@ -77,46 +96,55 @@ public final class Subscriber {
   /** While the feed has just caught up, the last command that had arrived before it began to. */
   private long caughtUpFor;
 
-  Subscriber(Broker broker, Connection connection) {
+  /** Any thread may create a subscriber. It has no effect before its first change. */
+  public Subscriber(Broker broker, Connection connection) {
     this.broker = broker;
     this.connection = connection;
   }
 
-  public int channels() {
-    return topics.size() - patterns - sharded;
-  }
-
-  public int shardedChannels() {
-    return sharded;
-  }
-
-  public int patterns() {
-    return patterns;
+  public Counts counts() {
+    return new Counts(topics.size() - patterns - sharded, patterns, sharded);
   }
 
   Set<Topic> topics() {
     return topics;
   }
 
-  /**
-   * Runs SUBSCRIBE, UNSUBSCRIBE or their other forms. The connection's next command must wait for
-   * the answer.
-   *
-   * @param number of this command on its connection, from 1
-   * @param behind how many more commands have arrived
-   * @param answer gets the last confirmation or an error, and must write it at once, so that no
-   *     message overtakes it. Earlier confirmations are pushed
-   */
-  public void run(
-      CommandSpec spec, List<ByteString> command, long number, int behind, Consumer<Reply> answer) {
-    running = number;
-    received = number + behind;
+  /** Applies a change after the earlier ones. */
+  public void submit(Change change) {
+    received = change.lastReceived;
+    changes.add(change);
+    drain();
+  }
+
+  private void drain() {
+    if (draining) {
+      return;
+    }
+    draining = true;
+    while (!changing && !closed && !changes.isEmpty()) {
+      Change next = changes.remove();
+      changing = true;
+      running = next.number;
+      run(
+          next.spec,
+          next.words,
+          reply -> {
+            next.answer.accept(reply);
+            changing = false;
+            drain();
+          });
+    }
+    draining = false;
+  }
+
+  private void run(CommandSpec spec, List<ByteString> command, Consumer<Reply> answer) {
     SessionAction action = spec.action();
     Topic.Kind of = Topic.Kind.of(action);
     List<Topic> named = command.stream().skip(1).map(argument -> new Topic(argument, of)).toList();
     Reply kind = Reply.bulk(spec.name());
     if (action.subscribes()) {
-      subscribe(kind, named, broker.loop.nanoTime() + PATIENCE_NANOS, answer);
+      subscribe(kind, named, broker.loop.nanoTime() + TIMEOUT_NANOS, answer);
       return;
     }
     List<Topic> ended =
@@ -135,7 +163,7 @@ public final class Subscriber {
     }
     Reply refusal = refusal(named);
     if (refusal != null) {
-      stopWaiting();
+
       answer.accept(refusal);
       return;
     }
@@ -147,27 +175,16 @@ public final class Subscriber {
             return;
           }
           if (caughtUp) {
-            stopWaiting();
+
             Reply late = refusal(named); // others may have taken the room meanwhile
             answer.accept(late != null ? late : confirm(kind, named, this::add));
-          } else if (broker.loop.nanoTime() - deadlineNanos < 0 && beginWaiting()) {
+          } else if (broker.loop.nanoTime() - deadlineNanos < 0) {
+            connection.waiting();
             broker.loop.after(PAUSE_NANOS, () -> subscribe(kind, named, deadlineNanos, answer));
           } else {
             disconnect(Fault.NOT_BEGUN);
           }
         });
-  }
-
-  private boolean beginWaiting() {
-    waiting = waiting || connection.beginWaiting();
-    return waiting;
-  }
-
-  private void stopWaiting() {
-    if (waiting) {
-      waiting = false;
-      connection.endWaiting();
-    }
   }
 
   /**
@@ -205,7 +222,7 @@ public final class Subscriber {
               topic.isPattern() ? Glob.of(topic.name()).literalPrefix() : topic.name());
       if (!connection.mayRead(
           topic.isPattern() ? KeyInterval.ofPrefix(key) : KeyInterval.ofKey(key))) {
-        connection.denied(key, false);
+        connection.denied(key);
         return Reply.error(PubSubCommands.NO_PERMISSION);
       }
       more += topics.contains(topic) ? 0 : topic.bytes();
@@ -276,15 +293,6 @@ public final class Subscriber {
       disconnect(Fault.RIGHT_LOST);
     } else if (about == null || connection.mayRead(KeyInterval.ofKey(about))) {
       connection.push(message);
-      if (connection.unreadBytes() > MAX_UNREAD_BYTES) {
-        disconnect(Fault.TOO_MUCH_UNREAD);
-      }
-    }
-  }
-
-  void flush() {
-    if (!closed) {
-      connection.flush();
     }
   }
 
@@ -302,7 +310,7 @@ public final class Subscriber {
   /** Ends all subscriptions without a word. */
   public void close() {
     closed = true;
-    stopWaiting();
+
     List.copyOf(topics).forEach(this::remove);
   }
 }

@@ -36,8 +36,6 @@ final class Subscriptions implements Channels {
   /** The number of subscriptions, by the head of the log that has their messages. */
   private final Map<ByteString, Integer> byHead = new LinkedHashMap<>();
 
-  private final Set<Subscriber> unflushed = new LinkedHashSet<>();
-
   /** It counts those of the other balancers. */
   final SubscriberCensus census;
 
@@ -132,8 +130,6 @@ final class Subscriptions implements Channels {
   }
 
   /**
-   * Call {@link #flush} after the last message.
-   *
    * @param about the stored key that the message reveals, if any
    */
   void deliver(ByteString channel, ByteString message, @Nullable ByteString about) {
@@ -176,14 +172,7 @@ final class Subscriptions implements Channels {
     ByteString rightsKey = MessageLog.rightsKey(channel);
     for (Subscriber subscriber : List.copyOf(audience.subscribers)) {
       subscriber.receive(push, rightsKey, about);
-      unflushed.add(subscriber);
     }
-  }
-
-  void flush() {
-    List<Subscriber> written = List.copyOf(unflushed);
-    unflushed.clear();
-    written.forEach(Subscriber::flush);
   }
 
   @Override

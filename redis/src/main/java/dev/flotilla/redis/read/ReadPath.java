@@ -2,6 +2,7 @@ package dev.flotilla.redis.read;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.Lookup;
+import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.lane.CachedRun;
@@ -30,7 +31,7 @@ public final class ReadPath {
     void missed();
   }
 
-  private final ReadLoop loop;
+  private final RollCalls cache;
   private final LaneContext lanes;
   private final EngineEvents events;
   private final RandomGenerator random;
@@ -38,8 +39,8 @@ public final class ReadPath {
   /**
    * @param random only the loop uses it
    */
-  public ReadPath(ReadLoop loop, LaneContext lanes, EngineEvents events, RandomGenerator random) {
-    this.loop = loop;
+  public ReadPath(RollCalls cache, LaneContext lanes, EngineEvents events, RandomGenerator random) {
+    this.cache = cache;
     this.lanes = lanes;
     this.events = events;
     this.random = random;
@@ -53,14 +54,11 @@ public final class ReadPath {
    */
   public void start(
       List<Invocation> commands, int database, OptionalLong staleAfterNanos, Listener listener) {
-    if (!loop.isCurrent()) {
-      loop.execute(() -> start(commands, database, staleAfterNanos, listener));
-      return;
-    }
+
     Reads reads = new Reads(commands, database, listener);
-    if (staleAfterNanos.isPresent() && loop.cache().readStale(reads, staleAfterNanos.getAsLong())) {
+    if (staleAfterNanos.isPresent() && cache.readStale(reads, staleAfterNanos.getAsLong())) {
       reads.found();
-    } else if (!loop.cache().read(reads)) {
+    } else if (!cache.read(reads)) {
       listener.missed();
     }
   }

@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
  * Time, randomness, threads and watches of the engine.
  *
  * @param wallMillis since 1970; it orders the claims of different balancers
- * @param loop the one thread that may use the engine and its sessions; it never runs a task at once
+ * @param loop the engine loop, which runs tasks in order and never inside the call
  * @param workers if they keep rejecting a batch, that gets TRYAGAIN
  * @param watches for blocked commands and subscribers
  */
@@ -23,8 +23,8 @@ public record EngineEnvironment(
     return router.ticker().nanoTime();
   }
 
-  /** Runs the task on the loop, after the delay. */
-  public void after(long delayNanos, Runnable task) {
-    router.timer().after(delayNanos, () -> loop.execute(task));
+  /** Runs the task on the given loop, after the delay. */
+  public void after(long delayNanos, Executor onLoop, Runnable task) {
+    router.timer().after(delayNanos, () -> onLoop.execute(task));
   }
 }

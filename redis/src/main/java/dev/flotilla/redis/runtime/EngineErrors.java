@@ -24,7 +24,7 @@ public final class EngineErrors {
   public static final Reply WITHDRAWN =
       tryAgain("it, or an earlier command of its pipeline, was refused");
 
-  private static final List<ByteString> PASSING =
+  private static final List<ByteString> TRANSIENT =
       List.of(ByteString.copyFromUtf8("TRYAGAIN "), ByteString.copyFromUtf8("LOADING "));
 
   private EngineErrors() {}
@@ -34,9 +34,9 @@ public final class EngineErrors {
   }
 
   /** Whether it is an error after which libraries send commands again. */
-  public static boolean isPassing(Reply reply) {
+  public static boolean isTransient(Reply reply) {
     return reply instanceof Reply.Failure failure
-        && PASSING.stream().anyMatch(failure.text()::startsWith);
+        && TRANSIENT.stream().anyMatch(failure.text()::startsWith);
   }
 
   public static String tooMuchWritten(int maxBytes) {

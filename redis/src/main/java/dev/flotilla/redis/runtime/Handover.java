@@ -2,6 +2,7 @@ package dev.flotilla.redis.runtime;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /** Passes work between threads. Each method names its executor, so no pool is ever implied. */
 public final class Handover {
@@ -28,5 +29,12 @@ public final class Handover {
     CompletableFuture<Void> done = start.thenRun(work);
     executor.execute(() -> start.complete(true));
     return done;
+  }
+
+  /**
+   * Passes the future's value on in a task of the executor. If the future fails, that task throws.
+   */
+  public static <T> void then(CompletableFuture<T> future, Executor executor, Consumer<T> next) {
+    var _ = future.whenComplete((_, _) -> executor.execute(() -> next.accept(future.resultNow())));
   }
 }

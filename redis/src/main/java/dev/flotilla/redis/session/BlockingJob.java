@@ -4,152 +4,130 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.lane.Job;
 import dev.flotilla.redis.lane.JobResult;
+import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.waiting.Wait;
 import dev.flotilla.redis.waiting.Waiter;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Takes a blocking command back and forth between its lane and the waiters. */
-final class BlockingJob implements Job.Listener, Waiter.Command {
-  private static final Reply UNBLOCKED =
-      Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
-  private static final Reply NO_ROOM = Reply.error("TRYAGAIN too many clients are waiting");
+/**
+ * Moves a blocking command between the lanes and the waiters. It is confined to the engine loop.
+ *
+ * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job, which the
+ * cache usually answers, and which shares no lane with the writers of its keys.
+ */
+final class BlockingJob implements Waiter.Command {
+  static final Reply UNBLOCKED = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
+  static final Reply TOO_MANY = Reply.error("TRYAGAIN too many clients are waiting");
 
   /**
-   * How long it starts again where another command gets TRYAGAIN. Its client is ready to wait, and
-   * the workers of Celery and RQ exit when a pop fails.
+   * How long it retries instead of getting TRYAGAIN, after which Celery's and RQ's workers exit.
    */
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final SessionContext context;
-  private final SessionPeer peer;
+  private final JobSource source;
+  private final Supplier<KeyRights> rights;
   private final Invocation command;
-  private final BiConsumer<JobResult, Reply> whenAnswered;
-  private final long mark;
-  private final long startNanos;
-
-  /** Its latest run. */
-  private @Nullable Job job;
-
-  private @Nullable JobResult result;
+  private final int database;
+  private final Runnable onBlocked;
+  private final BiConsumer<JobResult, Reply> onAnswer;
+  private long mark;
+  private long startNanos;
+  private List<ByteString> arguments;
+  private Reply onTimeout = Reply.NULL_ARRAY;
+  private @Nullable JobResult lastResult;
   private @Nullable Waiter waiter;
-  private List<ByteString> again;
-  private boolean countsAsWaiting;
-  private boolean hasBlocked;
-  private boolean hasStartedAgain;
+  private boolean probes;
+  private boolean wasWoken;
+  private boolean hasRetried;
   private boolean unblocked;
-  private boolean abandoned;
 
-  /** When the first of its latest runs failed; null = the last one did not. */
+  /** When the current series of failed runs began; null if the last run did not fail. */
   private @Nullable Long failingSinceNanos;
 
-  private Reply onTimeout = Reply.NULL_ARRAY;
-
-  /**
-   * @param whenAnswered gets the result of the last run, and the reply
-   */
+  /** Both callbacks run on the connection's loop. The second gets the last result and the reply. */
   BlockingJob(
       SessionContext context,
-      SessionPeer peer,
+      JobSource source,
+      Supplier<KeyRights> rights,
       Invocation command,
-      BiConsumer<JobResult, Reply> whenAnswered) {
+      int database,
+      Runnable onBlocked,
+      BiConsumer<JobResult, Reply> onAnswer) {
     this.context = context;
-    this.peer = peer;
+    this.source = source;
+    this.rights = rights;
     this.command = command;
-    this.whenAnswered = whenAnswered;
-    this.mark = context.waiters().mark();
-    this.startNanos = now();
-    this.again = command.arguments();
+    this.database = database;
+    this.onBlocked = onBlocked;
+    this.onAnswer = onAnswer;
+    this.arguments = command.arguments();
   }
 
-  private long now() {
-    return context.environment().nanoTime();
-  }
-
-  /**
-   * @param run must have this as its listener
-   */
-  void start(Job run) {
-    job = run;
-    context.lanes().add(run);
-  }
-
-  @Override
-  public void ended(JobResult latest) {
-    if (abandoned) {
-      return;
-    }
-    result = latest;
-    JobResult.Unserved unserved = latest.unserved();
-    boolean refused = latest.outcome().isRefusal();
-    if (unblocked && (refused || (unserved != null && waiter == null))) {
-      answer(onTimeout);
-      return;
-    }
-    if (refused && isPatient() && beginWaiting()) {
-      // Outside its lines it does not hold up those who wait only for keys that can be read.
-      leaveLines();
-      hasStartedAgain = true;
-      enterLane();
-      return;
-    }
-    failingSinceNanos = null;
-    if (unserved == null) {
-      answer(latest.reply());
-    } else if (waiter != null) {
-      waiter.foundNothing();
-    } else if (beginWaiting()) {
-      again = unserved.again();
-      onTimeout = latest.reply();
-      Waiter parked = context.waiters().park(rest(unserved.what()), this);
-      waiter = parked;
-      context.waiters().wakeIfChanged(parked, mark);
-    } else {
-      answer(NO_ROOM);
-    }
-  }
-
-  /** Later commands wait for it anyway. */
-  @Override
-  public void inDoubt() {}
-
-  private boolean isPatient() {
-    if (failingSinceNanos == null) {
-      failingSinceNanos = now();
-    }
-    return now() - failingSinceNanos < PATIENCE_NANOS;
-  }
-
-  private boolean beginWaiting() {
-    countsAsWaiting = countsAsWaiting || peer.beginWaiting();
-    return countsAsWaiting;
-  }
-
-  /** The time that it has spent on failed runs counts towards its timeout. */
-  private Wait rest(Wait whole) {
-    if (!hasStartedAgain || whole.timeoutMillis() == 0) {
-      return whole;
-    }
-    long spent = TimeUnit.NANOSECONDS.toMillis(now() - startNanos);
-    return new Wait(
-        whole.keys(), whole.type(), whole.group(), Math.max(1, whole.timeoutMillis() - spent));
-  }
-
-  @Override
-  public void runAgain() {
-    hasBlocked = true;
+  void start(boolean asProbe) {
+    probes = asProbe;
+    mark = context.waiters().mark();
+    startNanos = context.environment().nanoTime();
     enterLane();
   }
 
   private void enterLane() {
     // The rights may have changed during the wait.
-    Invocation next =
-        new Invocation(command.spec(), again, peer.rights(), command.keys(), false, null);
-    start(Objects.requireNonNull(job).again(next, hasBlocked));
+    Invocation call =
+        new Invocation(command.spec(), arguments, rights.get(), command.keys(), false, null);
+    Job job = new Job(source, List.of(call), database, null, this::onResult);
+    context.lanes().add(job.blocking(probes && !wasWoken, wasWoken), null);
+  }
+
+  private void onResult(JobResult result) {
+    lastResult = result;
+    JobResult.Unserved unserved = result.unserved();
+    long now = context.environment().nanoTime();
+    boolean refused = result.outcome().isRefusal();
+    failingSinceNanos = refused ? Objects.requireNonNullElse(failingSinceNanos, now) : null;
+    if (source.isClosed() || (unblocked && (refused || (unserved != null && waiter == null)))) {
+      answer(onTimeout);
+    } else if (result.discardedWrites()) {
+      probes = false;
+      enterLane();
+    } else if (failingSinceNanos != null && now - failingSinceNanos < RETRY_NANOS) {
+      leaveLines(); // others in its lines may need only keys that can be read
+      context.link().fromEngine().execute(onBlocked);
+      hasRetried = true;
+      enterLane();
+    } else if (unserved == null) {
+      answer(result.reply());
+    } else if (waiter != null) {
+      waiter.foundNothing();
+    } else {
+      context.link().fromEngine().execute(onBlocked);
+      arguments = unserved.again();
+      onTimeout = result.reply();
+      waiter = context.waiters().park(remaining(unserved.what(), now), this);
+      context.waiters().wakeIfChanged(waiter, mark);
+    }
+  }
+
+  /** The time spent on failed runs counts towards the timeout. */
+  private Wait remaining(Wait whole, long nowNanos) {
+    if (!hasRetried || whole.timeoutMillis() == 0) {
+      return whole;
+    }
+    long millis = whole.timeoutMillis() - TimeUnit.NANOSECONDS.toMillis(nowNanos - startNanos);
+    return new Wait(whole.keys(), whole.type(), whole.group(), Math.max(1, millis));
+  }
+
+  @Override
+  public void runAgain() {
+    wasWoken = true;
+    enterLane();
   }
 
   @Override
@@ -157,44 +135,25 @@ final class BlockingJob implements Job.Listener, Waiter.Command {
     answer(onTimeout);
   }
 
-  /** Ends the wait as a timeout does. False if it does not wait. */
-  boolean unblock(boolean asError) {
-    if (!countsAsWaiting) {
-      return false;
-    }
-    onTimeout = asError ? UNBLOCKED : onTimeout;
+  /** Ends the wait as a timeout does, with this reply if any. A run in flight may still succeed. */
+  void unblock(@Nullable Reply reply) {
+    onTimeout = reply == null ? onTimeout : reply;
     unblocked = true;
-    // Without a waiter it has started again, and the end of that run answers it.
     if (waiter != null) {
       waiter.expire();
     }
-    return true;
-  }
-
-  /** Its connection has closed, so it must take nothing. */
-  void abandon() {
-    abandoned = true;
-    Objects.requireNonNull(job).withdraw();
-    stopWaiting();
   }
 
   private void answer(Reply reply) {
-    stopWaiting();
-    whenAnswered.accept(Objects.requireNonNull(result), reply);
-  }
-
-  private void stopWaiting() {
     leaveLines();
-    if (countsAsWaiting) {
-      countsAsWaiting = false;
-      peer.endWaiting();
-    }
+    JobResult result = Objects.requireNonNull(lastResult);
+    context.link().fromEngine().execute(() -> onAnswer.accept(result, reply));
   }
 
   private void leaveLines() {
     Waiter parked = waiter;
+    waiter = null;
     if (parked != null) {
-      waiter = null;
       parked.leave();
     }
   }

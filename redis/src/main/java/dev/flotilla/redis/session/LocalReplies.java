@@ -51,7 +51,7 @@ final class LocalReplies {
 
   /** After a TRYAGAIN among its replies, Redisson would send the whole MULTI again. */
   private static Reply inside(Reply reply) {
-    return EngineErrors.isPassing(reply)
+    return EngineErrors.isTransient(reply)
         ? Reply.error("ERR " + ((Reply.Failure) reply).text().toStringUtf8())
         : reply;
   }

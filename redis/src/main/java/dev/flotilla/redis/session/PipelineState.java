@@ -15,19 +15,21 @@ final class PipelineState {
   static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /** For a command whose client is ready to wait. */
-  private static final long LONG_PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MAX_BLOCKING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** For the MULTIs of a pipeline. Redisson sends them again after three seconds. */
-  private static final long SHORT_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long MAX_MULTI_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private boolean hasUsedKeys;
 
   // Of the current pipeline.
+  long firstCommand;
   private boolean pipelineHasUsedKeys;
   private boolean refused;
   private long pausedNanos;
 
-  void begin() {
+  void begin(long commandNumber) {
+    firstCommand = commandNumber;
     pipelineHasUsedKeys = false;
     refused = false;
     pausedNanos = 0;
@@ -56,10 +58,10 @@ final class PipelineState {
    * Workers exit when a pop or a MULTI fails, and subscribers stop listening.
    */
   boolean pauses(CommandSpec command, boolean inMulti) {
-    boolean isPatient =
+    boolean expectsToWait =
         command.has(CommandFlag.BLOCKING) || command.action().changesSubscriptions();
-    long patience = inMulti ? SHORT_PATIENCE_NANOS : isPatient ? LONG_PATIENCE_NANOS : 0;
-    if (pausedNanos >= patience) {
+    long maxNanos = inMulti ? MAX_MULTI_PAUSE_NANOS : expectsToWait ? MAX_BLOCKING_PAUSE_NANOS : 0;
+    if (pausedNanos >= maxNanos) {
       return false;
     }
     pausedNanos += PAUSE_NANOS;

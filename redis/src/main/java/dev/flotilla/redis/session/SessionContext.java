@@ -1,17 +1,22 @@
 package dev.flotilla.redis.session;
 
 import dev.flotilla.redis.command.CommandTable;
-import dev.flotilla.redis.lane.Lanes;
+import dev.flotilla.redis.lane.DirectSets;
+import dev.flotilla.redis.lane.LaneScheduler;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
+import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.waiting.Waiters;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
-import java.util.random.RandomGenerator;
+import java.util.function.Supplier;
 
 /**
- * What the sessions of one balancer work with.
+ * What the sessions of one connection loop share. They reach {@code lanes}, {@code listing}, {@code
+ * waiters}, {@code broker} and {@code trackedKeys} only by messages through {@code link}.
  *
  * @param maxValueBytes the groups' limit of a value
  */
@@ -19,9 +24,20 @@ public record SessionContext(
     CommandTable table,
     IntSupplier maxValueBytes,
     EngineEnvironment environment,
-    Lanes lanes,
+    LoopLink link,
+    ReadPath reads,
+    DirectSets directSets,
+    LaneScheduler lanes,
     DatabaseListing listing,
     Waiters waiters,
     Broker broker,
-    TrackedKeys trackedKeys,
-    RandomGenerator random) {}
+    TrackedKeys trackedKeys) {
+
+  /** Starts asynchronous work on the engine loop, after this loop's earlier messages. */
+  <T> CompletableFuture<T> askEngine(Supplier<CompletableFuture<T>> work) {
+    CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+    CompletableFuture<T> result = arrived.thenCompose(_ -> work.get());
+    link.toEngine().execute(() -> arrived.complete(true));
+    return result;
+  }
+}

@@ -1,105 +1,63 @@
 package dev.flotilla.redis.session;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandSpec;
-import dev.flotilla.redis.command.SessionAction;
-import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.resp.RespVersion;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import dev.flotilla.redis.runtime.CommandOutcome;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A connection's part in publishing and subscribing. */
+/** Forwards a connection's SUBSCRIBE and UNSUBSCRIBE to its subscriber on the engine loop. */
 final class SessionSubscriptions {
+  private record Remote(PushChannel channel, Subscriber subscriber) {}
+
+  /** The subscriptions as of the last confirmation. */
+  Subscriber.Counts counts = Subscriber.Counts.NONE;
+
   private final SessionContext context;
-  private final SessionPeer peer;
-  private @Nullable Subscriber subscriber;
-  private @Nullable CompletableFuture<?> beforePublish;
-  private boolean isKnownToBroker;
-  private int awaitedChanges;
+  private final CommandQueue queue;
+  private final Supplier<PushChannel> channels;
+  private @Nullable Remote remote;
 
-  SessionSubscriptions(SessionContext context, SessionPeer peer) {
+  SessionSubscriptions(SessionContext context, CommandQueue queue, Supplier<PushChannel> channels) {
     this.context = context;
-    this.peer = peer;
-  }
-
-  /** After a subscription it stays so, because the broker may call a subscriber that has ended. */
-  boolean isKnownToBroker() {
-    return isKnownToBroker || awaitedChanges > 0;
-  }
-
-  int channels() {
-    return subscriber == null ? 0 : subscriber.channels();
-  }
-
-  int shardedChannels() {
-    return subscriber == null ? 0 : subscriber.shardedChannels();
+    this.queue = queue;
+    this.channels = channels;
   }
 
   boolean isSubscriber() {
-    return subscriber != null && channels() + patterns() + shardedChannels() > 0;
+    return counts.hasAny();
   }
 
-  int patterns() {
-    return subscriber == null ? 0 : subscriber.patterns();
-  }
-
-  /** What the command gets instead of running, because the connection is a subscriber; or null. */
-  @Nullable Reply replacement(CommandSpec spec, List<ByteString> command) {
-    return isSubscriber() && peer.version() == RespVersion.RESP2
-        ? PubSubCommands.whileSubscribed(spec, command)
-        : null;
-  }
-
-  /** See {@link Subscriber#run}. */
-  void change(
-      CommandSpec spec, List<ByteString> command, long number, int behind, Consumer<Reply> answer) {
-    if (subscriber == null) {
-      subscriber = context.broker().newSubscriber(peer);
-      isKnownToBroker = true;
+  void change(PendingCommand command, CommandSpec spec) {
+    if (remote == null) {
+      PushChannel channel = channels.get();
+      remote = new Remote(channel, new Subscriber(context.broker(), channel));
     }
-    subscriber.run(spec, command, number, behind, answer);
+    Remote to = remote;
+    Consumer<Reply> onEngine =
+        reply -> {
+          Subscriber.Counts after = to.subscriber.counts();
+          to.channel.send(() -> confirm(command, reply, after));
+        };
+    var change =
+        new Subscriber.Change(spec, command.words, command.number, queue.lastNumber(), onEngine);
+    context.link().toEngine().execute(() -> to.subscriber.submit(change));
   }
 
-  /**
-   * Holds a PUBLISH back until this balancer's earlier changes of its subscribers are done, and a
-   * count of subscribers until those of the other balancers are read.
-   *
-   * @param askAgain runs on the loop when they are
-   */
-  boolean holdsBack(CommandSpec spec, List<ByteString> command, Runnable askAgain) {
-    boolean publishes = spec.action() == SessionAction.PUBLISH;
-    if (!publishes && spec.action() != SessionAction.COUNT_SUBSCRIBERS) {
-      return false;
-    }
-    CompletableFuture<?> changes = beforePublish;
-    if (changes == null) {
-      changes =
-          publishes
-              ? context.broker().changesOf(command.get(1))
-              : context.broker().census().refresh();
-      if (changes != null) {
-        awaitedChanges++;
-        Runnable onLoop =
-            () -> {
-              awaitedChanges--;
-              askAgain.run();
-            };
-        var unused = changes.thenRun(() -> context.environment().loop().execute(onLoop));
-      }
-    }
-    beforePublish = changes == null || changes.isDone() ? null : changes;
-    return beforePublish != null;
+  private void confirm(PendingCommand command, Reply reply, Subscriber.Counts after) {
+    counts = after;
+    queue.answer(command, reply, CommandOutcome.insteadOfRunning(reply));
   }
 
-  /** Ends all subscriptions without a word. */
+  /** Ends all subscriptions without a confirmation. No message follows. */
   void close() {
-    if (subscriber != null) {
-      subscriber.close();
-      subscriber = null;
+    if (remote != null) {
+      remote.channel.close();
+      context.link().toEngine().executeAndFlush(remote.subscriber::close);
+      remote = null;
+      counts = Subscriber.Counts.NONE;
     }
   }
 }

@@ -1,12 +1,12 @@
 package dev.flotilla.redis.session;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
-import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.lane.JobSource;
-import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.tracking.InvalidationInbox;
 import dev.flotilla.redis.tracking.Tracker;
@@ -14,74 +14,96 @@ import dev.flotilla.redis.tracking.TrackingMode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntToLongFunction;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection's part in tracking keys. It has this from its first use on, and stays joined to the
- * engine, which may call it at any time.
+ * A connection's side of CLIENT TRACKING. The tracked keys are on the engine loop, so a reply waits
+ * until that loop has registered its keys. Any invalidation that is due already then follows the
+ * reply directly, through the same mailbox.
+ *
+ * <p>The engine loop calls the methods of {@link InvalidationInbox}, and the connection's the rest.
  */
 public final class SessionTracking implements InvalidationInbox {
-
   /**
-   * What is known of a command when it starts.
+   * What is needed to register a command's reads.
    *
-   * @param cached gets the stored keys that the cache has answered, with their change revisions
-   * @param chosen whether CLIENT CACHING has come before it
+   * @param clock the count of changes when the command started
+   * @param fromCache collects the change revisions of the keys that the cache has answered
+   * @param chosen whether CLIENT CACHING preceded the command
    */
-  record Start(long clock, Map<ByteString, Long> cached, boolean chosen, boolean isExec) {}
+  record Reads(long clock, Map<ByteString, Long> fromCache, boolean chosen, boolean isExec) {}
+
+  private static final Reply INVALIDATE = Reply.bulk("invalidate");
+  private static final Reply MESSAGE = Reply.bulk("message");
+  private static final Reply CHANNEL = Reply.bulk("__redis__:invalidate");
+  private static final Reply BROKEN = Reply.bulk("tracking-redir-broken");
+
+  /** The clock of a MULTI that started without tracking, and may turn it on. */
+  private static final long UNTRACKED = -1;
 
   private final SessionContext context;
   private final SessionPeer peer;
-  private final JobSource caller;
-  private final SessionSubscriptions subscriptions;
+  private final JobSource source;
+  private final PushChannel channel;
+  private final BooleanSupplier isSubscriber;
   private @Nullable Tracker tracker;
+  private @Nullable TrackingMode mode;
+  private Tracker.@Nullable Redirect redirect;
   private boolean chosen;
-  private boolean closed;
+  private long lastRegistered;
 
   SessionTracking(
       SessionContext context,
       SessionPeer peer,
-      JobSource caller,
-      SessionSubscriptions subscriptions) {
+      JobSource source,
+      PushChannel channel,
+      BooleanSupplier isSubscriber) {
     this.context = context;
     this.peer = peer;
-    this.caller = caller;
-    this.subscriptions = subscriptions;
+    this.source = source;
+    this.channel = channel;
+    this.isSubscriber = isSubscriber;
   }
 
   /** Null while tracking is off. */
-  public @Nullable Tracker tracker() {
-    return tracker;
+  public @Nullable TrackingMode mode() {
+    return mode;
   }
 
-  /** Turns it on, or changes it. The result completes when changes should be arriving. */
-  public CompletableFuture<Boolean> turnOn(TrackingMode mode, Tracker.@Nullable Redirect redirect) {
-    if (closed) {
+  public Tracker.@Nullable Redirect redirect() {
+    return redirect;
+  }
+
+  /** Turns tracking on, or changes its mode. Completes when changes should be arriving. */
+  public CompletableFuture<Boolean> turnOn(TrackingMode next, Tracker.@Nullable Redirect to) {
+    if (source.isClosed()) {
       return CompletableFuture.completedFuture(false);
     }
-    Tracker on =
-        tracker != null
-            ? tracker
-            : context.trackedKeys().add(this, mode, context.random().nextLong());
+    Tracker on = tracker != null ? tracker : new Tracker(context.trackedKeys(), this, next);
     tracker = on;
-    on.change(mode, redirect);
-    caller.setTracking(true, on.mark());
-    return context.trackedKeys().awaitWatch();
+    mode = next;
+    redirect = to;
+    return context.askEngine(() -> {
+      on.start(next, to);
+      source.setTracking(true, on.mark());
+      return context.trackedKeys().awaitWatch();
+    });
   }
 
   public void turnOff() {
     if (tracker != null) {
-      tracker.close();
-      tracker = null;
+      context.link().toEngine().execute(() -> source.setTracking(false, 0));
+      context.link().toEngine().executeAndFlush(tracker::close);
     }
+    tracker = null;
+    mode = null;
+    redirect = null;
     chosen = false;
-    caller.setTracking(false, 0);
   }
 
-  /** The next command, or the next MULTI, is the exception to OPTIN or OPTOUT. */
+  /** Makes the next command, or the next MULTI, the exception to OPTIN or OPTOUT. */
   public void chooseNext() {
     chosen = true;
   }
@@ -91,81 +113,96 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   /**
-   * Call it once a command has its slot.
-   *
-   * @param keepsChoice whether it is a command about the connection, or leaves a MULTI open
+   * @param keepsChoice whether the command concerns the connection, or leaves a MULTI open
    */
-  void started(ReplyQueue.Slot slot, CommandSpec spec, boolean keepsChoice) {
-    if (tracker != null) {
-      slot.start =
-          new Start(
-              tracker.now(), new LinkedHashMap<>(), chosen, spec.action() == SessionAction.EXEC);
+  void started(PendingCommand command, CommandSpec spec, boolean keepsChoice) {
+    boolean isExec = spec.action() == SessionAction.EXEC;
+    if (tracker != null || (isExec && command.isBarrier)) {
+      long clock = tracker == null ? UNTRACKED : context.trackedKeys().clock();
+      command.tracked = new Reads(clock, new LinkedHashMap<>(), chosen, isExec);
       chosen &= keepsChoice;
     }
   }
 
-  /** Call it before the cache's replies to these commands leave. */
-  static void noteReads(
-      List<ReplyQueue.Slot> slots, List<Invocation> commands, IntToLongFunction changeRevisions) {
-    int index = 0;
-    for (int i = 0; i < slots.size(); i++) {
-      Start start = Objects.requireNonNull(slots.get(i).start);
-      for (ByteString key : commands.get(i).keys()) {
-        start.cached.put(key, changeRevisions.applyAsLong(index++));
-      }
+  /** Registers the keys of the answered commands at the head of the queue, in order. */
+  void registerAnswered(CommandQueue queue) {
+    PendingCommand command = queue.head();
+    while (command != null
+        && command.tracked != null
+        && command.reply != null
+        && command.number > lastRegistered) {
+      lastRegistered = command.number;
+      register(queue, command, command.tracked);
+      command = command.next;
     }
   }
 
-  /** Call it right after a reply. */
-  void replied(ReplyQueue.Slot slot) {
-    Tracker on = tracker;
-    Start start = slot.start;
-    JobResult result = slot.result;
-    if (on == null) {
-      return;
-    }
-    if (start == null) {
-      if (result != null) {
-        on.forgetAll(); // its MULTI has turned tracking on, and its reads have left no trace
-      }
-      return;
-    }
+  private void register(CommandQueue queue, PendingCommand command, Reads reads) {
     // CLIENT CACHING inside a MULTI runs after the commit.
-    boolean chosenInside = start.isExec && chosen;
+    boolean chosenInside = reads.isExec && chosen;
     chosen &= !chosenInside;
+    JobResult result = command.result;
+    Tracker on = tracker;
+    if (on == null || mode == null || (result == null && !command.isFromCache)) {
+      command.tracked = null;
+      return;
+    }
     boolean wanted =
-        switch (on.mode().choice()) {
+        switch (mode.choice()) {
           case ALL_READS, BROADCAST -> true;
-          case OPT_IN -> start.chosen || chosenInside;
-          case OPT_OUT -> !start.chosen;
+          case OPT_IN -> reads.chosen || chosenInside;
+          case OPT_OUT -> !reads.chosen;
         };
-    Map<ByteString, Long> read = result == null ? start.cached : result.keysRead();
-    on.replied(
-        start.clock, wanted ? read : Map.of(), result == null ? List.of() : result.keysChanged());
-  }
-
-  void close() {
-    closed = true;
-    turnOff();
+    Map<ByteString, Long> read = result == null ? reads.fromCache : result.keysRead();
+    Map<ByteString, Long> changed = result == null ? Map.of() : result.keysChanged();
+    Runnable sendReply =
+        () -> {
+          command.tracked = null;
+          queue.answer(command, command.reply(), command.outcome);
+        };
+    Runnable onEngine =
+        () -> {
+          channel.send(sendReply);
+          if (reads.clock == UNTRACKED) {
+            on.forgetAll();
+          } else {
+            on.replied(reads.clock, wanted ? read : Map.of(), changed);
+          }
+        };
+    context.link().toEngine().execute(onEngine);
   }
 
   @Override
-  public Subscriber.Connection connection() {
-    return peer;
-  }
-
-  @Override
-  public RespVersion version() {
-    return peer.version();
-  }
-
-  @Override
-  public boolean isSubscriber() {
-    return subscriptions.isSubscriber();
+  public boolean mayRead(KeyInterval keys) {
+    return channel.mayRead(keys);
   }
 
   @Override
   public boolean isClosed() {
-    return closed;
+    return source.isClosed();
+  }
+
+  @Override
+  public void invalidate(Reply names, boolean redirected) {
+    channel.push(
+        names,
+        _ -> {
+          if (peer.version() == RespVersion.RESP3) {
+            peer.push(new Reply.Push(List.of(INVALIDATE, names)));
+          } else if (redirected && isSubscriber.getAsBoolean()) {
+            peer.push(new Reply.Push(List.of(MESSAGE, CHANNEL, names)));
+          }
+        });
+  }
+
+  @Override
+  public void redirectBroken(long id) {
+    channel.push(
+        new Reply.Push(List.of(BROKEN, Reply.integer(id))),
+        message -> {
+          if (peer.version() == RespVersion.RESP3) {
+            peer.push(message);
+          }
+        });
   }
 }

@@ -1,6 +1,11 @@
 /**
- * The commands of one connection: their order, its MULTI, and its waits. A session turns commands
- * into jobs for {@code redis.lane}, and sends their replies in order.
+ * The protocol state of one connection: its pipeline, its MULTI, its subscriptions and its
+ * tracking.
+ *
+ * <p>A command stays in the connection's {@code CommandQueue} from its arrival to its reply. {@code
+ * RedisSession} decides when it starts, and {@code CommandDispatcher} where it runs. All classes
+ * are confined to the connection's loop, except for {@code BlockingJob} and {@code PushChannel},
+ * which act for the connection on the engine loop.
  */
 @NullMarked
 package dev.flotilla.redis.session;

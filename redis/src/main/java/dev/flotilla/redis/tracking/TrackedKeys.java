@@ -17,6 +17,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Which connections of one balancer track which keys. It is confined to the engine's loop. */
 public final class TrackedKeys implements StandingWatch.User {
@@ -50,10 +51,10 @@ public final class TrackedKeys implements StandingWatch.User {
   private long bytes;
 
   /** Redis's {@code tracking-table-max-keys}, with its default; 0 = only the bytes are limited. */
-  private long maxKeys = 1_000_000;
+  private volatile long maxKeys = 1_000_000;
 
   /** Counts the changes that have arrived. */
-  private long clock;
+  private final AtomicLong clock = new AtomicLong();
 
   private final RecentChanges recent = new RecentChanges();
 
@@ -67,18 +68,14 @@ public final class TrackedKeys implements StandingWatch.User {
     this.watch = new StandingWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
   }
 
-  /**
-   * @param origin a random number
-   */
-  public Tracker add(InvalidationInbox inbox, TrackingMode mode, long origin) {
-
-    Tracker tracker = new Tracker(this, inbox, origin | 1, mode);
+  /** Returns a random number, not 0, with which the tracker can mark its own writes. */
+  long add(Tracker tracker) {
     trackers.add(tracker);
     if (tracker.listensToPrefixes()) {
       ofPrefixes.add(tracker);
     }
     watch.need();
-    return tracker;
+    return loop.environment().random().nextLong() | 1;
   }
 
   /** Completes on the loop when the watch has begun, or should have. */
@@ -94,7 +91,7 @@ public final class TrackedKeys implements StandingWatch.User {
             if (!begun.isDone()) {
               // Its client goes on, and may read through other connections.
               inDoubt = true;
-              lastDoubt = ++clock;
+              lastDoubt = clock.incrementAndGet();
               begun.complete(false);
             }
           });
@@ -120,8 +117,9 @@ public final class TrackedKeys implements StandingWatch.User {
     unsent.remove(tracker);
   }
 
-  long now() {
-    return clock;
+  /** The count of changes so far. Any thread may read it, and does so before a tracked read. */
+  public long clock() {
+    return clock.get();
   }
 
   /** Whether a read that began then, and has seen this change revision, may be outdated. */
@@ -144,10 +142,11 @@ public final class TrackedKeys implements StandingWatch.User {
     return maxKeys;
   }
 
+  /** Any thread may read and set the limit. */
   public void setMaxKeys(long count) {
     maxKeys = count;
-    makeRoom();
-    flush();
+    loop.execute(this::makeRoom);
+    loop.execute(this::flush);
   }
 
   private void makeRoom() {
@@ -205,7 +204,7 @@ public final class TrackedKeys implements StandingWatch.User {
       tellAllToForget();
     }
     inDoubt = false;
-    lastDoubt = ++clock;
+    lastDoubt = clock.incrementAndGet();
     List<CompletableFuture<Boolean>> served = waiting;
     waiting = new ArrayList<>();
     served.forEach(begun -> begun.complete(true));
@@ -220,7 +219,7 @@ public final class TrackedKeys implements StandingWatch.User {
       }
       long origin = event.hasNote() ? ChangeNote.decode(event.getNote()).origin() : 0;
       long revision = revisionOf(event);
-      recent.add(key, revision, ++clock);
+      recent.add(key, revision, clock.incrementAndGet());
       invalidate(key, revision, origin);
       for (Tracker tracker : ofPrefixes) {
         if (origin == 0 || origin != tracker.mark()) {

@@ -2,11 +2,8 @@ package dev.flotilla.redis.tracking;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
-import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.RedisKeys;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,17 +17,13 @@ public final class Tracker {
   /** Another connection, which gets the invalidations. */
   public record Redirect(long id, InvalidationInbox inbox) {}
 
-  private static final Reply INVALIDATE = Reply.bulk("invalidate");
-  private static final Reply MESSAGE = Reply.bulk("message");
-  private static final Reply CHANNEL = Reply.bulk("__redis__:invalidate");
-
   /**
    * The stored keys that its client may have copies of, unless it listens to prefixes. Each has the
    * change revision of the oldest copy.
    */
   final Map<ByteString, Long> keys = new LinkedHashMap<>();
 
-  final long origin;
+  private long origin;
 
   private final TrackedKeys all;
   private final InvalidationInbox own;
@@ -42,10 +35,11 @@ public final class Tracker {
 
   private boolean mustForgetAll;
 
-  Tracker(TrackedKeys all, InvalidationInbox own, long origin, TrackingMode mode) {
+  /** Any thread may create a tracker. It has no effect before {@link #start}. */
+  public Tracker(TrackedKeys all, InvalidationInbox own, TrackingMode mode) {
     this.all = all;
     this.own = own;
-    this.origin = origin;
+
     this.mode = mode;
   }
 
@@ -53,14 +47,11 @@ public final class Tracker {
     return mode;
   }
 
-  public @Nullable Redirect redirect() {
-    return redirect;
-  }
-
-  /** The choice must stay a broadcast, or none. */
-  public void change(TrackingMode next, @Nullable Redirect to) {
+  /** Starts tracking, or changes the mode, though not to or from broadcasting. */
+  public void start(TrackingMode next, @Nullable Redirect to) {
     mode = next;
     redirect = to;
+    origin = origin == 0 ? all.add(this) : origin;
   }
 
   /** What its writes must carry; 0 = nothing. */
@@ -68,39 +59,39 @@ public final class Tracker {
     return mode.noLoop() ? origin : 0;
   }
 
-  /** Call it before a read begins, and give the result to {@link #replied}. */
-  public long now() {
-    return all.now();
-  }
-
   boolean listensToPrefixes() {
     return mode.choice() == TrackingMode.Choice.BROADCAST;
   }
 
   /**
-   * A reply has just left.
+   * Registers the keys of a reply that is on its way to the client.
    *
-   * @param read the stored keys of which its client may now keep copies, each with the change
-   *     revision that it has seen, or 0
-   * @param changed those that its command has changed. The client is told at once, so that it reads
-   *     its own writes
+   * @param since {@link TrackedKeys#clock} when the command started
+   * @param read the keys that the client may now cache, with the change revisions that it has seen
+   * @param changed the keys that the command has written, with their new change revisions. They are
+   *     invalidated at once, so that the client reads its own writes
    */
-  public void replied(long since, Map<ByteString, Long> read, Collection<ByteString> changed) {
-    read.forEach((key, revision) -> {
-      if (all.mayHaveChanged(key, revision, since)) {
-        all.forget(key, this);
-        invalidate(key);
-      }
-      // Also after that invalidation: Lettuce may handle it before it stores the copy.
-      if (!listensToPrefixes()) {
-        all.remember(key, revision, this);
-      }
-    });
-    for (ByteString key : changed) {
+  public void replied(long since, Map<ByteString, Long> read, Map<ByteString, Long> changed) {
+    for (ByteString key : changed.keySet()) {
       if (!mode.noLoop() && all.forget(key, this)) {
         invalidate(key);
       }
     }
+    read.forEach((key, revision) -> {
+      if (!mode.noLoop() && !listensToPrefixes() && changed.getOrDefault(key, 0L) > revision) {
+        invalidate(key); // the command has overwritten what it read
+        return;
+      }
+      if (all.mayHaveChanged(key, revision, since)) {
+        all.forget(key, this);
+        invalidate(key);
+      }
+      // The key stays tracked, because Lettuce may handle an invalidation before it stores the
+      // copy.
+      if (!listensToPrefixes()) {
+        all.remember(key, revision, this);
+      }
+    });
     all.flush();
   }
 
@@ -119,11 +110,9 @@ public final class Tracker {
       return;
     }
     KeyInterval only = KeyInterval.ofKey(key);
-    boolean mayRead = own.connection().mayRead(only);
+    boolean mayRead = own.mayRead(only);
     if (mayRead
-        && (redirect == null
-            || redirect.inbox.isClosed()
-            || redirect.inbox.connection().mayRead(only))) {
+        && (redirect == null || redirect.inbox.isClosed() || redirect.inbox.mayRead(only))) {
       unsent.computeIfAbsent(prefix, _ -> new LinkedHashSet<>()).add(name);
     } else if (mayRead || !listensToPrefixes()) {
       mustForgetAll = true; // it may have a copy, but the name must not be told
@@ -142,28 +131,12 @@ public final class Tracker {
   }
 
   private void send(Reply names) {
-    Redirect to = redirect;
-    InvalidationInbox inbox = to == null ? own : to.inbox;
-    if (to != null && inbox.isClosed()) {
-      if (own.version() == RespVersion.RESP3) {
-        push(own, List.of(Reply.bulk("tracking-redir-broken"), Reply.integer(to.id)));
-      }
-    } else if (inbox.version() == RespVersion.RESP3) {
-      push(inbox, List.of(INVALIDATE, names));
-    } else if (to != null && inbox.isSubscriber()) {
-      push(inbox, List.of(MESSAGE, CHANNEL, names));
-    }
-  }
-
-  private static void push(InvalidationInbox inbox, List<Reply> items) {
-    if (inbox.isClosed()) {
-      return;
-    }
-    Subscriber.Connection connection = inbox.connection();
-    connection.push(new Reply.Push(items));
-    connection.flush();
-    if (connection.unreadBytes() > Subscriber.MAX_UNREAD_BYTES) {
-      connection.disconnect(Subscriber.Fault.TOO_MUCH_UNREAD);
+    if (redirect == null) {
+      own.invalidate(names, false);
+    } else if (redirect.inbox.isClosed()) {
+      own.redirectBroken(redirect.id);
+    } else {
+      redirect.inbox.invalidate(names, true);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.redis.view;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
+import java.util.List;
 
 /** What a caller may do. Keys have their prefix, such as {@code redis/0/}. Immutable. */
 public interface KeyRights {
@@ -36,6 +37,14 @@ public interface KeyRights {
   /** Whether the audit log wants the keys that the caller writes, or else those that it reads. */
   default boolean isAudited(boolean write) {
     return false;
+  }
+
+  /**
+   * Logs keys that a command has used without naming them. Returns false if the audit log cannot be
+   * written, in which case the command must not take effect.
+   */
+  default boolean audit(String command, List<ByteString> keys) {
+    return true;
   }
 
   boolean mayRead(ByteString key);

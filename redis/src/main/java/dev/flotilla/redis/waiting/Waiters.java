@@ -97,6 +97,9 @@ public final class Waiters {
   /** Makes up for what has happened between a new waiter's {@link #mark} and now. */
   public void wakeIfChanged(Waiter waiter, long mark) {
     for (WaitingLine line : waiter.lines) {
+      if (line.waiters.size() > 1 && !line.onlyRead()) {
+        continue; // the change has woken an earlier waiter, and rounds go on until the key is empty
+      }
       int slot = slot(line.key.key());
       if (mark < completeAfter
           || mark < recent[slot]

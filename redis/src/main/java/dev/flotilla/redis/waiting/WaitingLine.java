@@ -72,7 +72,7 @@ final class WaitingLine {
     }
   }
 
-  private boolean onlyRead() {
+  boolean onlyRead() {
     return key.group == null && key.type.wakes() == KeyType.Wakes.READERS;
   }
 }

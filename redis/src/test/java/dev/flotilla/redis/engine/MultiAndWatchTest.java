@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.session.PendingCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +59,8 @@ class MultiAndWatchTest {
           .isEqualTo(Reply.error("EXECABORT Transaction discarded because of previous errors."));
     }
     client.send("MULTI", "INCR n");
-    client.session.refuse(Reply.error("ERR dropped"));
+    client.session.submit(
+        new PendingCommand(null, List.of()).dropped(Reply.error("ERR dropped"), false));
     List<Reply> replies = client.pipeline("EXEC");
     assertThat(textOf(replies.get(2))).isEqualTo("ERR dropped");
     assertThat(textOf(replies.get(3))).startsWith("EXECABORT");
@@ -147,7 +149,7 @@ class MultiAndWatchTest {
         });
     client.send("INCR n", "OWN", "INCR n");
     assertThat(client.take()).containsExactly(integer(1));
-    assertThat(unansweredAtCall).containsExactly(1);
+    assertThat(unansweredAtCall).as("itself and the next").containsExactly(2);
     assertThat(redis.run("GET n")).isEqualTo(bulk("1"));
     own.complete(OK);
     assertThat(client.await()).containsExactly(OK, integer(2));

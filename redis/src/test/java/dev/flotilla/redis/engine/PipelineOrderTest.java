@@ -18,7 +18,7 @@ class PipelineOrderTest {
         "SET %s x NX GET;GET %s"
       })
   void aReadDoesNotOvertakeAnEarlierOne(String pipeline) {
-    for (int steps = 0; steps < 24; steps++) {
+    for (int steps = 0; steps < 32; steps++) {
       RedisFixture redis = new RedisFixture();
       String a = redis.groups.keyIn(2, "a");
       String b = redis.groups.keyIn(1, "b");

@@ -19,19 +19,16 @@ import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.pubsub.Subscriber;
-import dev.flotilla.redis.read.ReadPath;
-import dev.flotilla.redis.read.SingleLoop;
 import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.Workers;
-import dev.flotilla.redis.session.EngineAccess;
+import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.RedisSession;
-import dev.flotilla.redis.session.SessionHome;
+import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.session.SessionPeer;
-import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.view.KeyRights;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -181,7 +178,7 @@ public final class RedisFixture {
     public final Router router;
     public final RedisEngine engine;
     public final RollCalls cache;
-    private final ReadPath reads;
+    private final SessionContext sessions;
     public int batches;
     public int runs;
     public int conflicts;
@@ -226,7 +223,7 @@ public final class RedisFixture {
               new EngineEnvironment(environment, loop::millis, loop, new Threads(), watches::watch),
               () -> maxValueBytes,
               new Counts());
-      reads = engine.readPath(new SingleLoop(cache, loop));
+      sessions = engine.attach(loop, cache);
       router.warmUp();
       loop.advance(Duration.ZERO);
     }
@@ -314,13 +311,12 @@ public final class RedisFixture {
     /** The commands that the connection runs itself, by their name in lower case. */
     public final Map<String, Supplier<CompletableFuture<Reply>>> local = new HashMap<>();
 
-    private final List<Reply> unflushed = new ArrayList<>();
+    private final CommandTable commands;
     private final List<Reply> received = new ArrayList<>();
 
     private Client(Balancer balancer, boolean readsStale) {
-      session =
-          balancer.engine.open(
-              new SessionHome(balancer.reads, EngineAccess.SAME_LOOP, readsStale), new Peer());
+      commands = balancer.sessions.table();
+      session = new RedisSession(balancer.sessions, new Peer(), () -> rights, readsStale);
     }
 
     public Reply run(String line) {
@@ -328,8 +324,8 @@ public final class RedisFixture {
     }
 
     public Reply run(List<ByteString> command) {
-      session.submit(command);
-      session.flush();
+      submit(command);
+      session.advance();
       return await().getLast();
     }
 
@@ -345,9 +341,13 @@ public final class RedisFixture {
     /** Sends commands without letting the loop run. */
     public void send(String... lines) {
       for (String line : lines) {
-        session.submit(Objects.requireNonNull(InlineCommand.split(ByteString.copyFromUtf8(line))));
+        submit(Objects.requireNonNull(InlineCommand.split(ByteString.copyFromUtf8(line))));
       }
-      session.flush();
+      session.advance();
+    }
+
+    private void submit(List<ByteString> words) {
+      session.submit(new PendingCommand(commands.find(words), words));
     }
 
     /** Runs the loop until all its commands are answered, and takes their replies. */
@@ -366,13 +366,8 @@ public final class RedisFixture {
 
     private final class Peer implements SessionPeer {
       @Override
-      public @Nullable Reply admit(CommandSpec spec, List<ByteString> command) {
-        return admission.apply(command);
-      }
-
-      @Override
-      public KeyRights rights() {
-        return rights;
+      public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
+        return admission.apply(command.words);
       }
 
       @Override
@@ -386,8 +381,8 @@ public final class RedisFixture {
       }
 
       @Override
-      public void reply(Reply reply, Fate fate) {
-        unflushed.add(reply);
+      public void reply(PendingCommand answered) {
+        received.add(answered.reply());
       }
 
       @Override
@@ -396,13 +391,8 @@ public final class RedisFixture {
       }
 
       @Override
-      public boolean audit(CommandSpec command, List<ByteString> keys) {
-        return true;
-      }
-
-      @Override
       public void push(Reply reply) {
-        unflushed.add(reply);
+        received.add(reply);
       }
 
       @Override
@@ -435,12 +425,6 @@ public final class RedisFixture {
       @Override
       public void denied(ByteString key, boolean write) {
         denied.add(key.toStringUtf8());
-      }
-
-      @Override
-      public void flush() {
-        received.addAll(unflushed);
-        unflushed.clear();
       }
     }
   }

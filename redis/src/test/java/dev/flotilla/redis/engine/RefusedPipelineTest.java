@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.session.PendingCommand;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -96,7 +97,9 @@ class RefusedPipelineTest {
 
   @Test
   void aCommandThatTheConnectionHasDroppedRefusesTheRestToo() {
-    client.session.refuse(Reply.error("TRYAGAIN too many operations are in flight"));
+    client.session.submit(
+        new PendingCommand(null, List.of())
+            .dropped(Reply.error("TRYAGAIN too many operations are in flight"), false));
     assertThat(textOf(client.run("INCR " + a))).startsWith("TRYAGAIN");
     assertThat(client.run("INCR " + a)).isEqualTo(integer(1));
   }

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Random;
 import java.util.TreeSet;
@@ -90,6 +89,39 @@ class TrackingTest {
     client.run("GET k");
     redis.groups.holdEvents(true);
     assertThat(run(client, "SET k 1")).containsExactly("+OK", "[invalidate, [k]]");
+  }
+
+  /** A lock that renews itself at each invalidation, as rueidis's does, would spin otherwise. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SET k 2",
+        "SET k 2 PX 90000",
+        "INCR k",
+        "PEXPIRE k 90000",
+        "DEL k",
+        "MSET a 1 b 1 k 2"
+      })
+  void aReadAfterAnOwnWriteIsNotInvalidatedByIt(String write) {
+    String script = "EVAL \"redis.call(unpack(ARGV)) return redis.call('GET', KEYS[1])\" 1 k %s";
+    for (String form : List.of(script, "MULTI;%s;GET k;EXEC", "%s;GET k")) {
+      redis.run("SET k 1");
+      RedisFixture.Client client = tracker();
+      assertThat(run(client, form.formatted(write).split(";")))
+          .as(form)
+          .noneMatch(reply -> reply.contains("invalidate"));
+      assertThat(received(client)).as(form).isEmpty();
+      redis.run("SET k 3");
+      assertThat(received(client)).as(form).containsExactly("[invalidate, [k]]");
+    }
+  }
+
+  @Test
+  void aReadBeforeAnOwnWriteIsInvalidatedWithTheReply() {
+    RedisFixture.Client client = tracker();
+    redis.groups.holdEvents(true);
+    assertThat(run(client, "MULTI", "SET k 1", "GET k", "SET k 2", "EXEC"))
+        .endsWith("[+OK, 1, +OK]", "[invalidate, [k]]");
   }
 
   /** A client that follows the invalidations never keeps an old value, whatever overtakes what. */
@@ -269,15 +301,12 @@ class TrackingTest {
     client.run("GET oldest");
     String name = "k".repeat(4_000);
     for (int i = 0; i <= TrackedKeys.MAX_BYTES / (name.length() + TrackedKeys.ENTRY_BYTES); i++) {
-      client
-          .session
-          .tracker()
-          .replied(
-              client.session.tracker().now(),
-              Map.of(ByteString.copyFromUtf8("redis/0/" + name + i), 0L),
-              List.of());
+      client.send("EXISTS " + name + i);
     }
-    assertThat(received(client)).startsWith("[invalidate, [oldest]]").hasSizeLessThan(100);
+    assertThat(received(client))
+        .filteredOn(reply -> !reply.equals(":0"))
+        .startsWith("[invalidate, [oldest]]")
+        .hasSizeLessThan(100);
   }
 
   @Test

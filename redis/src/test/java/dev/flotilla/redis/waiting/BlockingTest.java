@@ -124,7 +124,8 @@ class BlockingTest {
     redis.groups.holdEvents(true);
     Client pusher = workers.connect();
     pusher.send("RPUSH q a");
-    redis.loop.runUntil(() -> pusher.session.unanswered() == 0);
+    int batches = workers.batches;
+    redis.loop.runUntil(() -> workers.batches > batches);
 
     first.session.close();
     second.session.close();

@@ -7,24 +7,20 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.EventFlags;
 import dev.flotilla.redis.pubsub.Subscriber;
-import dev.flotilla.redis.read.ReadPath;
-import dev.flotilla.redis.read.SingleLoop;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.Workers;
-import dev.flotilla.redis.session.EngineAccess;
+import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.RedisSession;
-import dev.flotilla.redis.session.SessionHome;
+import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.session.SessionPeer;
-import dev.flotilla.redis.session.SessionPeer.Fate;
 import dev.flotilla.redis.tracking.TrackingMode;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.simulation.world.HostClock;
@@ -40,7 +36,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The Redis engine of one process of a balancer, with connections that need no bytes. */
+/**
+ * The Redis engine of one balancer, with up to four event loops and connections that need no bytes.
+ */
 final class SimulatedPort {
   private static final int MAX_SCRIPT_NANOS = 2_000_000;
 
@@ -51,7 +49,8 @@ final class SimulatedPort {
   final RouterProcess process;
   private final World world;
   private final RedisEngine engine;
-  private final ReadPath reads;
+  private final SimulatedLoops loops;
+  private final List<SessionContext> sessions = new ArrayList<>();
 
   private final SplittableRandom clients;
   private final List<Link> waiting = new ArrayList<>();
@@ -66,6 +65,7 @@ final class SimulatedPort {
     this.world = world;
     this.process = process;
     long skewMillis = random.nextInt(-20, 20);
+    this.loops = new SimulatedLoops(world, process, random.split());
     Router router = process.router();
     TaskLoop loop = new TaskLoop(process, process.environment());
     KeyWatches watches =
@@ -79,7 +79,7 @@ final class SimulatedPort {
         new EngineEnvironment(
             process.environment(),
             () -> HostClock.wallMillisAt(world.timeline().nowNanos()) + skewMillis,
-            process,
+            loops.all.getFirst(),
             new OneThread(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch);
     RollCalls cache = process.openCache();
@@ -91,8 +91,10 @@ final class SimulatedPort {
             environment,
             () -> maxValueBytes,
             new Hits());
-    this.reads =
-        engine.readPath(new SingleLoop(readsOrdinarily ? process.uselessCache() : cache, process));
+    for (SimulatedLoops.Loop each : loops.all) {
+      RollCalls own = sessions.isEmpty() ? cache : process.newCache(each::after);
+      sessions.add(engine.attach(each, readsOrdinarily ? process.uselessCache(each::after) : own));
+    }
     this.clients = random.split();
   }
 
@@ -114,7 +116,7 @@ final class SimulatedPort {
             TrackingMode.Choice.ALL_READS,
             new TreeSet<>(ByteString.unsignedLexicographicalComparator()),
             false);
-    process.execute(() -> {
+    link.loop.execute(() -> {
       var _ = link.session.tracking().turnOn(mode, null);
     });
     return link;
@@ -146,6 +148,7 @@ final class SimulatedPort {
    * and be followed by the end of the client's input.
    */
   final class Link implements SessionPeer {
+    private final SimulatedLoops.Loop loop;
     private final RedisSession session;
     private final boolean lasts;
     private List<Reply> replies = new ArrayList<>();
@@ -161,7 +164,9 @@ final class SimulatedPort {
     int pushesBeforeReply;
 
     private Link(boolean readsStale, boolean lasts) {
-      this.session = engine.open(new SessionHome(reads, EngineAccess.SAME_LOOP, readsStale), this);
+      int index = clients.nextInt(sessions.size());
+      this.loop = loops.all.get(index);
+      this.session = new RedisSession(sessions.get(index), this, () -> KeyRights.ALL, readsStale);
       this.lasts = lasts;
     }
 
@@ -178,14 +183,14 @@ final class SimulatedPort {
       waiting.add(this);
       expected = lines.size();
       int cut = clients.nextInt(4) == 0 ? 1 + clients.nextInt(expected) : expected;
-      process.execute(() -> {
+      loop.execute(() -> {
         inPipeline = false;
         submit(lines.subList(0, cut));
         if (cut < lines.size()) {
-          process.after(
+          loop.after(
               clients.nextInt(MAX_GAP_NANOS), () -> submit(lines.subList(cut, lines.size())));
         } else if (!lasts && clients.nextInt(10) == 0) {
-          process.after(clients.nextInt(MAX_PATIENCE_NANOS), session::endInput);
+          loop.after(clients.nextInt(MAX_PATIENCE_NANOS), session::endInput);
         }
       });
     }
@@ -196,7 +201,7 @@ final class SimulatedPort {
 
     void close() {
       isClosed = true;
-      process.execute(session::close);
+      loop.execute(session::close);
       if (waiting.contains(this)) {
         finish();
       }
@@ -204,10 +209,11 @@ final class SimulatedPort {
 
     private void submit(List<String> lines) {
       for (String line : lines) {
-        session.submit(RedisText.command(line));
+        List<ByteString> words = RedisText.command(line);
+        session.submit(new PendingCommand(sessions.getFirst().table().find(words), words));
         inPipeline = true;
       }
-      session.flush();
+      session.advance();
     }
 
     private void finish() {
@@ -217,9 +223,13 @@ final class SimulatedPort {
     }
 
     @Override
-    public void reply(Reply reply, Fate fate) {
-      replies.add(reply);
+    public void reply(PendingCommand answered) {
+      loop.requireCurrent();
+      replies.add(answered.reply());
       pushesBeforeReply = pushes.size();
+      if (replies.size() == expected && waiting.contains(this)) {
+        finish();
+      }
     }
 
     @Override
@@ -228,19 +238,8 @@ final class SimulatedPort {
     }
 
     @Override
-    public boolean audit(CommandSpec command, List<ByteString> keys) {
-      return true;
-    }
-
-    @Override
-    public void flush() {
-      if (replies.size() == expected && waiting.contains(this)) {
-        finish();
-      }
-    }
-
-    @Override
-    public @Nullable Reply admit(CommandSpec spec, List<ByteString> command) {
+    public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
+      loop.requireCurrent();
       return spec.needsCluster() && clients.nextInt(100) == 0 ? TOO_FAST : null;
     }
 
@@ -251,6 +250,7 @@ final class SimulatedPort {
 
     @Override
     public boolean beginWaiting() {
+      loop.requireCurrent();
       world.marks().hit(Mark.REDIS_POP_WAITED);
       return true;
     }
@@ -259,15 +259,11 @@ final class SimulatedPort {
     public void endWaiting() {}
 
     @Override
-    public boolean mayRead(KeyInterval keys) {
-      return true;
-    }
-
-    @Override
     public void denied(ByteString key, boolean write) {}
 
     @Override
     public void push(Reply reply) {
+      loop.requireCurrent();
       pushes.add(reply);
     }
 
@@ -278,12 +274,8 @@ final class SimulatedPort {
 
     @Override
     public void disconnect(Subscriber.Fault fault) {
+      loop.requireCurrent();
       close();
-    }
-
-    @Override
-    public KeyRights rights() {
-      return KeyRights.ALL;
     }
 
     @Override

@@ -178,20 +178,28 @@ public final class RouterProcess implements Executor {
   /** Gives the process a cache, unless it has one. The router's reads then use it too. */
   public RollCalls openCache() {
     if (cache == null) {
-      IntFunction<GroupView.@Nullable Leader> leaders =
-          world.hasCaches() ? new LeaderGuesses(world, router, random.split()) : router::leaderOf;
-      NodeConnections nodes = world.overlapsRollCalls() ? new SeemingDistance(links) : links;
-      RollCalls opened =
-          new RollCalls(router, leaders, nodes, environment, CACHE_BYTES, new CacheMarks());
+      RollCalls opened = newCache(this::after);
       router.readThrough(task -> execute(() -> task.accept(opened)));
       cache = opened;
     }
     return cache;
   }
 
-  /** One that knows no leader, and so leaves every read to the ordinary path. */
-  public RollCalls uselessCache() {
-    return new RollCalls(router, _ -> null, links, environment, 0, CacheEvents.NONE);
+  /** A further cache, for the event loop on which the timer runs its tasks. */
+  public RollCalls newCache(RouterEnvironment.Timer loop) {
+    IntFunction<GroupView.@Nullable Leader> leaders =
+        world.hasCaches() ? new LeaderGuesses(world, router, random.split()) : router::leaderOf;
+    NodeConnections nodes = world.overlapsRollCalls() ? new SeemingDistance(links) : links;
+    return new RollCalls(router, leaders, nodes, on(loop), CACHE_BYTES, new CacheMarks());
+  }
+
+  private RouterEnvironment on(RouterEnvironment.Timer loop) {
+    return new RouterEnvironment(environment.ticker(), loop, random);
+  }
+
+  /** A cache that knows no leader, and so leaves every read to the ordinary path. */
+  public RollCalls uselessCache(RouterEnvironment.Timer loop) {
+    return new RollCalls(router, _ -> null, links, on(loop), 0, CacheEvents.NONE);
   }
 
   /** Answers to other requests take another thread than those to roll calls, and may come later. */

@@ -200,12 +200,15 @@ final class CacheMutants {
             .edit(
                 "CommitPlan",
                 "Condition condition = key.checked",
-                "Condition condition = key.checked && !key.guessed"),
+                "Condition condition = key.checked && !key.speculative"),
         of(
                 "guess-without-a-commit",
                 Focus.CACHED_REDIS,
                 "a run on guesses that writes nothing counts")
-            .edit("LaneBatch", "run.reads.isGuessed() && !plan.writes()", "false"));
+            .edit(
+                "BatchProcessor",
+                "run.workspace.reads.isSpeculative() && !plan.writes()",
+                "false"));
   }
 
   private static List<Mutant> staleReads() {
@@ -236,16 +239,13 @@ final class CacheMutants {
                 Focus.CACHED_REDIS,
                 "a connection's SET does not hold its reads")
             .edit(
-                "CommandStarter",
-                "home.readsStale() && !slot.isFromCache()",
-                "home.readsStale() && !slot.isFromCache() && !slot.reply().equals(Reply.OK)"),
+                "CommandDispatcher",
+                "readsStale && !command.isFromCache",
+                "readsStale && !command.isFromCache && !command.reply().equals(Reply.OK)"),
         of("stale-goes-back", Focus.CACHED_REDIS, "an ordinary read does not hold later ones")
-            .edit(
-                "CommandStarter",
-                "Consumer<JobResult> conclude =",
-                "started.fillFromCache(slot, null); Consumer<JobResult> conclude ="),
+            .edit("CommandDispatcher", "send(read,", "read.isFromCache = true; send(read,"),
         of("stale-after-watch", Focus.CACHED_REDIS, "a connection that watches reads stale records")
-            .edit("CommandStarter", "&& !multi.watchesKeys()", ""));
+            .edit("CommandDispatcher", "&& !multi.watchesKeys()", ""));
   }
 
   private static Mutant of(String name, Focus focus, String what) {

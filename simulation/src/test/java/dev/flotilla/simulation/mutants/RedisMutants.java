@@ -23,18 +23,34 @@ final class RedisMutants {
                 "snapshot ? KvRequest.Txn.ordered(ops, claim)",
                 "snapshot ? KvRequest.Txn.looseRead(ops, claim)"),
         of("redis-pipeline-unordered", Focus.BUSY_REDIS, "a pipeline is spread over lanes")
-            .edit("Lanes", "Lane lane = job.caller.seat.join(null);", "Lane lane = null;"),
+            .edit(
+                "Lanes",
+                "Lane lane = merge(null, job.source.assignment.lane);",
+                "Lane lane = null;"),
         of("redis-refused-pipeline-goes-on", Focus.BUSY_REDIS, "commands run behind a TRYAGAIN")
             .edit(
                 "PipelineState",
                 "return refused && command.needsCluster()",
                 "return false && command.needsCluster()"),
+        of("redis-lanes-ignore-refusal", Focus.LATE_REDIS, "jobs run behind a refused job")
+            .edit("Job", "source.refusedCommand = number;", ""),
+        of("redis-direct-set-overtaken", Focus.BUSY_REDIS, "later commands pass a direct SET")
+            .edit("CommandDispatcher", "onResult)) { queue.makeBarrier(command);", "onResult)) {"),
+        of("redis-stalled-batch-overtaken", Focus.LATE_REDIS, "a pipeline passes its stalled batch")
+            .edit("Lane", "job.source.assignment.holds > 0", "false"),
+        of("redis-probe-answers", Focus.BUSY_REDIS, "a pop answers from its discarded probe")
+            .edit("BatchRun", "result.discardedWrites = true;", ""),
+        of("redis-reply-on-engine-loop", Focus.BUSY_REDIS, "the engine loop calls a connection")
+            .edit(
+                "LoopLink",
+                "fromEngine.execute(() -> callback.accept(value))",
+                "callback.accept(value)"),
         of("redis-watch-ignored", Focus.BUSY_REDIS, "EXEC misses a change since its WATCH")
             .edit("JobContext", "key.changeRevision != entry.getValue()", "false"),
         of("redis-stale-page", Focus.BUSY_REDIS, "the cache ignores the stamp of a page")
             .edit("PageCache", "part != null && hasStamp(part, stamp) ? part : null", "part"),
         of("redis-unknown-repeated", Focus.LATE_REDIS, "a batch in doubt runs again")
-            .edit("LaneBatch", "if (failed.outcome().isUnknown()) {", "if (jobs.size() == 0) {"),
+            .edit("BatchProcessor", "if (failed.outcome().isUnknown()) {", "if (size() == 0) {"),
         of("redis-empty-page-kept", Focus.BUSY_REDIS, "a page that has left its tree stays stored")
             .edit(
                 "CommitPlan",

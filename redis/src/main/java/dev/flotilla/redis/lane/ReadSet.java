@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * What one attempt of a batch has read, and what it wants to read next. One thread uses it at a
  * time.
  */
-final class BatchReads {
+final class ReadSet {
   /** The values, parts and names of keys that one batch may hold. */
   static final long MAX_BYTES = 64 << 20;
 
@@ -52,12 +52,12 @@ final class BatchReads {
   private List<BatchKey> asked = List.of();
   private int requests;
   private boolean firstIsSnapshot;
-  private boolean guessed;
+  private boolean speculative;
   private long clockMillis;
-  private long guessedMillis;
+  private long estimatedMillis;
   private long bytes;
 
-  BatchReads(PageCache cache) {
+  ReadSet(PageCache cache) {
     this.cache = cache;
   }
 
@@ -77,7 +77,7 @@ final class BatchReads {
 
   /** The same, or else a guess that is rather too late. */
   long roughMillis() {
-    return clockMillis != 0 ? clockMillis : guessedMillis;
+    return clockMillis != 0 ? clockMillis : estimatedMillis;
   }
 
   long bytes() {
@@ -86,7 +86,7 @@ final class BatchReads {
 
   /** Whether the key was read at the same instant as all others of which this is true. */
   boolean isOfSnapshot(BatchKey key) {
-    return firstIsSnapshot && key.request == 1 && !key.guessed;
+    return firstIsSnapshot && key.request == 1 && !key.speculative;
   }
 
   // ---- wishes ----
@@ -124,11 +124,11 @@ final class BatchReads {
     parts.add(part);
   }
 
-  /** A guessed key came without the time of its group, which judges its expiry. */
+  /** A speculative key came without the time of its group, which judges its expiry. */
   void wantClock() {
     if (wanted.isEmpty()) {
       List<BatchKey> known = keys().stream().filter(BatchKey::isRead).toList();
-      if (guessed && !known.isEmpty()) {
+      if (speculative && !known.isEmpty()) {
         known.forEach(this::want);
       } else {
         want(key(CLOCK));
@@ -137,7 +137,7 @@ final class BatchReads {
   }
 
   /** Asks for all that an earlier attempt has read, which this one will probably need too. */
-  void wantAllOf(BatchReads earlier) {
+  void wantAllOf(ReadSet earlier) {
     for (BatchKey old : earlier.keys()) {
       if (old.isRead()) {
         BatchKey key = key(old.name);
@@ -152,23 +152,24 @@ final class BatchReads {
    * Takes guesses for the wanted keys. If a request is needed anyway, it takes only those of own
    * commits, whose keys may still be locked. False if it has taken none.
    */
-  boolean guess(Guesses guesses, long nowNanos) {
+  boolean speculate(SpeculativeReads speculation, long nowNanos) {
     int before = wanted.size();
     List<@Nullable CachedRecord> records = new ArrayList<>(before);
     for (BatchKey key : wanted) {
-      records.add(key.isRead() || !needsOnlyRecord(key) ? null : guesses.of(key.name, nowNanos));
+      records.add(
+          key.isRead() || !needsOnlyRecord(key) ? null : speculation.of(key.name, nowNanos));
     }
     boolean hasAll = !records.contains(null);
     for (int i = 0; i < before; i++) {
       BatchKey key = wanted.get(i);
       CachedRecord record = records.get(i);
-      if (record != null && (hasAll || guesses.isOfOwnCommit(key.name))) {
-        if (!guessed) {
-          guessed = true;
-          guessedMillis = guesses.latestMillis(key.name);
+      if (record != null && (hasAll || speculation.isOfOwnCommit(key.name))) {
+        if (!speculative) {
+          speculative = true;
+          estimatedMillis = speculation.latestMillis(key.name);
           requests++;
         }
-        key.guessed = true;
+        key.speculative = true;
         take(key, record);
       }
     }
@@ -190,7 +191,7 @@ final class BatchReads {
    * The wanted keys, if a cache can answer for all. Of one that is read, only the time is wanted.
    */
   @Nullable List<BatchKey> wantedRecords() {
-    return wanted.size() <= Lookup.MAX_KEYS && wanted.stream().allMatch(BatchReads::needsOnlyRecord)
+    return wanted.size() <= Lookup.MAX_KEYS && wanted.stream().allMatch(ReadSet::needsOnlyRecord)
         ? List.copyOf(wanted)
         : null;
   }
@@ -211,8 +212,8 @@ final class BatchReads {
   }
 
   /** Whether some keys were not really read, so that only a commit makes a run count. */
-  boolean isGuessed() {
-    return guessed;
+  boolean isSpeculative() {
+    return speculative;
   }
 
   /** Null if it is not read yet; it is then wanted. */

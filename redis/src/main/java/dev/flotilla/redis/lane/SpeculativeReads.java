@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  * The keys as they probably are, which spares a batch its read: as the cache has them, or as this
  * balancer's latest commits have left them. A guess counts only once a commit has checked it.
  */
-final class Guesses {
-  private static final int MAX_DISTRUSTED_KEYS = 512;
-  private static final long DISTRUST_NANOS = TimeUnit.SECONDS.toNanos(1);
+final class SpeculativeReads {
+  private static final int MAX_CONFLICTS = 512;
+  private static final long CONFLICT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RollCalls cache;
 
   /** When a guess of each key was last wrong, the earliest first. */
-  private final LinkedHashMap<ByteString, Long> distrusted = new LinkedHashMap<>();
+  private final LinkedHashMap<ByteString, Long> conflicts = new LinkedHashMap<>();
 
-  Guesses(RollCalls cache) {
+  SpeculativeReads(RollCalls cache) {
     this.cache = cache;
   }
 
@@ -32,21 +32,20 @@ final class Guesses {
    * commit.
    */
   @Nullable CachedRecord of(ByteString key, long nowNanos) {
-    boolean isDistrusted = distrustedSince(key, nowNanos) != null;
-    return isDistrusted || !RedisKeys.ALL_DATABASES.contains(key) ? null : cache.guess(key);
+    boolean isContended = lastConflict(key, nowNanos) != null;
+    return isContended || !RedisKeys.ALL_DATABASES.contains(key) ? null : cache.guess(key);
   }
 
   /** When somebody else last got in the way of a write to the key, if that was a moment ago. */
-  @Nullable Long distrustedSince(ByteString key, long nowNanos) {
-    while (!distrusted.isEmpty()
-        && nowNanos - distrusted.firstEntry().getValue() >= DISTRUST_NANOS) {
-      distrusted.pollFirstEntry();
+  @Nullable Long lastConflict(ByteString key, long nowNanos) {
+    while (!conflicts.isEmpty() && nowNanos - conflicts.firstEntry().getValue() >= CONFLICT_NANOS) {
+      conflicts.pollFirstEntry();
     }
-    return distrusted.isEmpty() ? null : distrusted.get(key);
+    return conflicts.isEmpty() ? null : conflicts.get(key);
   }
 
-  boolean distrustsAny() {
-    return !distrusted.isEmpty();
+  boolean hasConflicts() {
+    return !conflicts.isEmpty();
   }
 
   boolean isOfOwnCommit(ByteString key) {
@@ -83,10 +82,10 @@ final class Guesses {
   }
 
   /** A wrong guess costs more than the read that it was to save. */
-  void distrust(ByteString key, long nowNanos) {
-    distrusted.putLast(key, nowNanos);
-    if (distrusted.size() > MAX_DISTRUSTED_KEYS) {
-      distrusted.pollFirstEntry();
+  void noteConflict(ByteString key, long nowNanos) {
+    conflicts.putLast(key, nowNanos);
+    if (conflicts.size() > MAX_CONFLICTS) {
+      conflicts.pollFirstEntry();
     }
   }
 }

@@ -1,10 +1,9 @@
 package dev.flotilla.redis.lane;
 
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Where a job runs. It begins as low as it can, and starts again higher when it outgrows that. */
-enum JobPace {
+enum ExecutionTier {
   /** On the loop, which all connections share. */
   LOOP(512 << 10, 5),
   BRIEF(16 << 20, 100),
@@ -19,7 +18,7 @@ enum JobPace {
   /** After which a MULTI or script begins no further command. */
   final long maxNanos;
 
-  JobPace(long maxBytes, long maxMillis) {
+  ExecutionTier(long maxBytes, long maxMillis) {
     this.maxBytes = maxBytes;
     this.maxNanos = TimeUnit.MILLISECONDS.toNanos(maxMillis);
   }
@@ -28,16 +27,11 @@ enum JobPace {
     return this == LENGTHY || this == WAITING;
   }
 
-  JobPace next() {
+  ExecutionTier next() {
     return this == LOOP ? BRIEF : LENGTHY;
   }
 
-  /** The highest of these jobs. */
-  static JobPace of(List<Job> jobs) {
-    JobPace highest = LOOP;
-    for (Job job : jobs) {
-      highest = job.pace.compareTo(highest) > 0 ? job.pace : highest;
-    }
-    return highest;
+  static ExecutionTier max(ExecutionTier one, ExecutionTier other) {
+    return one.compareTo(other) > 0 ? one : other;
   }
 }

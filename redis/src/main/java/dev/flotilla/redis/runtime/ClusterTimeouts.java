@@ -5,13 +5,13 @@ import dev.flotilla.client.routing.request.KvService;
 import java.util.concurrent.TimeUnit;
 
 /** How long the engine waits for the cluster. */
-public final class Patience {
+public final class ClusterTimeouts {
   private static final long NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** A failover, and after it the steps of a transaction over several groups. */
   private static final int ROUND_TRIPS = 10;
 
-  private Patience() {}
+  private ClusterTimeouts() {}
 
   /** How long a command waits for a leader, or for other connections' keys in its batch. */
   public static long nanos(KvService router) {

@@ -9,11 +9,11 @@ import dev.flotilla.balancer.load.OperationRecord;
 import dev.flotilla.balancer.load.TimeSpent;
 import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.client.routing.TimePart;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.session.SessionPeer.Fate;
+import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.view.RedisKeys;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -23,8 +23,8 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A command from its arrival to its reply, and then its record. Confined to its loop. */
-final class TakenCommand implements OperationRecord {
+/** An entry of a session's queue that also serves the slow log and the load statistics. */
+final class ReceivedCommand extends PendingCommand implements OperationRecord {
   /** What Redis's errors begin with when the cluster could not serve a command. */
   private static final ByteString TIMEOUT = ByteString.copyFromUtf8("TIMEOUT ");
 
@@ -36,9 +36,6 @@ final class TakenCommand implements OperationRecord {
 
   final long heapBytes;
   final long sinceNanos;
-
-  /** Empty if it was dropped unread. */
-  final List<ByteString> words;
 
   /** Null until the gate is asked. Only then is it known whose it is, and in which database. */
   private @Nullable Caller caller;
@@ -52,31 +49,30 @@ final class TakenCommand implements OperationRecord {
   private boolean repeatsKeys;
   private int keyCount;
 
-  private @Nullable RedisClient client;
+  private final RedisClient client;
   private Reply reply = Reply.OK;
-  private Fate fate = Fate.RAN;
   private long sentBytes;
   private long endNanos;
   private long nanos;
-  private @Nullable PartTimer timer;
   private boolean wasBehind;
 
-  TakenCommand(
-      @Nullable PortCommand command, List<ByteString> words, long heapBytes, long sinceNanos) {
+  ReceivedCommand(
+      RedisClient client,
+      @Nullable PortCommand command,
+      List<ByteString> words,
+      long heapBytes,
+      long sinceNanos) {
+    super(command == null ? null : command.spec, words);
+    this.client = client;
     this.command = command;
-    this.words = words;
     this.heapBytes = heapBytes;
     this.sinceNanos = sinceNanos;
   }
 
-  boolean onlyReads() {
-    return command != null && command.spec.has(CommandFlag.READONLY);
-  }
-
   /** The gate has been asked for it. */
-  void admitted(CommandSpec spec, Caller by, int database, boolean refused) {
-    caller = by;
-    keyPrefix = RedisKeys.prefix(database);
+  void admitted(CommandSpec spec, boolean refused) {
+    caller = client.identity.caller();
+    keyPrefix = RedisKeys.prefix(client.session.database());
     refusedByGate = refused;
     if (spec.keyPositions() instanceof KeyPositions.Range range) {
       keys = null;
@@ -95,30 +91,19 @@ final class TakenCommand implements OperationRecord {
     repeatsKeys = true;
   }
 
-  void answered(RedisClient to, Reply sent, Fate how, long bytes) {
-    client = to;
-    reply = sent;
-    fate = how;
-    sentBytes = bytes;
-  }
-
   /**
-   * @param ofBatch null if no lane has run it
-   * @param behind whether it has mostly waited for the connection's earlier commands
+   * @param behind whether the command has mostly waited for the connection's earlier ones
    */
-  void took(long wholeNanos, long nowNanos, @Nullable PartTimer ofBatch, boolean behind) {
-    nanos = wholeNanos;
+  void answered(Reply sent, long bytes, long tookNanos, long nowNanos, boolean behind) {
+    reply = sent;
+    sentBytes = bytes;
+    nanos = tookNanos;
     endNanos = nowNanos;
-    timer = ofBatch;
     wasBehind = behind;
   }
 
-  private RedisClient client() {
-    return Objects.requireNonNull(client);
-  }
-
   private Caller caller() {
-    return caller != null ? caller : client().identity().caller();
+    return caller != null ? caller : client.identity.caller();
   }
 
   @Override
@@ -149,12 +134,12 @@ final class TakenCommand implements OperationRecord {
 
   @Override
   public String connection() {
-    return client().address();
+    return client.address();
   }
 
   @Override
   public String connectionName() {
-    return client().name;
+    return client.name;
   }
 
   @Override
@@ -232,7 +217,7 @@ final class TakenCommand implements OperationRecord {
     if (!(reply instanceof Reply.Failure failure)) {
       return OperationOutcome.OK;
     }
-    boolean ofCluster = fate == Fate.REFUSED || failure.text().startsWith(TIMEOUT);
+    boolean ofCluster = commandOutcome().isRefusal() || failure.text().startsWith(TIMEOUT);
     return ofCluster && !refusedByGate ? OperationOutcome.FAILED : OperationOutcome.REJECTED;
   }
 
@@ -264,6 +249,8 @@ final class TakenCommand implements OperationRecord {
 
   @Override
   public TimeSpent timeSpent() {
+    JobResult result = result();
+    PartTimer timer = result == null ? null : result.timer();
     return timer != null
         ? TimeSpent.of(timer, nanos, endNanos)
         : TimeSpent.allIn(wasBehind ? TimePart.QUEUED : TimePart.READING, nanos);

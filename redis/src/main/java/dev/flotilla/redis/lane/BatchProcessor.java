@@ -1,0 +1,416 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.CommandOutcome;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.Workers;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Takes one batch to its replies: it reads, runs and commits, and retries until the deadline. */
+final class BatchProcessor {
+  /** After so many rounds of reading, the jobs that are complete stop waiting for the others. */
+  private static final int MAX_SHARED_ROUNDS = 8;
+
+  /** After so many rounds, a MULTI or script waits for each record instead of running again. */
+  private static final int MAX_REPEATED_ROUNDS = 64;
+
+  private static final Logger LOG = LoggerFactory.getLogger(BatchProcessor.class);
+
+  private final LaneContext context;
+  private final Committer committer;
+  private final Batch batch;
+  private final Consumer<Batch> startPiece;
+
+  /** Whether writes have been sent, and may take effect. */
+  private boolean committing;
+
+  /** The key of the last conflict. */
+  private @Nullable ByteString contended;
+
+  /** What the latest attempt has read, if the next will probably need the same. */
+  private @Nullable ReadSet lastReads;
+
+  /** Whether the latest attempt has only read, and found its keys changed. */
+  private boolean needsSnapshot;
+
+  /** The quotas that have refused this batch. They count as full for all its attempts. */
+  private Set<ByteString> fullQuotas = Set.of();
+
+  private int runs;
+
+  /**
+   * @param startPiece starts a batch that is split off this one
+   */
+  BatchProcessor(
+      LaneContext context, Committer committer, Batch batch, Consumer<Batch> startPiece) {
+    this.context = context;
+    this.committer = committer;
+    this.batch = batch;
+    this.startPiece = startPiece;
+  }
+
+  void start() {
+    guarded(this::attempt);
+  }
+
+  /** Starts as if the first attempt had ended with this failure. */
+  void resume(Failed failure) {
+    guarded(() -> onFailure(failure));
+  }
+
+  /** Continues on the engine loop. Any thread may call this. */
+  private void later(Runnable step) {
+    context.environment.loop().execute(() -> guarded(step));
+  }
+
+  /** Even after a bug, the jobs get a reply and the lane goes on. */
+  private void guarded(Runnable step) {
+    try {
+      if (!batch.hasEnded()) {
+        step.run();
+      }
+    } catch (RuntimeException e) {
+      LOG.error("a batch of Redis commands failed", e);
+      if (!batch.hasEnded()) {
+        Reply error = committing ? EngineErrors.timeout("internal error") : EngineErrors.INTERNAL;
+        answerAll(error, CommandOutcome.ANSWERED);
+      }
+    }
+  }
+
+  private int size() {
+    return batch.jobs().size();
+  }
+
+  private void enter(TimePart phase) {
+    batch.deadline.timer.enter(phase, context.nanoTime());
+  }
+
+  // ---- reading ----
+
+  private void attempt() {
+    if (batch.dropCancelled()) {
+      lastReads = null;
+    }
+    if (size() == 0) {
+      finish();
+      return;
+    }
+    boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
+    BatchReader reader = new BatchReader(context, batch, this::later, needsSnapshot, speculates);
+    needsSnapshot = false;
+    if (lastReads != null) {
+      reader.reads.wantAllOf(lastReads);
+    }
+    lastReads = reader.reads;
+    read(reader);
+  }
+
+  private void attemptOnly(int count) {
+    batch.keepOnly(count);
+    lastReads = null;
+    attempt();
+  }
+
+  private void read(BatchReader reader) {
+    enter(TimePart.READING);
+    reader.read(outcome -> onRead(reader, outcome));
+  }
+
+  private void onRead(BatchReader reader, BatchReader.Outcome outcome) {
+    switch (outcome) {
+      case BatchReader.Progress.COMPLETE -> run(reader);
+      case BatchReader.Progress.KEY_CHANGED -> onConflict();
+      case BatchReader.Progress.WRITER_AHEAD -> yieldTo(RetryCause.WRITER_AHEAD);
+      case BatchReader.Progress.NO_MEMORY -> {
+        batch.useMemory(0);
+        lastReads = null;
+        retry(RetryCause.OVERLOAD, 0, "the balancer has no memory for the values");
+      }
+      case BatchReader.OverLimit limit -> shrinkOrReject(limit.error());
+      case BatchReader.RequestFailed request -> onFailure(request.failed());
+    }
+  }
+
+  // ---- running ----
+
+  private void run(BatchReader reader) {
+    runs++;
+    enter(TimePart.COMPUTING);
+    QuotaJudge quotas = QuotaJudge.of(context.fullQuotas.with(fullQuotas));
+    Workspace workspace =
+        new Workspace(context, reader.reads, reader, batch.jobs(), context.random.nextLong());
+    BatchRun run = new BatchRun(workspace, batch.jobs(), quotas);
+    if (workspace.tier == ExecutionTier.LOOP) {
+      run.run();
+      afterRun(reader, run);
+      return;
+    }
+    Workers workers = context.environment.workers();
+    boolean lengthy = workspace.tier.isLengthy();
+    long startNanos = context.nanoTime();
+    try {
+      Handover.then(
+          Handover.run(run::run, lengthy ? workers.lengthy() : workers.brief()),
+          this::later,
+          _ -> {
+            if (lengthy) {
+              batch.deadline.excludeRun(context.nanoTime() - startNanos);
+            }
+            afterRun(reader, run);
+          });
+    } catch (RejectedExecutionException e) {
+      retry(RetryCause.OVERLOAD, 0, "too many scripts are waiting to run");
+    }
+  }
+
+  private void afterRun(BatchReader reader, BatchRun run) {
+    Workspace workspace = run.workspace;
+    if (workspace.interruption != null) {
+      onRead(reader, workspace.interruption);
+    } else if (run.sawStalePage) {
+      onConflict();
+    } else if (run.needsHigherTier) {
+      batch.jobs().get(run.jobsRun - 1).tier = workspace.tier.next();
+      if (workspace.tier.next().isLengthy()) {
+        batch.keepOnly(Math.max(1, run.jobsRun - 1)); // a lengthy job runs alone
+      }
+      run(reader);
+    } else if (workspace.isTooLarge() && reader.reads.isSpeculative()) {
+      attempt();
+    } else if (workspace.isTooLarge() && size() > 1) {
+      attemptOnly(Math.max(1, run.jobsRun - 1));
+    } else if (workspace.isDiscarded()) {
+      nextRound(reader, workspace.completeJobs);
+    } else if (workspace.isTooLarge()) {
+      finish(); // the job's reply names the limit
+    } else {
+      batch.keepOnly(run.jobsRun);
+      batch.jobs().forEach(Job::auditUndeclaredKeys);
+      if (batch.dropCancelled()) {
+        attemptOnly(size());
+      } else {
+        commit(run);
+      }
+    }
+  }
+
+  private void nextRound(BatchReader reader, int completeJobs) {
+    int rounds = reader.countRound();
+    if (rounds >= MAX_REPEATED_ROUNDS && size() == 1 && batch.anyJob(Job::isCompound)) {
+      batch.jobs().getFirst().tier = ExecutionTier.WAITING;
+    } else if (rounds >= MAX_SHARED_ROUNDS && size() > 1) {
+      batch.keepOnly(Math.max(1, completeJobs));
+      if (completeJobs > 0) {
+        run(reader);
+        return;
+      }
+    }
+    read(reader);
+  }
+
+  private void shrinkOrReject(String limit) {
+    if (runs > 0 && lastReads != null && lastReads.isSpeculative()) {
+      attempt();
+    } else if (size() == 1) {
+      answerAll(Reply.error(limit), CommandOutcome.ANSWERED);
+    } else {
+      attemptOnly(size() / 2);
+    }
+  }
+
+  // ---- committing ----
+
+  private void commit(BatchRun run) {
+    CommitPlan plan = run.plan(contended);
+    if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
+      return;
+    }
+    String excess = plan.excess(context.maxTxnBytes());
+    if (excess != null) {
+      shrinkOrReject(excess);
+    } else if (run.workspace.reads.isSpeculative() && !plan.writes()) {
+      attempt();
+    } else if (plan.needsNoRequest()) {
+      succeed(run);
+    } else {
+      committing = plan.writes();
+      enter(committing ? TimePart.COMMITTING : TimePart.READING);
+      Handover.then(
+          committer.commit(batch, plan, runs == 1),
+          this::later,
+          answer -> onCommit(run, plan, answer));
+    }
+  }
+
+  /** Returns false if the batch has no scripts to leave out. */
+  private boolean attemptWithoutStoringScripts() {
+    Job job = batch.jobs().getFirst();
+    if (size() > 1 || !job.runsScript || job.storesNoScripts) {
+      return false;
+    }
+    job.storesNoScripts = true;
+    attempt();
+    return true;
+  }
+
+  private void onCommit(BatchRun run, CommitPlan plan, KvAnswer answer) {
+    if (answer instanceof KvAnswer.Committed committed) {
+      if (plan.writes()) {
+        batch.reservations.committed(plan.ops());
+        // Later batches may have overtaken a commit that was in doubt.
+        plan.committed(context, committed.results(), !batch.wasInDoubt());
+      }
+      succeed(run);
+      return;
+    }
+    committing = answer.outcome().isUnknown();
+    ByteString fullQuota = FullQuotas.refusing(answer);
+    if (batch.wasInDoubt() && !committing) {
+      refuse(RetryCause.GROUP_DOWN, "a group did not answer");
+    } else if (fullQuota != null && !fullQuotas.contains(fullQuota)) {
+      context.fullQuotas.add(fullQuota);
+      fullQuotas = context.fullQuotas.with(fullQuotas);
+      attempt();
+    } else if (answer instanceof KvAnswer.Claimed) {
+      yieldTo(RetryCause.RESERVED);
+    } else if (answer instanceof KvAnswer.OpFailed failed
+        && failed.cause() instanceof KvAnswer.ConditionFailed) {
+      Command op = plan.ops().get(failed.op());
+      contended = CommandOperation.of(op).key(op);
+      needsSnapshot = !plan.writes();
+      onConflict();
+    } else {
+      onFailure(BatchReader.failureOf(answer));
+    }
+  }
+
+  // ---- retrying ----
+
+  private void yieldTo(RetryCause cause) {
+    context.events.yielded();
+    batch.lane().noteConflict(context.nanoTime());
+    retry(cause, 0, "older commands kept using its keys");
+  }
+
+  private void onConflict() {
+    long now = context.nanoTime();
+    if (lastReads != null) {
+      lastReads.keys().forEach(key -> context.speculation.noteConflict(key.name, now));
+    }
+    context.events.conflict();
+    batch.lane().noteConflict(now);
+    retry(RetryCause.CONFLICT, 0, "other commands kept changing its keys");
+  }
+
+  /** Handles a request that has failed for another reason than a conflict. */
+  private void onFailure(Failed failed) {
+    Reply error = EngineErrors.of(failed);
+    batch.deadline.timer.waitsFor(failed.group());
+    if (failed.outcome().isUnknown()) {
+      for (Job job : batch.jobs()) {
+        if (!committing || !job.result.independent) {
+          job.answer(error, CommandOutcome.UNKNOWN);
+        }
+      }
+      finish();
+    } else if (context.router.layout().level() < Levels.V0_4) {
+      answerAll(error, CommandOutcome.insteadOfRunning(error));
+    } else if (failed.code() == FailureCode.KEY_LOCKED) {
+      retry(RetryCause.LOCKED, failed.group(), failed.message());
+    } else if (failed.code().retryable() && !EngineErrors.isDiskFull(failed)) {
+      boolean isDown = EngineErrors.isGroupDown(failed);
+      retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, failed.group(), failed.message());
+    } else if (size() == 1) {
+      if (!EngineErrors.isDiskFull(failed) || !attemptWithoutStoringScripts()) {
+        answerAll(error, CommandOutcome.REJECTED);
+      }
+    } else if (!continueIn(batch.splitByConnection())) {
+      context.events.batchSplit();
+      batch.jobs().forEach(job -> job.isolated = true);
+      attemptOnly(1);
+    }
+  }
+
+  /**
+   * @param group the group that has refused the attempt; 0 = none in particular
+   */
+  private void retry(RetryCause cause, int group, String reason) {
+    long now = context.nanoTime();
+    batch.deadline.noteFailure();
+    batch.waited(cause.waitsFor, group, now, now);
+    if (batch.deadline.isOver(now)) {
+      // With a single key, all connections would fail alike.
+      boolean hasOneKey = lastReads != null && lastReads.keys().size() == 1;
+      if (!hasOneKey && continueIn(batch.splitByConnection())) {
+        return;
+      }
+      if (!batch.deadline.extend(now)) {
+        refuse(cause, reason);
+        return;
+      }
+    }
+    if (continueIn(batch.splitIfStalled())) {
+      return;
+    }
+    enter(cause.waitsFor);
+    batch.beganAgain();
+    long backoffNanos = batch.deadline.nextBackoffNanos(cause, context.random);
+    if (backoffNanos == 0) {
+      attempt();
+    } else {
+      context.after(backoffNanos, this::start);
+    }
+  }
+
+  /** Ends this batch and starts its pieces. Returns false if there are none. */
+  private boolean continueIn(List<Batch> pieces) {
+    if (!pieces.isEmpty()) {
+      context.events.batchSplit();
+      finish();
+      pieces.forEach(startPiece);
+    }
+    return !pieces.isEmpty();
+  }
+
+  // ---- ending ----
+
+  private void succeed(BatchRun run) {
+    run.succeeded();
+    finish();
+  }
+
+  private void refuse(RetryCause cause, String reason) {
+    answerAll(
+        EngineErrors.tryAgain(reason),
+        cause == RetryCause.GROUP_DOWN ? CommandOutcome.GROUP_DOWN : CommandOutcome.REFUSED);
+  }
+
+  private void answerAll(Reply reply, CommandOutcome outcome) {
+    batch.jobs().forEach(job -> job.answer(reply, outcome));
+    finish();
+  }
+
+  private void finish() {
+    if (size() > 0) {
+      context.events.batchEnded(size(), runs);
+    }
+    batch.end();
+  }
+}

@@ -1,0 +1,125 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NeedsMoreTime;
+import dev.flotilla.redis.view.RunAborted;
+import dev.flotilla.redis.view.StaleRead;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the jobs of a batch once, in order, on an event loop or a worker thread. */
+final class BatchRun {
+  /**
+   * Jobs that have not started by then are left to the next batch, so other lanes get the thread.
+   */
+  private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private static final Logger LOG = LoggerFactory.getLogger(BatchRun.class);
+
+  final Workspace workspace;
+  int jobsRun;
+
+  /** Whether a page did not match its collection's root, because the key changed between reads. */
+  boolean sawStalePage;
+
+  /** Whether the last job that has run takes too long for its thread. */
+  boolean needsHigherTier;
+
+  private final LaneContext context;
+  private final List<Job> jobs;
+  private final QuotaJudge quotas;
+  private final List<JobTrace> traces = new ArrayList<>();
+
+  BatchRun(Workspace workspace, List<Job> jobs, QuotaJudge quotas) {
+    this.workspace = workspace;
+    this.context = workspace.context;
+    this.jobs = jobs;
+    this.quotas = quotas;
+  }
+
+  void run() {
+    workspace.reads.keys().forEach(BatchKey::forgetRun);
+    long startNanos = context.nanoTime();
+    do {
+      run(jobs.get(jobsRun++));
+    } while (jobsRun < jobs.size()
+        && !hasStopped()
+        && context.nanoTime() - startNanos <= MAX_NANOS);
+  }
+
+  boolean hasStopped() {
+    return sawStalePage || needsHigherTier || workspace.isTooLarge();
+  }
+
+  private void run(Job job) {
+    workspace.beginJob(job);
+    WriteBuffer.Savepoint start = workspace.writes.savepoint();
+    JobResult result = new JobResult(job.database);
+    job.result = result;
+    JobAccess access = new JobAccess(workspace, job);
+    try {
+      result.reply = new JobContext(workspace, job, access, quotas).run();
+      if (job.isProbe && workspace.writes.hasWritten()) {
+        workspace.writes.rollBack(start);
+        result.discardedWrites = true;
+        return;
+      }
+      quotas.judge(workspace, start);
+      if (access.trace != null) {
+        access.trace.fillResult();
+        traces.add(access.trace);
+      }
+    } catch (RunAborted | RuntimeException e) {
+      workspace.writes.rollBack(start);
+      result.database = job.database;
+      result.reply = replyTo(e);
+    }
+    workspace.endJob(job);
+  }
+
+  private Reply replyTo(Throwable failure) {
+    if (failure instanceof LimitExceeded limit) {
+      return limit.reply();
+    }
+    needsHigherTier = failure instanceof NeedsMoreTime;
+    // After a missing record, the commands work on a state that never existed, and may fail.
+    if (!workspace.isDiscarded() && !needsHigherTier) {
+      sawStalePage = failure instanceof StaleRead;
+      if (!sawStalePage) {
+        LOG.error("a Redis command failed", failure);
+      }
+    }
+    return EngineErrors.INTERNAL;
+  }
+
+  /**
+   * @param contended the key of the last conflict, or null
+   */
+  CommitPlan plan(@Nullable ByteString contended) {
+    List<Command> messages = workspace.writes.messageWrites(context.maxValueBytes.getAsInt());
+    boolean makesRoom =
+        workspace.space.makesRoom() && context.router.layout().level() >= Levels.V0_5;
+    CommitPlan plan =
+        new CommitPlan(workspace.reads, contended, messages, JobTrace.notes(traces), makesRoom);
+    quotas.mark(plan.ops());
+    return plan;
+  }
+
+  /** Completes the results and the metrics, once the replies are final. */
+  void succeeded() {
+    traces.forEach(JobTrace::fillResult);
+    quotas.report(context.events);
+    if (workspace.hits + workspace.misses > 0) {
+      context.events.lookedUp(workspace.hits, workspace.misses);
+    }
+  }
+}

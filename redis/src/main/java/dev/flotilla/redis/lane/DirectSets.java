@@ -1,0 +1,147 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.redis.command.PlainSet;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopLink;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the plain SETs of one connection loop straight to the router, and is confined to that loop.
+ * A SET whose key is in use takes a lane instead, so it cannot starve the batch that has read the
+ * key, and the SETs of a hot key become one write.
+ */
+public final class DirectSets {
+  private record Pending(Invocation command, JobSource source, Consumer<JobResult> onResult) {}
+
+  private final LaneContext context;
+  private final LaneScheduler lanes;
+  private final LoopLink link;
+  private List<Pending> pending = new ArrayList<>();
+
+  public DirectSets(LaneContext context, LaneScheduler lanes, LoopLink link) {
+    this.context = context;
+    this.lanes = lanes;
+    this.link = link;
+  }
+
+  /**
+   * Sends a command whose rights are checked, or returns false if it needs a lane. The connection
+   * must start no other command until it has the result, which comes on its own loop.
+   */
+  public boolean trySend(Invocation command, JobSource source, Consumer<JobResult> onResult) {
+    if (command.plainSet() == null
+        || context.notifications.wantsNotes()
+        || command.keys().getFirst().size() > RedisKeys.MAX_KEY_BYTES
+        || !context.keysInUse.acquireIfFree(command.keys().getFirst())) {
+      return false;
+    }
+    if (pending.isEmpty()) {
+      link.loop().execute(this::sendPending);
+    }
+    pending.add(new Pending(command, source, onResult));
+    return true;
+  }
+
+  private void sendPending() {
+    Request request = new Request(pending);
+    pending = new ArrayList<>();
+    request.send();
+  }
+
+  /** The SETs of one event loop iteration, and their retry policy. */
+  private final class Request implements Persistence {
+    private final List<Pending> sets;
+    private final BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
+    private final JobResult success = new JobResult(0);
+
+    /** The connections that have no answer yet. The router's threads read this too. */
+    private final AtomicReferenceArray<@Nullable JobSource> unanswered;
+
+    Request(List<Pending> sets) {
+      this.sets = sets;
+      this.unanswered = new AtomicReferenceArray<>(sets.size());
+      success.reply = Reply.OK;
+      success.timer = deadline.timer;
+    }
+
+    void send() {
+      List<KvRequest.Write> writes = new ArrayList<>(sets.size());
+      for (Pending each : sets) {
+        PlainSet set = Objects.requireNonNull(each.command.plainSet());
+        Put.Builder put = Put.newBuilder().setKey(each.command.keys().getFirst());
+        put.setValue(set.value()).setTtlMillis(set.ttlMillis());
+        unanswered.set(writes.size(), each.source);
+        writes.add(new KvRequest.Write(Command.newBuilder().setPut(put)));
+      }
+      deadline.timer.enter(TimePart.COMMITTING, context.nanoTime());
+      var answers = context.router.executeAll(writes, context.call(this));
+      for (int i = 0; i < sets.size(); i++) {
+        int index = i;
+        Handover.then(answers.get(i), link.loop(), answer -> onAnswer(index, answer));
+      }
+    }
+
+    private void onAnswer(int index, KvAnswer answer) {
+      Pending set = sets.get(index);
+      ByteString key = set.command.keys().getFirst();
+      unanswered.set(index, null);
+      context.keysInUse.release(key);
+      if (answer instanceof Failed failed) {
+        int database = RedisKeys.databaseOf(key);
+        Job job =
+            new Job(set.source, List.of(set.command), database, null, link.onLoop(set.onResult));
+        link.toEngine().execute(() -> lanes.addFailed(job, failed, deadline.copy()));
+      } else {
+        link.toEngine().execute(() -> announce(key));
+        set.onResult.accept(success);
+      }
+    }
+
+    /** Runs on the engine loop, which may have cached the key, or have clients blocked on it. */
+    private void announce(ByteString key) {
+      context.events.batchEnded(1, 0);
+      context.speculation.forget(key);
+      context.waiters.changed(key, KeyType.STRING);
+    }
+
+    /** A client that has left after a long wait has probably sent its SET again. */
+    @Override
+    public boolean mayRepeat(boolean inDoubt) {
+      deadline.noteFailure();
+      Stream<JobSource> waiting =
+          IntStream.range(0, sets.size()).mapToObj(unanswered::get).filter(Objects::nonNull);
+      return !deadline.keepsFailing(context.nanoTime())
+          || (inDoubt
+              ? !waiting.allMatch(JobSource::hasEndedInput)
+              : waiting.noneMatch(JobSource::hasEndedInput));
+    }
+
+    @Override
+    public void waited(TimePart part, int group, long fromNanos, long toNanos) {
+      deadline.noteWait(part, group, fromNanos, toNanos);
+    }
+
+    @Override
+    public void beganAgain() {
+      deadline.timer.beganAgain();
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.NeedsMoreTime;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the rights for each access of a job to a key, and accounts for the access. */
+final class JobAccess {
+  /** Null unless client tracking or keyspace notifications need it. */
+  final @Nullable JobTrace trace;
+
+  KeyRights rights = KeyRights.ALL;
+  boolean countsLookups;
+  long bytesTouched;
+
+  private final Workspace workspace;
+  private final JobResult result;
+
+  /** The command as the client has sent it, also while a script calls others. */
+  private @Nullable Invocation command;
+
+  private @Nullable Set<ByteString> declaredKeys;
+
+  JobAccess(Workspace workspace, Job job) {
+    this.workspace = workspace;
+    this.result = job.result;
+    boolean notifies = workspace.context.notifications.wantsNotes() && job.mayWrite();
+    this.trace = notifies || job.source.tracksKeys ? new JobTrace(workspace, job) : null;
+  }
+
+  void begin(Invocation next) {
+    command = next;
+    declaredKeys = null;
+    rights = next.rights();
+  }
+
+  void require(ByteString name, boolean write) {
+    if (!(write ? rights.mayWrite(name) : rights.mayRead(name))) {
+      throw deny(name, write, EngineErrors.NO_PERMISSION);
+    }
+    if (rights.isAudited(write)) {
+      if (declaredKeys == null) {
+        declaredKeys = new LinkedHashSet<>(Objects.requireNonNull(command).keys());
+      }
+      if (!declaredKeys.contains(name)) {
+        result.undeclared = result.undeclared.isEmpty() ? new LinkedHashSet<>() : result.undeclared;
+        result.undeclared.add(access(name, write));
+      }
+    }
+  }
+
+  void require(KeyInterval keys, boolean write) {
+    if (!(write ? rights.mayWrite(keys) : rights.mayRead(keys))) {
+      throw deny(keys.start(), write, EngineErrors.NO_PERMISSION);
+    }
+  }
+
+  CommandError deny(ByteString name, boolean write, String error) {
+    if (result.denial == null) {
+      result.denial = access(name, write);
+    }
+    return new CommandError(error);
+  }
+
+  private JobResult.Access access(ByteString name, boolean write) {
+    return new JobResult.Access(Objects.requireNonNull(command).spec().name(), name, write);
+  }
+
+  void touched(long bytes) {
+    bytesTouched += bytes;
+    if (bytesTouched > workspace.tier.maxBytes) {
+      throw NeedsMoreTime.INSTANCE;
+    }
+  }
+
+  void lookedUp(boolean found) {
+    workspace.hits += countsLookups && found ? 1 : 0;
+    workspace.misses += countsLookups && !found ? 1 : 0;
+  }
+}

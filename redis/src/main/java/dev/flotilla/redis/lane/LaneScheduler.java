@@ -1,0 +1,102 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.redis.runtime.Handover;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The entrance to the lanes. Queues jobs, starts batches, and notices the batches that stall. */
+public final class LaneScheduler {
+  private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+
+  private final LaneContext context;
+  private final Lanes lanes;
+  private final Committer committer;
+  private final List<Batch> started = new ArrayList<>();
+  private List<Lane> ready = new ArrayList<>();
+
+  public LaneScheduler(LaneContext context) {
+    this.context = context;
+    this.lanes = new Lanes(context, this::startSoon);
+    this.committer = new Committer(context);
+  }
+
+  /**
+   * @param prerequisite if not null, this job and its connection's later jobs wait for it
+   */
+  public void add(Job job, @Nullable CompletableFuture<?> prerequisite) {
+    job.seed = context.random.nextLong();
+    Lane lane = lanes.assign(job);
+    lane.add(job);
+    lanes.offer(lane);
+    if (prerequisite != null) {
+      job.suspended = true;
+      Handover.then(
+          prerequisite,
+          context.environment.loop(),
+          _ -> {
+            job.suspended = false;
+            lane.current().requeueDeferred();
+            lanes.offer(lane.current());
+          });
+    }
+  }
+
+  /** Takes over a job whose first attempt, outside the lanes, has failed. */
+  void addFailed(Job job, Failed failure, BatchDeadline deadline) {
+    processor(new Batch(context, lanes, lanes.assign(job), List.of(job), deadline)).resume(failure);
+  }
+
+  /** Batches start in a later task, so that jobs which arrive together share one. */
+  private void startSoon(Lane lane) {
+    if (ready.isEmpty()) {
+      context.environment.loop().execute(this::startBatches);
+    }
+    ready.add(lane);
+  }
+
+  private void startBatches() {
+    List<Lane> due = ready;
+    ready = new ArrayList<>();
+    for (Lane lane : due) {
+      List<Job> jobs = lane.current().isReady() ? lane.current().take() : List.of();
+      if (!jobs.isEmpty()) {
+        BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
+        start(new Batch(context, lanes, lane, jobs, deadline));
+      }
+    }
+  }
+
+  private void start(Batch batch) {
+    processor(batch).start();
+  }
+
+  private BatchProcessor processor(Batch batch) {
+    if (started.isEmpty()) {
+      context.after(STALL_CHECK_NANOS, this::checkForStalls);
+    }
+    started.add(batch);
+    return new BatchProcessor(context, committer, batch, this::start);
+  }
+
+  /** One timer checks all batches, because few of them live long enough to need their own. */
+  private void checkForStalls() {
+    started.removeIf(Batch::hasEnded);
+    if (!started.isEmpty()) {
+      context.after(STALL_CHECK_NANOS, this::checkForStalls);
+      started.forEach(Batch::checkForStall);
+    }
+  }
+
+  public ReadMemory memory() {
+    return context.memory;
+  }
+
+  /** Whether no job is in a lane or holds memory. */
+  public boolean isIdle() {
+    return lanes.isEmpty() && context.memory.isFree();
+  }
+}

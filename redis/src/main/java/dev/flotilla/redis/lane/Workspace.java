@@ -1,0 +1,199 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NotReadYet;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The private copy of the data that one run of a batch works on. It records which keys the replies
+ * depend on, so that the commit can validate them. One thread uses it at a time.
+ */
+final class Workspace {
+  /** The records that store a script do not count among its keys. */
+  private static final int FREE_INTERNAL_KEYS = 8;
+
+  final LaneContext context;
+  final ReadSet reads;
+  final WriteBuffer writes = new WriteBuffer();
+  final SpaceNeed space = new SpaceNeed();
+  final RandomGenerator stamps;
+  ExecutionTier tier = ExecutionTier.LOOP;
+
+  /** The number of the running job, from 1. */
+  int job;
+
+  /** How many jobs came before the first that lacked a record; -1 = none lacked one. */
+  int completeJobs = -1;
+
+  /** Why a job that waited for a record did not get it. */
+  BatchReader.@Nullable Outcome interruption;
+
+  int hits;
+  int misses;
+
+  private final @Nullable BatchReader reader;
+
+  /** The keys that the running job has looked at, if it is a plain read. */
+  private final List<BatchKey> plainKeys = new ArrayList<>();
+
+  /** Connections that have read at the instant of the commit, and so must not go back in time. */
+  private final Set<JobSource> atCommit = new LinkedHashSet<>();
+
+  private boolean isPlainRead;
+
+  /** Whether the running job has seen a write of this batch, or a speculative read. */
+  private boolean sawUncommitted;
+
+  private int usedKeys;
+  private int internalKeys;
+
+  /**
+   * @param reader null if the jobs may use only what is read already
+   */
+  Workspace(
+      LaneContext context, ReadSet reads, @Nullable BatchReader reader, List<Job> jobs, long seed) {
+    this.context = context;
+    this.reader = reader;
+    this.reads = reads;
+    this.stamps = new SplittableRandom(seed);
+    for (Job each : jobs) {
+      tier = ExecutionTier.max(tier, each.tier);
+    }
+  }
+
+  /** Whether a record was missing, so that the run must be repeated. */
+  boolean isDiscarded() {
+    return completeJobs >= 0;
+  }
+
+  /** Whether the jobs together exceed the limits of one commit. */
+  boolean isTooLarge() {
+    return writes.hasOverflowed() || usedKeys > TxnLimits.MAX_OPS;
+  }
+
+  void beginJob(Job next) {
+    job = writes.beginJob();
+    isPlainRead = next.isPlainRead();
+    plainKeys.clear();
+    sawUncommitted = false;
+  }
+
+  void endJob(Job ended) {
+    if (isPlainRead) {
+      ended.result.independent = !writes.hasWritten() && linearizeRead(ended.source);
+    } else if (ended.isCompound() || !writes.hasWritten()) {
+      atCommit.add(ended.source); // a later read may overtake only a single write
+    }
+  }
+
+  /**
+   * A plain read takes effect when its keys were read. If it has seen uncommitted data, or keys of
+   * different instants, it takes effect at the commit instead, which must then validate its keys.
+   *
+   * @return whether the read is independent of the commit
+   */
+  private boolean linearizeRead(JobSource connection) {
+    boolean needsCheck = sawUncommitted || (!atCommit.isEmpty() && atCommit.contains(connection));
+    boolean needsOneInstant = (reader != null && reader.orderedReads) || plainKeys.size() > 1;
+    for (BatchKey key : plainKeys) {
+      needsCheck |= needsOneInstant && !reads.isOfSnapshot(key);
+    }
+    if (needsCheck) {
+      atCommit.add(connection);
+      plainKeys.forEach(key -> key.checked = true);
+    }
+    return !needsCheck;
+  }
+
+  /** Discards this run, because the running job needs a record that was not read yet. */
+  void miss() {
+    if (completeJobs < 0) {
+      completeJobs = job - 1;
+    }
+  }
+
+  /**
+   * Blocks a worker thread until the missing records are read, after which the run is valid again.
+   *
+   * @throws NotReadYet if they cannot be read
+   */
+  void awaitReads() {
+    BatchReader.Outcome outcome = Objects.requireNonNull(reader).readFromWorker();
+    if (outcome != BatchReader.Progress.COMPLETE) {
+      interruption = outcome;
+      throw NotReadYet.INSTANCE;
+    }
+    completeJobs = -1;
+  }
+
+  /** Like {@link #use}, for one of the port's own keys. */
+  BatchKey useInternal(ByteString name) {
+    if (reads.key(name).uses == 0 && internalKeys < FREE_INTERNAL_KEYS) {
+      internalKeys++;
+      usedKeys--;
+    }
+    return use(name);
+  }
+
+  /** Returns the key, and counts it against the limit of one commit. */
+  BatchKey use(ByteString name) {
+    if (name.size() > RedisKeys.MAX_KEY_BYTES) {
+      throw new LimitExceeded(
+          "ERR a key may have at most " + RedisKeys.MAX_KEY_BYTES + " bytes with its prefix");
+    }
+    BatchKey key = reads.key(name);
+    if (key.lastJob != job) {
+      key.lastJob = job;
+      if (key.uses++ == 0 && ++usedKeys > TxnLimits.MAX_OPS) {
+        throw new LimitExceeded(EngineErrors.TOO_MANY_KEYS);
+      }
+    }
+    return key;
+  }
+
+  /** Notes that the reply depends on the key's current state. */
+  void look(BatchKey key) {
+    if (key.version != null) {
+      sawUncommitted = true;
+      return;
+    }
+    need(key);
+    key.seen = true;
+    if (!isPlainRead) {
+      key.checked = true;
+    } else if (plainKeys.isEmpty() || plainKeys.getLast() != key) {
+      plainKeys.add(key);
+    }
+  }
+
+  /** Requests the key's record, and discards the run, if the record was not read yet. */
+  void need(BatchKey key) {
+    key.checked |= key.speculative;
+    sawUncommitted |= key.speculative;
+    if (!key.isRead()) {
+      reads.want(key);
+      miss();
+    }
+  }
+
+  /** The groups' time in milliseconds, which comes with the records. */
+  long now() {
+    if (reads.clockMillis() != 0) {
+      return reads.clockMillis();
+    }
+    reads.wantClock();
+    miss();
+    return context.wallMillis();
+  }
+}

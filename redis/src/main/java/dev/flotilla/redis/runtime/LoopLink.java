@@ -1,0 +1,16 @@
+package dev.flotilla.redis.runtime;
+
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/** A connection loop, with its mailboxes to and from the engine loop. */
+public record LoopLink(Executor loop, Mailbox toEngine, Mailbox fromEngine) {
+  public LoopLink(Executor loop, Executor engine) {
+    this(loop, new Mailbox(loop, engine), new Mailbox(engine, loop));
+  }
+
+  /** Wraps a callback of the connection loop, so that the engine loop may call it. */
+  public <T> Consumer<T> onLoop(Consumer<T> callback) {
+    return value -> fromEngine.execute(() -> callback.accept(value));
+  }
+}

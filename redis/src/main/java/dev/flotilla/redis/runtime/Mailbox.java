@@ -1,0 +1,57 @@
+package dev.flotilla.redis.runtime;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries messages from one event loop to another, in order. The messages of one iteration travel
+ * as one task, so they wake the receiver once. Only the sending loop may use a mailbox.
+ *
+ * <p>The senders bound its size: a connection has a limit on its started commands, and on the bytes
+ * that are pushed to it.
+ */
+public final class Mailbox implements Executor {
+  private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);
+
+  private final Executor sender;
+  private final Executor receiver;
+  private List<Runnable> messages = new ArrayList<>();
+
+  public Mailbox(Executor sender, Executor receiver) {
+    this.sender = sender;
+    this.receiver = receiver;
+  }
+
+  @Override
+  public void execute(Runnable message) {
+    if (messages.isEmpty()) {
+      sender.execute(this::flush);
+    }
+    messages.add(message);
+  }
+
+  /** Sends at once, so that the message precedes whatever a client does next on any loop. */
+  public void executeAndFlush(Runnable message) {
+    messages.add(message);
+    flush();
+  }
+
+  private void flush() {
+    if (!messages.isEmpty()) {
+      List<Runnable> batch = messages;
+      messages = new ArrayList<>();
+      receiver.execute(() -> batch.forEach(Mailbox::deliver));
+    }
+  }
+
+  private static void deliver(Runnable message) {
+    try {
+      message.run();
+    } catch (RuntimeException e) {
+      LOG.error("a message between the Redis port's event loops failed", e);
+    }
+  }
+}

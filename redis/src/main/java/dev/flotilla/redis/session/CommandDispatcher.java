@@ -1,0 +1,368 @@
+package dev.flotilla.redis.session;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.lane.Job;
+import dev.flotilla.redis.lane.JobResult;
+import dev.flotilla.redis.lane.JobSource;
+import dev.flotilla.redis.read.ReadPath;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.CommandOutcome;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.IntToLongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends each started command to where it runs, and puts its reply into the queue. Reads go to this
+ * loop's cache, a single plain SET to the router, and the rest as jobs to the engine loop.
+ */
+final class CommandDispatcher {
+  private final SessionContext context;
+  private final SessionPeer peer;
+  private final Supplier<KeyRights> rights;
+  private final JobSource source;
+  private final CommandQueue queue;
+  private final MultiState multi;
+  private final boolean readsStale;
+  private @Nullable CachedReads unsentReads;
+  private @Nullable BlockingJob blocking;
+
+  /** Whether the last blocking command had to wait, so that the next probably will. */
+  private boolean expectsToBlock = true;
+
+  /** When the client last got a reply that may be newer than the cache. */
+  private long staleAfterNanos;
+
+  private int database;
+
+  CommandDispatcher(
+      SessionContext context,
+      SessionPeer peer,
+      Supplier<KeyRights> rights,
+      JobSource source,
+      CommandQueue queue,
+      MultiState multi,
+      boolean readsStale) {
+    this.context = context;
+    this.peer = peer;
+    this.rights = rights;
+    this.source = source;
+    this.queue = queue;
+    this.multi = multi;
+    this.readsStale = readsStale;
+    this.staleAfterNanos = context.environment().nanoTime() - TimeUnit.MINUTES.toNanos(1);
+  }
+
+  int database() {
+    return multi.database(database);
+  }
+
+  void reset() {
+    multi.end();
+    database = 0;
+    unblock(null);
+  }
+
+  /**
+   * @param mayBypassLanes whether no other command of the connection could share its batch
+   */
+  void start(PendingCommand command, CommandSpec spec, boolean mayBypassLanes) {
+    try {
+      switch (spec.action()) {
+        case BEGIN_MULTI -> queue.answer(command, multi.begin(database));
+        case EXEC -> exec(command, multi.exec());
+        case DISCARD -> queue.answer(command, multi.discard());
+        case UNWATCH -> queue.answer(command, multi.unwatch());
+        case WATCH -> watch(command, invocation(command, spec));
+        case SELECT -> {
+          database = Arguments.database(command.words.get(1));
+          queue.answer(command, Reply.OK);
+        }
+        case FLUSH_DATABASE -> flush(command, false);
+        case FLUSH_ALL_DATABASES -> flush(command, true);
+        default -> run(command, invocation(command, spec), mayBypassLanes);
+      }
+    } catch (CommandError e) {
+      multi.noteFailureOf(spec);
+      boolean denied = EngineErrors.isDenial(e.reply());
+      queue.answer(command, e.reply(), denied ? CommandOutcome.REJECTED : CommandOutcome.ANSWERED);
+    }
+  }
+
+  private Invocation invocation(PendingCommand command, CommandSpec spec) {
+    int maxValueBytes = context.maxValueBytes().getAsInt();
+    Invocation call = Invocation.of(spec, command.words, database(), rights.get(), maxValueBytes);
+    ByteString forbidden = call.forbiddenKey();
+    if (forbidden != null) {
+      peer.denied(forbidden, call.writes());
+      throw new CommandError(EngineErrors.NO_PERMISSION);
+    }
+    return call;
+  }
+
+  private void run(PendingCommand command, Invocation call, boolean mayBypassLanes) {
+    Consumer<JobResult> onResult =
+        result -> {
+          if (!call.spec().needsCluster() && result.outcome().isRefusal()) {
+            run(command, call, false); // a PING must not fail with the batch that it was in
+          } else {
+            complete(command, result, result.reply(), false);
+          }
+        };
+    if (call.spec().has(CommandFlag.BLOCKING)) {
+      block(command, call);
+    } else if (mayBypassLanes && context.directSets().trySend(call, source, onResult)) {
+      queue.makeBarrier(command);
+    } else {
+      send(command, job(call, onResult));
+    }
+  }
+
+  private Job job(Invocation call, Consumer<JobResult> onResult) {
+    return new Job(source, List.of(call), database, null, context.link().onLoop(onResult));
+  }
+
+  private void send(PendingCommand command, Job job) {
+    CommandSpec spec = Objects.requireNonNull(command.spec);
+    if (spec.needsCluster()) {
+      job.inPipeline(queue.pipeline.firstCommand, command.number);
+    }
+    Runnable add = () -> context.lanes().add(job, context.broker().awaitedBy(spec, command.words));
+    context.link().toEngine().execute(add);
+  }
+
+  /**
+   * @param reply differs from the result's if a blocked command was unblocked or timed out
+   * @param standsAlone whether it is a blocking command or a MULTI, which libraries send by itself
+   */
+  private void complete(
+      PendingCommand command, JobResult result, Reply reply, boolean standsAlone) {
+    boolean isOwn = reply.equals(result.reply());
+    CommandOutcome outcome =
+        isOwn ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
+    boolean loading =
+        outcome == CommandOutcome.GROUP_DOWN
+            && queue.size() == 1
+            && queue.pipeline.shouldConnectAgain(standsAlone);
+    if (isOwn && result.endsPipeline(source)) {
+      queue.pipeline.refuse();
+    }
+    noteResult(command, result);
+    queue.answer(command, loading ? EngineErrors.LOADING : reply, outcome);
+  }
+
+  private void noteResult(PendingCommand command, JobResult result) {
+    command.result = result;
+    if (!result.outcome().isRefusal()) {
+      queue.pipeline.noteUseOfKeys();
+    }
+    JobResult.Access denial = result.denial();
+    if (denial != null) {
+      peer.denied(denial.key(), denial.write());
+    }
+  }
+
+  void answerLater(PendingCommand command, CompletableFuture<Reply> future) {
+    CompletableFuture<Reply> safe = future.exceptionally(_ -> EngineErrors.INTERNAL);
+    Handover.then(
+        safe,
+        safe.isDone() ? Runnable::run : context.link().loop(),
+        reply -> queue.answer(command, reply, CommandOutcome.ANSWERED.unlessTransient(reply)));
+  }
+
+  private void flush(PendingCommand command, boolean allDatabases) {
+    List<KeyInterval> ranges = new ArrayList<>();
+    for (int number : Arguments.flushedDatabases(allDatabases, command.words, database)) {
+      KeyInterval range = KeyInterval.ofPrefix(RedisKeys.prefix(number));
+      if (!rights.get().mayWrite(range)) {
+        peer.denied(range.start(), true);
+        throw new CommandError(EngineErrors.NO_PERMISSION);
+      }
+      ranges.add(range);
+    }
+    queue.pipeline.noteUseOfKeys();
+    answerLater(command, context.askEngine(() -> context.listing().delete(ranges)));
+  }
+
+  // ---- blocking commands ----
+
+  private void block(PendingCommand command, Invocation call) {
+    Runnable onBlocked =
+        () -> {
+          if (!queue.block()) {
+            unblock(BlockingJob.TOO_MANY);
+          }
+        };
+    BiConsumer<JobResult, Reply> onAnswer =
+        (result, reply) -> {
+          blocking = null;
+          expectsToBlock = queue.isBlocked();
+          complete(command, result, reply, true);
+        };
+    BlockingJob job = new BlockingJob(context, source, rights, call, database, onBlocked, onAnswer);
+    boolean probes = expectsToBlock;
+    blocking = job;
+    context.link().toEngine().execute(() -> job.start(probes));
+  }
+
+  /** Ends the blocking command with this reply, or as a timeout if null. False if there is none. */
+  boolean unblock(@Nullable Reply reply) {
+    BlockingJob job = blocking;
+    blocking = null;
+    if (job != null) {
+      context.link().toEngine().executeAndFlush(() -> job.unblock(reply));
+    }
+    return job != null;
+  }
+
+  // ---- MULTI ----
+
+  private void watch(PendingCommand command, Invocation call) {
+    multi.check(call);
+    Consumer<JobResult> onResult =
+        result -> {
+          multi.watch(result.revisions());
+          if (result.reply() instanceof Reply.Failure) {
+            multi.noteFailureOf(call.spec());
+          }
+          complete(command, result, result.reply(), false);
+        };
+    send(command, job(call, onResult));
+  }
+
+  void addToMulti(PendingCommand command, CommandSpec spec, boolean local) {
+    try {
+      if (spec.has(CommandFlag.NO_MULTI)
+          || spec.has(CommandFlag.FEEDS_CONNECTION)
+          || command.changesSubscriptions()) {
+        throw new CommandError("ERR Command not allowed inside a transaction");
+      }
+      Invocation call = local ? Invocation.local(spec, command.words) : invocation(command, spec);
+      queue.answer(command, multi.add(call));
+    } catch (CommandError e) {
+      queue.answer(command, multi.reject(spec, e.reply()), CommandOutcome.REJECTED);
+    }
+  }
+
+  private void exec(PendingCommand command, MultiState.Exec exec) {
+    Reply abort = exec.abort();
+    if (abort != null) {
+      queue.answer(command, abort);
+      return;
+    }
+    KeyRights current = rights.get();
+    List<Invocation> calls = exec.queue().commands();
+    calls.replaceAll(call -> call.withRights(current));
+    if (exec.queue().changesSession()) {
+      queue.makeBarrier(command);
+    }
+    Consumer<JobResult> onResult =
+        result -> {
+          if (command.isBarrier && result.reply() instanceof Reply.Array replies) {
+            noteResult(command, result);
+            database = result.database();
+            answerLater(command, LocalReplies.fill(calls, replies, this::runLocal));
+          } else {
+            complete(command, result, result.reply(), true);
+          }
+        };
+    send(
+        command, new Job(source, calls, database, exec.watched(), context.link().onLoop(onResult)));
+  }
+
+  private CompletableFuture<Reply> runLocal(Invocation call) {
+    return source.isClosed()
+        ? new CompletableFuture<>()
+        : Handover.toLoop(peer.runLocal(call.spec(), call.arguments()), context.link().loop());
+  }
+
+  // ---- reads from the cache ----
+
+  boolean hasUnsentReads() {
+    return unsentReads != null;
+  }
+
+  /** Adds a read to those that {@link #sendReads} starts together. */
+  void addRead(PendingCommand command, CommandSpec spec) {
+    try {
+      Invocation call = invocation(command, spec);
+      unsentReads = unsentReads == null ? new CachedReads() : unsentReads;
+      unsentReads.commands.add(command);
+      unsentReads.calls.add(call);
+    } catch (CommandError e) {
+      queue.answer(command, e.reply(), CommandOutcome.REJECTED);
+    }
+  }
+
+  /** Returns false if no read was added. */
+  boolean sendReads(boolean tracksKeys) {
+    CachedReads reads = unsentReads;
+    if (reads == null) {
+      return false;
+    }
+    unsentReads = null;
+    queue.makeBarrier(reads.commands.getLast());
+    // After WATCH, a stale value would pass the check of EXEC, and lose an update. A client
+    // that tracks keys would keep a stale value, because its invalidation may have passed.
+    boolean mayBeStale = readsStale && !multi.watchesKeys() && !tracksKeys;
+    OptionalLong notBefore = mayBeStale ? OptionalLong.of(staleAfterNanos) : OptionalLong.empty();
+    context.reads().start(reads.calls, database, notBefore, reads);
+    return true;
+  }
+
+  /** Keeps stale reads monotonic: the client's later reads must see all that this reply has. */
+  void noteReply(PendingCommand command) {
+    if (readsStale && !command.isFromCache) {
+      staleAfterNanos = context.environment().nanoTime();
+    }
+  }
+
+  /** Reads that take effect at one instant, which keeps their order. */
+  private final class CachedReads implements ReadPath.Listener {
+    final List<PendingCommand> commands = new ArrayList<>(Math.min(queue.size(), 64));
+    final List<Invocation> calls = new ArrayList<>(Math.min(queue.size(), 64));
+
+    @Override
+    public void answered(List<Reply> replies, IntToLongFunction changeRevisions) {
+      int keyIndex = 0;
+      for (int i = 0; i < commands.size(); i++) {
+        PendingCommand command = commands.get(i);
+        command.reply = replies.get(i);
+        command.isFromCache = true;
+        if (command.tracked != null) {
+          for (ByteString key : calls.get(i).keys()) {
+            command.tracked.fromCache().put(key, changeRevisions.applyAsLong(keyIndex++));
+          }
+        }
+      }
+      queue.pipeline.noteUseOfKeys();
+      queue.answer(commands.getLast(), replies.getLast());
+    }
+
+    @Override
+    public void missed() {
+      for (int i = 0; i < commands.size() && !source.isClosed(); i++) {
+        PendingCommand read = commands.get(i);
+        Job job = job(calls.get(i), result -> complete(read, result, result.reply(), false));
+        send(read, job.afterCacheMiss());
+      }
+    }
+  }
+}

@@ -1,0 +1,148 @@
+package dev.flotilla.redis.session;
+
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.CommandOutcome;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one queue of a connection: its commands in their order, from arrival to reply. The started
+ * commands are at the front. They may be answered in any order, but leave only from the head.
+ */
+final class CommandQueue {
+  /** Enough to fill one batch while another is in flight. */
+  private static final int MAX_STARTED = 512;
+
+  final PipelineState pipeline = new PipelineState();
+
+  private final SessionPeer peer;
+  private final Runnable onProgress;
+  private @Nullable PendingCommand head;
+  private @Nullable PendingCommand tail;
+  private @Nullable PendingCommand firstUnstarted;
+  private long added;
+  private int size;
+  private int started;
+  private int barriers;
+  private boolean headIsBlocked;
+
+  /**
+   * @param onProgress runs when a command may be ready to leave
+   */
+  CommandQueue(SessionPeer peer, Runnable onProgress) {
+    this.peer = peer;
+    this.onProgress = onProgress;
+  }
+
+  int size() {
+    return size;
+  }
+
+  int started() {
+    return started;
+  }
+
+  long lastNumber() {
+    return added;
+  }
+
+  @Nullable PendingCommand head() {
+    return head;
+  }
+
+  void add(PendingCommand command) {
+    command.number = ++added;
+    if (tail == null) {
+      head = command;
+    } else {
+      tail.next = command;
+    }
+    tail = command;
+    firstUnstarted = firstUnstarted == null ? command : firstUnstarted;
+    size++;
+  }
+
+  /** The first command that has not started, or null if there is none or it must wait. */
+  @Nullable PendingCommand nextToStart() {
+    PendingCommand next = firstUnstarted;
+    boolean waits =
+        next == null
+            || next.isHeld
+            || started == MAX_STARTED
+            || (barriers > 0 && !mayStartAsBarrier(next));
+    return waits ? null : next;
+  }
+
+  /** Consecutive changes of subscriptions overlap, so that they share a read of the message log. */
+  boolean mayStartAsBarrier(PendingCommand next) {
+    return started == 0
+        || (next.changesSubscriptions()
+            && head != null
+            && head.isBarrier
+            && head.changesSubscriptions());
+  }
+
+  void start(PendingCommand next) {
+    firstUnstarted = next.next;
+    started++;
+  }
+
+  void makeBarrier(PendingCommand command) {
+    command.isBarrier = true;
+    barriers++;
+  }
+
+  /** Counts the connection as blocked until the next reply. Returns false if too many are. */
+  boolean block() {
+    headIsBlocked = headIsBlocked || (head != null && peer.beginWaiting());
+    return headIsBlocked;
+  }
+
+  boolean isBlocked() {
+    return headIsBlocked;
+  }
+
+  private void unblock() {
+    if (headIsBlocked) {
+      headIsBlocked = false;
+      peer.endWaiting();
+    }
+  }
+
+  void answer(PendingCommand command, Reply reply) {
+    answer(command, reply, CommandOutcome.ANSWERED);
+  }
+
+  void answer(PendingCommand command, Reply reply, CommandOutcome outcome) {
+    command.reply = reply;
+    command.outcome = outcome;
+    if (outcome.isRefusal()) {
+      pipeline.refuse();
+    }
+    onProgress.run();
+  }
+
+  /** Removes the oldest command, or returns null if its reply cannot leave yet. */
+  @Nullable PendingCommand poll() {
+    PendingCommand oldest = head;
+    if (oldest == null || oldest.reply == null || oldest.tracked != null) {
+      return null;
+    }
+    head = oldest.next;
+    oldest.next = null;
+    tail = head == null ? null : tail;
+    size--;
+    started--;
+    barriers -= oldest.isBarrier ? 1 : 0;
+    unblock();
+    return oldest;
+  }
+
+  /** Forgets all commands of a connection that has closed. */
+  void clear() {
+    head = null;
+    tail = null;
+    firstUnstarted = null;
+    size = 0;
+    unblock();
+  }
+}

@@ -1,0 +1,75 @@
+package dev.flotilla.redis.waiting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.engine.RedisFixture.Client;
+import dev.flotilla.redis.engine.ReplyText;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Workers that block on the same empty queues again and again, as Sidekiq's do. */
+class IdleWorkersTest {
+  private static final int QUEUES = 300;
+  private static final String KEYS =
+      IntStream.range(0, QUEUES).mapToObj(i -> "q" + i).collect(Collectors.joining(" "));
+
+  private final RedisFixture redis = new RedisFixture();
+
+  private List<Client> workers(int count, String command) {
+    List<Client> workers = Stream.generate(redis::connect).limit(count).toList();
+    workers.forEach(worker -> worker.send(command.formatted(KEYS, "$ ".repeat(QUEUES))));
+    return workers;
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "BRPOP %s 0",
+        "BZPOPMIN %s 0",
+        "BLMPOP 0 300 %s LEFT",
+        "XREAD BLOCK 0 STREAMS %s %s"
+      })
+  void blockingOnKeysThatAreKnownToBeEmptyReadsAndLocksNothing(String command) {
+    workers(1, command);
+    redis.advance(Duration.ofMillis(100));
+    workers(1, command);
+    redis.advance(Duration.ofMillis(100));
+    redis.groups.recording = true;
+    List<Client> idle = workers(30, command);
+    redis.advance(Duration.ofMillis(100));
+    assertThat(idle).allMatch(worker -> worker.blocked);
+    assertThat(redis.groups.commands.size()).as("commands").isZero();
+    assertThat(redis.groups.queries.size()).as("queries").isZero();
+    assertThat(redis.groups.rollCalls).allMatch(call -> call.getKeysCount() == 0);
+  }
+
+  @Test
+  void aJobDoesNotWaitForWorkersThatAreAboutToBlock() {
+    Client first = workers(1, "BRPOP %s 0").getFirst();
+    redis.advance(Duration.ofMillis(100));
+    redis.groups.roundTrip = Duration.ofNanos(500_000);
+    workers(500, "BRPOP %s 0");
+    long start = redis.now();
+    redis.run("LPUSH q150 job");
+    assertThat(redis.now() - start).as("round trips of the push").isLessThanOrEqualTo(4);
+    assertThat(ReplyText.of(first.await())).containsExactly("[q150, job]");
+    assertThat(redis.now() - start).as("round trips of the job").isLessThanOrEqualTo(12);
+  }
+
+  @Test
+  void aNewWorkerSeesWhatTheWatchHasNotReportedYet() {
+    workers(2, "BRPOP %s 0");
+    redis.advance(Duration.ofMillis(100));
+    redis.groups.holdEvents(true);
+    redis.addBalancer().connect().pipeline("LPUSH q1 job", "SET q2 text");
+    assertThat(ReplyText.of(redis.connect().run("BRPOP q0 q1 0.001"))).isEqualTo("[q1, job]");
+    assertThat(ReplyText.of(redis.connect().run("BRPOP q2 0.001"))).startsWith("-WRONGTYPE");
+  }
+}
