@@ -16,6 +16,7 @@ import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.LoopLink;
+import dev.flotilla.redis.session.IdlePops;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
@@ -38,6 +39,7 @@ public final class RedisEngine {
   private final TrackedKeys trackedKeys;
   private final LaneContext laneContext;
   private final LaneScheduler lanes;
+  private final IdlePops idlePops;
 
   /**
    * @param cache the engine loop's read cache
@@ -72,6 +74,7 @@ public final class RedisEngine {
             broker,
             newRandom());
     lanes = new LaneScheduler(laneContext);
+    idlePops = new IdlePops(environment, lanes);
   }
 
   private RandomGenerator newRandom() {
@@ -96,6 +99,7 @@ public final class RedisEngine {
         lanes,
         listing,
         waiters,
+        idlePops,
         broker,
         trackedKeys);
   }

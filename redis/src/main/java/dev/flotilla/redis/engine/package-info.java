@@ -14,11 +14,11 @@
  *
  * <p>Each connection loop has one {@code Mailbox} to the engine loop and one from it. A mailbox
  * keeps the order of its messages, on which two guarantees rest: a pipeline's jobs reach the lanes
- * in order, and a message or an invalidation never overtakes the reply that must precede it.
+ * in order, and a message or an invalidation never overtakes an earlier reply of its connection.
  *
- * <p>Threads share only what must take effect before a message could arrive: a client's current
- * rights, the cancellation flags in {@code JobSource}, the counters in {@code KeysInUse}, and the
- * clock of {@code TrackedKeys}.
+ * <p>Threads share little else: thread-safe caches, settings and counters, and what must take
+ * effect before a message could arrive, which is a client's rights, the flags of {@code JobSource},
+ * and {@code KeysInUse}.
  */
 @NullMarked
 package dev.flotilla.redis.engine;

@@ -6,13 +6,13 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,9 @@ final class Batch implements Persistence {
   private final long stallsAtNanos;
   private volatile List<Job> jobs;
   private volatile boolean ended;
-  private volatile boolean wantsSplit;
+
+  /** The connections that need not wait for {@link #awaitedGroup}, while others must. */
+  private volatile Set<JobSource> unaffected = Set.of();
 
   /** The group whose leader or lock a stalled batch waits for. */
   private volatile int awaitedGroup = UNKNOWN_GROUP;
@@ -132,17 +134,22 @@ final class Batch implements Persistence {
     long now = context.nanoTime();
     List<Job> answered = jobs;
     ended = true;
+    noteDelayIfFailing();
     setJobs(List.of());
     useMemory(0);
     reservations.release();
     deadline.timer.enter(TimePart.QUEUED, now); // a reply may wait for earlier ones
-    if (deadline.keepsFailing(now)) {
-      lane().noteDelay();
-    }
+
     lane().activeBatches -= held == null ? 1 : 0;
     lanes.linger(lane(), lanes.release(answered), deadline.ageNanos(now));
     lanes.offer(lane());
     answered.forEach(job -> job.end(deadline.timer));
+  }
+
+  private void noteDelayIfFailing() {
+    if (deadline.keepsFailing(context.nanoTime())) {
+      lane().noteDelay(held != null);
+    }
   }
 
   boolean hasEnded() {
@@ -154,9 +161,9 @@ final class Batch implements Persistence {
   /** Lets the lane go on without this batch, once the batch has taken long. */
   void checkForStall() {
     if (held == null ? context.nanoTime() - stallsAtNanos >= 0 : heldForGroup != awaitedGroup) {
+      noteDelayIfFailing();
       lane().activeBatches -= held == null ? 1 : 0;
       updateHolds();
-      wantsSplit = heldForGroup > 0 && partition(heldForGroup).size() > 1;
     }
   }
 
@@ -170,11 +177,19 @@ final class Batch implements Persistence {
       held.forEach(assignment -> assignment.holds--);
     }
     int group = awaitedGroup;
-    List<Lane.Assignment> keys = jobs.stream().flatMap(job -> job.assignments.stream()).toList();
-    List<Lane.Assignment> inGroup =
-        keys.stream().filter(each -> context.groupOf(each.key) == group).toList();
-    List<Lane.Assignment> holds =
-        new ArrayList<>(inGroup.isEmpty() && group != IN_DOUBT ? keys : inGroup);
+    List<Lane.Assignment> holds = new ArrayList<>();
+    Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
+    for (Job job : jobs) {
+      var inGroup = job.assignments.stream().filter(each -> context.groupOf(each.key) == group);
+      // Blocked clients stay together, to keep their order.
+      if (holds.addAll(inGroup.toList()) || (job.mayBlock() && !job.isProbe)) {
+        others.remove(job.source);
+      }
+    }
+    unaffected = holds.isEmpty() ? Set.of() : others;
+    if (holds.isEmpty() && group != IN_DOUBT) {
+      jobs.forEach(job -> holds.addAll(job.assignments));
+    }
     jobs.forEach(job -> holds.add(job.source.assignment));
     holds.forEach(assignment -> assignment.holds++);
     held = holds;
@@ -183,58 +198,32 @@ final class Batch implements Persistence {
     lanes.offer(lane());
   }
 
-  /** Moves each connection's jobs into a new batch. Returns nothing if there is only one. */
-  List<Batch> splitByConnection() {
-    Map<JobSource, List<Job>> pieces = new LinkedHashMap<>();
-    jobs.forEach(job -> pieces.computeIfAbsent(job.source, _ -> new ArrayList<>()).add(job));
-    return split(pieces.values());
-  }
-
-  /** Separates the jobs that need not wait together for a group. Returns nothing if all must. */
-  List<Batch> splitIfStalled() {
-    boolean wanted = wantsSplit;
-    wantsSplit = false;
-    return wanted ? split(partition(heldForGroup)) : List.of();
-  }
-
-  private List<Batch> split(Collection<List<Job>> pieces) {
+  /** Moves the jobs into one new batch for each class. Returns nothing if there is only one. */
+  List<Batch> splitBy(Function<JobSource, Object> classifier) {
+    Map<Object, List<Job>> pieces = new LinkedHashMap<>();
+    for (Job job : jobs) {
+      pieces.computeIfAbsent(classifier.apply(job.source), _ -> new ArrayList<>()).add(job);
+    }
     if (pieces.size() < 2) {
       return List.of();
     }
     setJobs(List.of());
     long now = context.nanoTime();
-    return pieces.stream()
+    return pieces.values().stream()
         .map(piece -> new Batch(context, lanes, lane, piece, deadline.forPiece(now)))
         .toList();
   }
 
-  /**
-   * Groups the jobs of connections that share a key in the group, by union-find. The connections
-   * without a key in the group form one more piece.
-   */
-  private Collection<List<Job>> partition(int group) {
-    Map<Lane.Assignment, Lane.Assignment> parents = new LinkedHashMap<>();
-    for (Job job : jobs) {
-      for (Lane.Assignment key : job.assignments) {
-        if (context.groupOf(key.key) == group) {
-          Lane.Assignment root = root(parents, job.source.assignment);
-          parents.put(root, root);
-          parents.put(root(parents, key), root);
-        }
-      }
-    }
-    Map<Object, List<Job>> pieces = new LinkedHashMap<>();
-    for (Job job : jobs) {
-      Lane.Assignment connection = job.source.assignment;
-      Object piece = parents.containsKey(connection) ? root(parents, connection) : this;
-      pieces.computeIfAbsent(piece, _ -> new ArrayList<>()).add(job);
-    }
-    return pieces.values();
+  /** Separates the connections that do not need the awaited group, if there are any. */
+  List<Batch> splitIfStalled() {
+    Set<JobSource> free = unaffected;
+    unaffected = Set.of();
+    return free.isEmpty() ? List.of() : splitBy(free::contains);
   }
 
-  private static <T> T root(Map<T, T> parents, T node) {
-    T parent = parents.getOrDefault(node, node);
-    return parent.equals(node) ? node : root(parents, parent);
+  /** Forgets the awaited group, so that a stalled batch holds all its keys while it computes. */
+  void noteReadsComplete() {
+    awaitedGroup = UNKNOWN_GROUP;
   }
 
   // ---- the retry policy ----
@@ -249,7 +238,7 @@ final class Batch implements Persistence {
     boolean keepsFailing = deadline.keepsFailing(context.nanoTime());
     return inDoubt
         ? anyJob(job -> !job.isCancelled(keepsFailing))
-        : ended || !(wantsSplit || anyJob(job -> job.isCancelled(keepsFailing)));
+        : ended || (unaffected.isEmpty() && !anyJob(job -> job.isCancelled(keepsFailing)));
   }
 
   /**

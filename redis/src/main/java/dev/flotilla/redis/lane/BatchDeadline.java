@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
 
 /** Times a batch: how long it retries, how long it backs off, and what it has waited for. */
 final class BatchDeadline {
-  /** The extra time for each piece of a batch that is split at its deadline. */
+  /** The least time that a read gets, and each piece of a batch that is split. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**

@@ -152,6 +152,7 @@ final class BatchProcessor {
 
   private void run(BatchReader reader) {
     runs++;
+    batch.noteReadsComplete();
     enter(TimePart.COMPUTING);
     QuotaJudge quotas = QuotaJudge.of(context.fullQuotas.with(fullQuotas));
     Workspace workspace =
@@ -341,7 +342,7 @@ final class BatchProcessor {
       if (!EngineErrors.isDiskFull(failed) || !attemptWithoutStoringScripts()) {
         answerAll(error, CommandOutcome.REJECTED);
       }
-    } else if (!continueIn(batch.splitByConnection())) {
+    } else if (!continueIn(batch.splitBy(connection -> connection))) {
       context.events.batchSplit();
       batch.jobs().forEach(job -> job.isolated = true);
       attemptOnly(1);
@@ -358,7 +359,7 @@ final class BatchProcessor {
     if (batch.deadline.isOver(now)) {
       // With a single key, all connections would fail alike.
       boolean hasOneKey = lastReads != null && lastReads.keys().size() == 1;
-      if (!hasOneKey && continueIn(batch.splitByConnection())) {
+      if (!hasOneKey && continueIn(batch.splitBy(connection -> connection))) {
         return;
       }
       if (!batch.deadline.extend(now)) {

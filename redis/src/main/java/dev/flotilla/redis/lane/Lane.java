@@ -4,13 +4,17 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A queue of jobs that runs one batch at a time, or several just after a merge or a split. */
+/**
+ * A queue of jobs that runs one batch at a time, apart from those that have merged, split or
+ * stalled.
+ */
 final class Lane {
   /** Ties a key or a connection to a lane while it has jobs there. */
   static final class Assignment {
@@ -28,6 +32,11 @@ final class Lane {
     }
   }
 
+  private enum Order {
+    BLOCKING_JOBS,
+    ALL_JOBS
+  }
+
   private static final int MAX_JOBS = 256;
   private static final int MAX_ARGUMENT_BYTES = 1 << 20;
   private static final int MAX_KEYS = 4096;
@@ -38,7 +47,9 @@ final class Lane {
   /** The jobs that {@link #take} has skipped, in order. They precede those in the queue. */
   private final List<Job> deferred = new ArrayList<>();
 
-  private Set<JobSource> deferredSources = Set.of();
+  /** The connections and keys on which no job, or no blocking job, may pass a deferred one. */
+  private Map<Assignment, Order> ordered = Map.of();
+
   private @Nullable Lane mergedInto;
   private @Nullable Long conflictNanos;
 
@@ -95,7 +106,7 @@ final class Lane {
     while (!deferred.isEmpty()) {
       queue.addFirst(deferred.removeLast());
     }
-    deferredSources = Set.of();
+    ordered = Map.of();
   }
 
   boolean isReady() {
@@ -120,10 +131,9 @@ final class Lane {
     int keys = 0;
     while (!queue.isEmpty() && jobs.size() < MAX_JOBS) {
       Job job = queue.getFirst();
-      if (mustWait(job)) {
-        deferredSources = deferred.isEmpty() ? new LinkedHashSet<>() : deferredSources;
-        deferredSources.add(job.source);
-        deferred.add(queue.removeFirst());
+      Assignment obstacle = obstacleOf(job);
+      if (obstacle != null) {
+        defer(queue.removeFirst(), obstacle);
         continue;
       }
       bytes += job.bytes;
@@ -137,18 +147,42 @@ final class Lane {
     return jobs;
   }
 
-  private boolean mustWait(Job job) {
+  /** The connection or key for which the job must wait, or null. */
+  private @Nullable Assignment obstacleOf(Job job) {
+    Assignment connection = job.source.assignment;
+    if (job.suspended || connection.holds > 0 || ordered.containsKey(connection)) {
+      return connection;
+    }
     for (Assignment key : job.assignments) {
-      if (key.holds > 0) {
-        return true;
+      Order order = ordered.get(key);
+      if (key.holds > 0 || order == Order.ALL_JOBS || (order != null && job.mayBlock())) {
+        return key;
       }
     }
-    return job.suspended || job.source.assignment.holds > 0 || deferredSources.contains(job.source);
+    return null;
   }
 
-  /** Marks the queued jobs as having waited for a batch that kept failing. */
-  void noteDelay() {
-    queue.forEach(job -> job.delayed = true);
+  /**
+   * Other connections may pass a deferred job, except that blocked clients keep their order, and
+   * that a job which has to wait for a second key could starve.
+   */
+  private void defer(Job job, Assignment obstacle) {
+    ordered = deferred.isEmpty() ? new LinkedHashMap<>() : ordered;
+    deferred.add(job);
+    ordered.put(job.source.assignment, Order.ALL_JOBS);
+    if (obstacle != job.source.assignment) {
+      job.firstObstacle = Objects.requireNonNullElse(job.firstObstacle, obstacle);
+      if (obstacle != job.firstObstacle) {
+        job.assignments.forEach(key -> ordered.put(key, Order.ALL_JOBS));
+      } else if (job.mayBlock() && !job.isProbe) {
+        job.assignments.forEach(key -> ordered.putIfAbsent(key, Order.BLOCKING_JOBS));
+      }
+    }
+  }
+
+  /** Marks the jobs that have waited for a batch that kept failing. */
+  void noteDelay(boolean batchHasStalled) {
+    (batchHasStalled ? deferred : queue).forEach(job -> job.delayed = true);
   }
 
   void noteConflict(long nanos) {

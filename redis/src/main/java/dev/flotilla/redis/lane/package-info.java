@@ -20,10 +20,11 @@
  * reserves its keys after a conflict ({@code KeyReservations}), so that a slow batch is not
  * starved.
  *
- * <p>A batch that takes long <i>stalls</i>: its lane goes on without it, except for the jobs of the
- * same connections and keys. A single plain SET needs no lane at all ({@code DirectSets}).
+ * <p>A batch that takes long <i>stalls</i>: its lane goes on without it, except for the jobs that
+ * depend on it. A single plain SET needs no lane at all ({@code DirectSets}).
  *
- * <p>All classes are confined to the engine loop, unless they say otherwise.
+ * <p>A {@code BatchRun} and the classes that it uses may run on any thread, one at a time. The
+ * others are confined to the engine loop, unless they say otherwise.
  */
 @NullMarked
 package dev.flotilla.redis.lane;

@@ -9,10 +9,12 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.waiting.Wait;
 import dev.flotilla.redis.waiting.Waiter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * Moves a blocking command between the lanes and the waiters. It is confined to the engine loop.
  *
  * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job, which the
- * cache usually answers, and which shares no lane with the writers of its keys.
+ * cache usually answers, and which shares no lane with the writers of its keys. {@link IdlePops}
+ * spares most pops even that.
  */
 final class BlockingJob implements Waiter.Command {
   static final Reply UNBLOCKED = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
@@ -31,6 +34,9 @@ final class BlockingJob implements Waiter.Command {
    */
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  private static final ByteString LAST_ID = ByteString.copyFromUtf8("$");
+  private static final int FEW_KEYS = 16;
+
   private final SessionContext context;
   private final JobSource source;
   private final Supplier<KeyRights> rights;
@@ -38,14 +44,15 @@ final class BlockingJob implements Waiter.Command {
   private final int database;
   private final Runnable onBlocked;
   private final BiConsumer<JobResult, Reply> onAnswer;
-  private long mark;
+  private long ticket;
+  private IdlePops.@Nullable Cohort cohort;
   private long startNanos;
   private List<ByteString> arguments;
   private Reply onTimeout = Reply.NULL_ARRAY;
   private @Nullable JobResult lastResult;
   private @Nullable Waiter waiter;
   private boolean probes;
-  private boolean wasWoken;
+  private boolean hasBlocked;
   private boolean hasRetried;
   private boolean unblocked;
 
@@ -71,19 +78,58 @@ final class BlockingJob implements Waiter.Command {
     this.arguments = command.arguments();
   }
 
-  void start(boolean asProbe) {
-    probes = asProbe;
-    mark = context.waiters().mark();
+  /**
+   * @param signature null if no other command can stand in for this one
+   */
+  void start(boolean expectsToBlock, IdlePops.@Nullable Signature signature) {
+    ticket = context.waiters().newTicket();
     startNanos = context.environment().nanoTime();
-    enterLane();
+    // In the writers' lane, XREAD resolves $ before an XADD that arrives just after it.
+    probes = expectsToBlock && (command.keys().size() > FEW_KEYS || !arguments.contains(LAST_ID));
+    if (signature == null) {
+      enterLane(this::onResult);
+    } else {
+      joinOrRun(signature, probes);
+    }
   }
 
-  private void enterLane() {
+  private void joinOrRun(IdlePops.Signature signature, boolean sharesProbe) {
+    IdlePops idle = context.idlePops();
+    IdlePops.Cohort equal = idle.find(signature);
+    if (equal != null && equal.emptyResult != null && !unblocked) {
+      cohort = equal;
+      equal.add(park(equal.emptyResult), false);
+      return;
+    }
+    List<Runnable> followers = new ArrayList<>();
+    List<Runnable> behindOther =
+        sharesProbe ? idle.followers.putIfAbsent(signature, followers) : null;
+    if (behindOther != null) {
+      behindOther.add(() -> joinOrRun(signature, false));
+      return;
+    }
+    enterLane(result -> {
+      onResult(result);
+      JobResult.Unserved unserved = result.unserved();
+      // BLMOVE waits for only one of its keys, so their order matters.
+      if (waiter != null && unserved != null && unserved.what().keys().equals(command.keys())) {
+        cohort = idle.open(signature, command, database);
+        cohort.emptyResult = result;
+        cohort.add(waiter, true);
+      }
+      if (sharesProbe) {
+        idle.followers.remove(signature);
+        followers.forEach(Runnable::run);
+      }
+    });
+  }
+
+  private void enterLane(Consumer<JobResult> next) {
     // The rights may have changed during the wait.
     Invocation call =
         new Invocation(command.spec(), arguments, rights.get(), command.keys(), false, null);
-    Job job = new Job(source, List.of(call), database, null, this::onResult);
-    context.lanes().add(job.blocking(probes && !wasWoken, wasWoken), null);
+    Job job = new Job(source, List.of(call), database, null, next);
+    context.lanes().add(job.blocking(probes, hasBlocked), null);
   }
 
   private void onResult(JobResult result) {
@@ -96,50 +142,71 @@ final class BlockingJob implements Waiter.Command {
       answer(onTimeout);
     } else if (result.discardedWrites()) {
       probes = false;
-      enterLane();
+      enterLane(this::onResult);
     } else if (failingSinceNanos != null && now - failingSinceNanos < RETRY_NANOS) {
-      leaveLines(); // others in its lines may need only keys that can be read
       context.link().fromEngine().execute(onBlocked);
-      hasRetried = true;
-      enterLane();
+      retry();
     } else if (unserved == null) {
       answer(result.reply());
     } else if (waiter != null) {
       waiter.foundNothing();
     } else {
-      context.link().fromEngine().execute(onBlocked);
       arguments = unserved.again();
-      onTimeout = result.reply();
-      waiter = context.waiters().park(remaining(unserved.what(), now), this);
-      context.waiters().wakeIfChanged(waiter, mark);
+      context.waiters().wakeIfChanged(park(result));
     }
   }
 
-  /** The time spent on failed runs counts towards the timeout. */
-  private Wait remaining(Wait whole, long nowNanos) {
-    if (!hasRetried || whole.timeoutMillis() == 0) {
-      return whole;
+  private Waiter park(JobResult empty) {
+    Wait wait = Objects.requireNonNull(empty.unserved()).what();
+    if (hasRetried && wait.timeoutMillis() > 0) {
+      long spent = TimeUnit.NANOSECONDS.toMillis(context.environment().nanoTime() - startNanos);
+      wait = wait.withTimeout(Math.max(1, wait.timeoutMillis() - spent));
     }
-    long millis = whole.timeoutMillis() - TimeUnit.NANOSECONDS.toMillis(nowNanos - startNanos);
-    return new Wait(whole.keys(), whole.type(), whole.group(), Math.max(1, millis));
+    context.link().fromEngine().execute(onBlocked);
+    lastResult = empty;
+    onTimeout = empty.reply();
+    waiter = context.waiters().park(wait, ticket, this);
+    return waiter;
+  }
+
+  /**
+   * Starts again outside the lines, where the command holds up nobody. Its timeout keeps running.
+   */
+  private void retry() {
+    leaveLines();
+    hasRetried = true;
+    enterLane(this::onResult);
+  }
+
+  /** Whether a read has found the keys empty since the command arrived. */
+  private boolean isConfirmed() {
+    return cohort == null || !cohort.unconfirmed.contains(waiter);
   }
 
   @Override
   public void runAgain() {
-    wasWoken = true;
-    enterLane();
+    probes = false;
+    hasBlocked = isConfirmed();
+    enterLane(this::onResult);
   }
 
   @Override
   public void giveUp() {
-    answer(onTimeout);
+    if (unblocked || isConfirmed()) {
+      answer(onTimeout);
+    } else {
+      probes = true;
+      retry();
+    }
   }
 
   /** Ends the wait as a timeout does, with this reply if any. A run in flight may still succeed. */
   void unblock(@Nullable Reply reply) {
     onTimeout = reply == null ? onTimeout : reply;
     unblocked = true;
-    if (waiter != null) {
+    if (source.isClosed()) {
+      leaveLines();
+    } else if (waiter != null) {
       waiter.expire();
     }
   }
@@ -154,6 +221,10 @@ final class BlockingJob implements Waiter.Command {
     Waiter parked = waiter;
     waiter = null;
     if (parked != null) {
+      if (cohort != null) {
+        cohort.remove(parked);
+        cohort = null;
+      }
       parked.leave();
     }
   }

@@ -218,8 +218,9 @@ final class CommandDispatcher {
         };
     BlockingJob job = new BlockingJob(context, source, rights, call, database, onBlocked, onAnswer);
     boolean probes = expectsToBlock;
+    IdlePops.Signature signature = IdlePops.Signature.of(call);
     blocking = job;
-    context.link().toEngine().execute(() -> job.start(probes));
+    context.link().toEngine().execute(() -> job.start(probes, signature));
   }
 
   /** Ends the blocking command with this reply, or as a timeout if null. False if there is none. */

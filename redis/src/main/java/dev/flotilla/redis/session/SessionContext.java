@@ -15,8 +15,8 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the sessions of one connection loop share. They reach {@code lanes}, {@code listing}, {@code
- * waiters}, {@code broker} and {@code trackedKeys} only by messages through {@code link}.
+ * What the sessions of one connection loop share. They reach {@code lanes} and the components after
+ * it only by messages through {@code link}.
  *
  * @param maxValueBytes the groups' limit of a value
  */
@@ -30,6 +30,7 @@ public record SessionContext(
     LaneScheduler lanes,
     DatabaseListing listing,
     Waiters waiters,
+    IdlePops idlePops,
     Broker broker,
     TrackedKeys trackedKeys) {
 

@@ -14,4 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutMillis 0 = no limit
  */
 public record Wait(
-    List<ByteString> keys, KeyType type, @Nullable ByteString group, long timeoutMillis) {}
+    List<ByteString> keys, KeyType type, @Nullable ByteString group, long timeoutMillis) {
+  public Wait withTimeout(long millis) {
+    return new Wait(keys, type, group, millis);
+  }
+}

@@ -19,30 +19,31 @@ public final class Waiter {
     void giveUp();
   }
 
-  /**
-   * A round that waits for the end of the current run.
-   *
-   * @param fresh whether the run started after the round, so that it reads what caused the round
-   */
-  private record Turn(WaitingLine line, boolean fresh) {}
-
   private final Waiters waiters;
   private final Command command;
-  final List<WaitingLine> lines = new ArrayList<>(1);
-  private final List<Turn> turns = new ArrayList<>(1);
+  final WaitingGroup group;
+  final long ticket;
+
+  /** The lines whose rounds wait for the current run, and a ticket from its start. */
+  private final List<WaitingLine> turns = new ArrayList<>(1);
+
+  private long runTicket;
   @Nullable Cancellable timeout;
   private boolean overdue;
   private boolean gone;
 
-  Waiter(Waiters waiters, Command command) {
+  Waiter(Waiters waiters, Command command, WaitingGroup group, long ticket) {
+    this.group = group;
+    this.ticket = ticket;
     this.waiters = waiters;
     this.command = command;
   }
 
   void takeTurn(WaitingLine line) {
     boolean idle = turns.isEmpty();
-    turns.add(new Turn(line, idle));
+    turns.add(line);
     if (idle) {
+      runTicket = waiters.newTicket();
       command.runAgain();
     }
   }
@@ -87,10 +88,9 @@ public final class Waiter {
   }
 
   private void endTurns(boolean foundNothing) {
-    List<Turn> ended = List.copyOf(turns);
+    List<WaitingLine> ended = List.copyOf(turns);
+    long started = runTicket;
     turns.clear();
-    for (Turn turn : ended) {
-      turn.line.turnEnded(foundNothing, turn.fresh);
-    }
+    ended.forEach(line -> line.turnEnded(foundNothing, started));
   }
 }

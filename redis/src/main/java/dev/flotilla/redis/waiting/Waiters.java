@@ -37,6 +37,7 @@ public final class Waiters {
   /** The same for the changes that fill no key, but may have removed a consumer group. */
   private final long[] recentOthers = new long[RECENT_KEYS];
 
+  private final Map<Wait, WaitingGroup> groups = new LinkedHashMap<>();
   private long changes;
 
   /** The watch may have lacked changes up to this one. */
@@ -61,27 +62,20 @@ public final class Waiters {
     return lines.size();
   }
 
-  /** To be taken before a blocking command reads its keys for the first time. */
-  public long mark() {
-    return changes;
+  /**
+   * Orders a command's arrival among the other arrivals and the changes. Take it before reading.
+   */
+  public long newTicket() {
+    return ++changes;
   }
 
   /**
-   * Puts a command that has found nothing at the end of its keys' lines. Call {@link
-   * #wakeIfChanged} next.
+   * Puts a command that has found nothing into its keys' lines. Call {@link #wakeIfChanged} next.
    */
-  public Waiter park(Wait wait, Waiter.Command command) {
-    Waiter waiter = new Waiter(this, command);
-    for (ByteString key : wait.keys()) {
-      WaitingLine line =
-          lines
-              .computeIfAbsent(key, _ -> new LinkedHashMap<>())
-              .computeIfAbsent(
-                  new WaitingLine.Key(key, wait.type(), wait.group()), WaitingLine::new);
-      if (line.waiters.add(waiter)) {
-        waiter.lines.add(line);
-      }
-    }
+  public Waiter park(Wait wait, long ticket, Waiter.Command command) {
+    WaitingGroup group = groups.computeIfAbsent(wait.withTimeout(0), this::enterLines);
+    Waiter waiter = new Waiter(this, command, group, ticket);
+    group.waiters.add(waiter);
     if (wait.timeoutMillis() > 0 && wait.timeoutMillis() <= MAX_TIMEOUT_MILLIS) {
       waiter.timeout =
           loop.environment()
@@ -94,17 +88,34 @@ public final class Waiters {
     return waiter;
   }
 
-  /** Makes up for what has happened between a new waiter's {@link #mark} and now. */
-  public void wakeIfChanged(Waiter waiter, long mark) {
-    for (WaitingLine line : waiter.lines) {
-      if (line.waiters.size() > 1 && !line.onlyRead()) {
+  private WaitingGroup enterLines(Wait wait) {
+    WaitingGroup group = new WaitingGroup(wait);
+    for (ByteString key : wait.keys()) {
+      WaitingLine line =
+          lines
+              .computeIfAbsent(key, _ -> new LinkedHashMap<>())
+              .computeIfAbsent(
+                  new WaitingLine.Key(key, wait.type(), wait.group()), WaitingLine::new);
+      if (line.groups.add(group)) {
+        group.lines.add(line);
+      }
+    }
+    return group;
+  }
+
+  /** Makes up for the changes between a new waiter's arrival and now. */
+  public void wakeIfChanged(Waiter waiter) {
+    long mark = waiter.ticket;
+    long now = newTicket();
+    for (WaitingLine line : waiter.group.lines) {
+      if ((line.groups.size() > 1 || waiter.group.waiters.size() > 1) && !line.onlyRead()) {
         continue; // the change has woken an earlier waiter, and rounds go on until the key is empty
       }
       int slot = slot(line.key.key());
       if (mark < completeAfter
           || mark < recent[slot]
           || (line.key.group() != null && mark < recentOthers[slot])) {
-        line.wake();
+        line.wake(now);
       }
     }
   }
@@ -121,16 +132,22 @@ public final class Waiters {
     if (ofKey != null) {
       for (WaitingLine line : List.copyOf(ofKey.values())) {
         if (line.isConcernedBy(type)) {
-          line.wake();
+          line.wake(numbers[slot(key)]);
         }
       }
     }
   }
 
   void remove(Waiter waiter) {
-    for (WaitingLine line : waiter.lines) {
-      line.waiters.remove(waiter);
-      if (line.waiters.isEmpty()) {
+    WaitingGroup group = waiter.group;
+    group.waiters.remove(waiter);
+    if (!group.waiters.isEmpty()) {
+      return;
+    }
+    groups.remove(group.what);
+    for (WaitingLine line : group.lines) {
+      line.groups.remove(group);
+      if (line.groups.isEmpty()) {
         lines.computeIfPresent(
             line.key.key(),
             (_, ofKey) -> {
@@ -147,10 +164,12 @@ public final class Waiters {
   }
 
   private void wakeAll() {
+    long now = newTicket(); // one run of a waiter then serves all its lines
+
     lines.values().stream()
         .flatMap(ofKey -> ofKey.values().stream())
         .toList()
-        .forEach(WaitingLine::wake);
+        .forEach(line -> line.wake(now));
   }
 
   private final class Changes implements StandingWatch.User {

@@ -3,16 +3,18 @@ package dev.flotilla.redis.waiting;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.KeyType;
 import java.util.LinkedHashSet;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Those who wait for one key to have one type, the oldest first.
  *
- * <p>They are woken in rounds, one after the other. The commands of a round share a batch. Rounds
- * grow until a command finds nothing, so one element costs two runs however long the line is, and
- * many elements cost few commits. Readers take nothing away, so a round has them all. But each
- * consumer group has a line of its own, whose members do take from each other.
+ * <p>They are woken in rounds, one after the other. The commands of a round usually share a batch.
+ * Rounds grow until a command finds nothing, so one element costs two runs however long the line
+ * is, and many elements cost few commits. Readers take nothing away, so a round has them all. But
+ * each consumer group has a line of its own, whose members do take from each other.
  */
 final class WaitingLine {
   /** The second command usually shows, without another read, that the first has taken all. */
@@ -24,12 +26,15 @@ final class WaitingLine {
   record Key(ByteString key, KeyType type, @Nullable ByteString group) {}
 
   final Key key;
-  final Set<Waiter> waiters = new LinkedHashSet<>();
+  final Set<WaitingGroup> groups = new LinkedHashSet<>();
 
   private int size = FIRST_ROUND;
   private int running;
   private boolean seenEmpty;
   private boolean changedInRound;
+
+  /** The ticket of the latest change. A run that started before it may have missed it. */
+  private long changeTicket;
 
   WaitingLine(Key key) {
     this.key = key;
@@ -41,35 +46,49 @@ final class WaitingLine {
   }
 
   /** The key may have elements. */
-  void wake() {
-    if (running > 0) {
-      changedInRound = true;
-      return;
+  void wake(long ticket) {
+    changeTicket = ticket;
+    changedInRound = true;
+    if (running == 0) {
+      startRound();
     }
+  }
+
+  private void startRound() {
     changedInRound = false;
     seenEmpty = false;
-    Waiter[] round =
-        waiters.stream().limit(onlyRead() ? Long.MAX_VALUE : size).toArray(Waiter[]::new);
-    running = round.length;
+    Set<Waiter> round = oldest(onlyRead() ? Integer.MAX_VALUE : size);
+    running = round.size();
     for (Waiter waiter : round) {
       waiter.takeTurn(this);
     }
   }
 
-  /**
-   * @param fresh false if the command may have read the key before the round
-   */
-  void turnEnded(boolean foundNothing, boolean fresh) {
+  void turnEnded(boolean foundNothing, long runTicket) {
+    boolean fresh = runTicket > changeTicket;
     seenEmpty |= foundNothing && fresh;
     changedInRound |= foundNothing && !fresh && onlyRead();
     if (--running > 0) {
       return;
     }
     boolean mayHaveMore = !seenEmpty && !onlyRead();
-    size = mayHaveMore ? Math.min(LARGEST_ROUND, size * GROWTH) : FIRST_ROUND;
+    size = mayHaveMore && !foundNothing ? Math.min(LARGEST_ROUND, size * GROWTH) : FIRST_ROUND;
     if (mayHaveMore || changedInRound) {
-      wake();
+      startRound();
     }
+  }
+
+  private Set<Waiter> oldest(int count) {
+    NavigableSet<Waiter> oldest = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
+    for (WaitingGroup group : groups) {
+      for (Waiter waiter : group.waiters) {
+        oldest.add(waiter);
+        if (oldest.size() > count && oldest.removeLast() == waiter) {
+          break;
+        }
+      }
+    }
+    return oldest;
   }
 
   boolean onlyRead() {

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
+import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,5 +90,55 @@ class StalledBatchTest {
     running.forEach(redis.loop::execute);
     assertThat(script.await()).containsExactly(integer(1));
     assertThat(both.await()).containsExactly(integer(2), integer(2));
+  }
+
+  private Client slowScript(String key) {
+    redis.balancer().scripts = task -> redis.loop.after(SOON.toNanos(), task);
+    return sent("EVAL \"return redis.call('DEL', KEYS[1])\" 1 " + key);
+  }
+
+  @Test
+  void alternatingSlowScriptsDoNotStarveACommandOnBothTheirKeys() {
+    sent("SCRIPT LOAD \"return redis.call('DEL', KEYS[1])\"").await();
+    slowScript(a);
+    redis.advance(SOON.dividedBy(2));
+    Client both = sent("MSET " + a + " 1 " + b + " 1");
+    for (int i = 0; i < 20; i++) {
+      slowScript(i % 2 == 0 ? b : a);
+      redis.advance(SOON.dividedBy(2));
+    }
+    assertThat(both.take()).containsExactly(Reply.OK);
+    redis.advance(Duration.ofSeconds(10));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBlockedClientKeepsItsPlaceBehindASlowScriptUnlessItLeaves(boolean leaves) {
+    Client first = sent("BLPOP " + a + " " + b + " 0");
+    Client second = sent("BLPOP " + b + " 0");
+    redis.advance(SOON);
+    slowScript(a);
+    redis.advance(SOON.dividedBy(2));
+    redis.run("RPUSH " + b + " job");
+    if (leaves) {
+      first.session.close();
+    }
+    assertThat((leaves ? second : first).await())
+        .containsExactly(Reply.array(Reply.bulk(b), Reply.bulk("job")));
+    redis.advance(Duration.ofSeconds(10));
+  }
+
+  @Test
+  void anElectionDoesNotTurnABatchIntoRivals() {
+    Runnable end = obstruct(false);
+    List<Client> clients =
+        IntStream.range(0, 50)
+            .mapToObj(i -> sent("INCR " + groups.keyIn(1, i + "-"), "INCR " + b))
+            .toList();
+    redis.advance(SOON);
+    end.run();
+    clients.forEach(Client::await);
+    assertThat(redis.run("GET " + b)).isEqualTo(Reply.bulk("50"));
+    assertThat(redis.balancer().conflicts).isZero();
   }
 }

@@ -5,13 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.engine.ReplyText;
+import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Workers that block on the same empty queues again and again, as Sidekiq's do. */
@@ -71,5 +76,53 @@ class IdleWorkersTest {
     redis.addBalancer().connect().pipeline("LPUSH q1 job", "SET q2 text");
     assertThat(ReplyText.of(redis.connect().run("BRPOP q0 q1 0.001"))).isEqualTo("[q1, job]");
     assertThat(ReplyText.of(redis.connect().run("BRPOP q2 0.001"))).startsWith("-WRONGTYPE");
+  }
+
+  @Test
+  void aCrowdSharesItsProbesInWhateverOrderItNamesTheQueues() {
+    List<String> queues = new ArrayList<>(List.of(KEYS.split(" ")));
+    Random random = new Random(1);
+    List<Client> crowd = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      Collections.shuffle(queues, random);
+      crowd.addAll(workers(1, "BRPOP " + String.join(" ", queues) + " 2"));
+    }
+    redis.advance(Duration.ofSeconds(2));
+    assertThat(crowd).allMatch(worker -> worker.take().equals(List.of(Reply.NULL_ARRAY)));
+    assertThat(redis.balancer().batches).isLessThanOrEqualTo(3);
+    assertThat(redis.balancer().engine.awaitedKeys()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"LPUSH q1 job, '[q1, job]'", "SET q1 text, -WRONGTYPE"})
+  void aPopThatJoinsEqualOnesDoesNotTimeOutBesideAnUnreportedWrite(String write, String reply) {
+    workers(1, "BRPOP %s 2");
+    redis.advance(Duration.ofMillis(100));
+    redis.groups.holdEvents(true);
+    redis.addBalancer().connect().run(write);
+    assertThat(ReplyText.of(redis.run("BRPOP " + KEYS + " 2"))).startsWith(reply);
+  }
+
+  @Test
+  void movesInOppositeDirectionsWaitForDifferentKeys() {
+    workers(1, "BRPOPLPUSH a b 0");
+    redis.advance(Duration.ofMillis(100));
+    Client back = workers(1, "BRPOPLPUSH b a 0").getFirst();
+    redis.advance(Duration.ofMillis(100));
+    redis.run("LPUSH b job");
+    assertThat(ReplyText.of(back.await())).containsExactly("job");
+  }
+
+  @Test
+  void aJobInEachOfManyQueuesCostsFewRuns() {
+    List<Client> crowd = workers(200, "BRPOP %s 0");
+    redis.advance(Duration.ofMillis(100));
+    int batches = redis.balancer().batches;
+    redis.pipeline(
+        IntStream.range(0, 50).mapToObj(i -> "LPUSH q" + i + " job").toArray(String[]::new));
+    redis.advance(Duration.ofMillis(100));
+    assertThat(crowd.stream().filter(worker -> worker.blocked))
+        .containsExactlyElementsOf(crowd.subList(50, 200));
+    assertThat(redis.balancer().batches - batches).isLessThan(25);
   }
 }

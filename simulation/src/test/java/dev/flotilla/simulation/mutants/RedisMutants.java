@@ -37,7 +37,7 @@ final class RedisMutants {
         of("redis-direct-set-overtaken", Focus.BUSY_REDIS, "later commands pass a direct SET")
             .edit("CommandDispatcher", "onResult)) { queue.makeBarrier(command);", "onResult)) {"),
         of("redis-stalled-batch-overtaken", Focus.LATE_REDIS, "a pipeline passes its stalled batch")
-            .edit("Lane", "job.source.assignment.holds > 0", "false"),
+            .edit("Lane", "connection.holds > 0", "false"),
         of("redis-probe-answers", Focus.BUSY_REDIS, "a pop answers from its discarded probe")
             .edit("BatchRun", "result.discardedWrites = true;", ""),
         of("redis-reply-on-engine-loop", Focus.BUSY_REDIS, "the engine loop calls a connection")

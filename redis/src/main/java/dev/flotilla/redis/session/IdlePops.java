@@ -1,0 +1,138 @@
+package dev.flotilla.redis.session;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.lane.Job;
+import dev.flotilla.redis.lane.JobResult;
+import dev.flotilla.redis.lane.JobSource;
+import dev.flotilla.redis.lane.LaneScheduler;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.waiting.Waiter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a pop block without a read if an equal pop is blocked already, as with the idle workers of a
+ * queue. It is confined to the engine loop.
+ *
+ * <p>A balancer learns late of other balancers' pushes, so such a pop may not time out before a
+ * later read has found its keys empty. One probe confirms that for all equal pops together.
+ */
+public final class IdlePops {
+  private static final long CONFIRM_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** A pop apart from the order of its keys, which Sidekiq shuffles. */
+  record Signature(Set<ByteString> keys, List<ByteString> otherWords) {
+    /**
+     * Null for a read of streams, which depends on its position, and for a caller without rights.
+     */
+    static @Nullable Signature of(Invocation pop) {
+      if (pop.spec().awaitedType() == KeyType.STREAM
+          || !pop.keys().stream().allMatch(pop.rights()::mayRead)) {
+        return null;
+      }
+      List<ByteString> words = pop.arguments();
+      int first =
+          pop.spec().keyPositions() instanceof KeyPositions.Counted counted
+              ? counted.index() + 1
+              : 1;
+      List<ByteString> others = new ArrayList<>(words.subList(0, first));
+      others.addAll(words.subList(first + pop.keys().size(), words.size()));
+      return new Signature(new LinkedHashSet<>(pop.keys()), others);
+    }
+  }
+
+  /** The blocked pops with one signature. */
+  final class Cohort {
+    private final Signature signature;
+    private final Invocation command;
+    private final int database;
+
+    /** The result of a run that found nothing; null while the keys are not known to be empty. */
+    @Nullable JobResult emptyResult;
+
+    private int blocked;
+    final Set<Waiter> unconfirmed = new LinkedHashSet<>();
+    private boolean confirming;
+
+    private Cohort(Signature signature, Invocation command, int database) {
+      this.signature = signature;
+      this.command = command;
+      this.database = database;
+    }
+
+    void add(Waiter waiter, boolean hasRead) {
+      blocked++;
+      if (!hasRead) {
+        unconfirmed.add(waiter);
+        confirmSoon();
+      }
+    }
+
+    void remove(Waiter waiter) {
+      if (--blocked == 0) {
+        cohorts.remove(signature);
+      }
+      unconfirmed.remove(waiter);
+    }
+
+    private void confirmSoon() {
+      if (!confirming && !unconfirmed.isEmpty()) {
+        confirming = true;
+        environment.after(CONFIRM_NANOS, environment.loop(), this::confirm);
+      }
+    }
+
+    private void confirm() {
+
+      List<Waiter> covered = List.copyOf(unconfirmed);
+      Consumer<JobResult> onResult =
+          result -> {
+            confirming = false;
+            if (result.unserved() != null) {
+
+              covered.forEach(unconfirmed::remove);
+            } else if (!result.discardedWrites()) {
+              emptyResult = null;
+              List.copyOf(unconfirmed)
+                  .forEach(Waiter::expire); // each then runs by itself, and meets the error
+            }
+            confirmSoon();
+          };
+      Job probe = new Job(new JobSource(), List.of(command), database, null, onResult);
+      lanes.add(probe.blocking(true, false), null);
+    }
+  }
+
+  private final EngineEnvironment environment;
+  private final LaneScheduler lanes;
+  private final Map<Signature, Cohort> cohorts = new LinkedHashMap<>();
+
+  /** The pops that wait for the first probe of an equal pop, so that a crowd needs only one. */
+  final Map<Signature, List<Runnable>> followers = new LinkedHashMap<>();
+
+  public IdlePops(EngineEnvironment environment, LaneScheduler lanes) {
+    this.environment = environment;
+    this.lanes = lanes;
+  }
+
+  @Nullable Cohort find(Signature signature) {
+    return cohorts.get(signature);
+  }
+
+  /** The cohort lasts until {@link Cohort#remove} leaves it without a blocked pop. */
+  Cohort open(Signature signature, Invocation pop, int database) {
+    return cohorts.computeIfAbsent(
+        signature, _ -> new Cohort(signature, pop.withRights(KeyRights.ALL), database));
+  }
+}

@@ -1,0 +1,25 @@
+package dev.flotilla.redis.waiting;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/**
+ * The clients that wait for the same keys. They share one entry in each key's line, so joining and
+ * leaving cost the same for one key as for hundreds.
+ */
+final class WaitingGroup {
+  static final Comparator<Waiter> BY_ARRIVAL = Comparator.comparingLong(waiter -> waiter.ticket);
+
+  /** What the clients wait for, without a timeout. */
+  final Wait what;
+
+  final List<WaitingLine> lines = new ArrayList<>(1);
+  final NavigableSet<Waiter> waiters = new TreeSet<>(BY_ARRIVAL);
+
+  WaitingGroup(Wait what) {
+    this.what = what;
+  }
+}
