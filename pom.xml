@@ -562,6 +562,7 @@
             <java>
               <includes>
                 <include>src/*/java/**/*.java</include>
+                <include>.mvn/*.java</include>
                 <include>testing/src/main/java/**/*.java</include>
                 <include>disk/src/main/java/**/*.java</include>
                 <include>history/src/main/java/**/*.java</include>
@@ -725,6 +726,43 @@
             </configuration>
           </plugin>
         </plugins>
+      </build>
+    </profile>
+
+    <!-- Under an older Java, Maven cannot compile in its own JVM. All modules then share one compiler: see .mvn/javac.
+         `-P-compile-server` forks a compiler for each module instead, as on other systems. -->
+    <profile>
+      <id>compile-server</id>
+      <activation>
+        <jdk>(,25)</jdk>
+        <os>
+          <name>linux</name>
+        </os>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <fork>true</fork>
+                <executable>${maven.multiModuleProjectDirectory}/.mvn/javac</executable>
+              </configuration>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-toolchains-plugin</artifactId>
+              <executions>
+                <execution>
+                  <!-- After compiling, because the compiler plugin warns when it has both a toolchain and an executable. -->
+                  <id>select-jdk</id>
+                  <phase>process-test-classes</phase>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
       </build>
     </profile>
 
