@@ -49,7 +49,7 @@ class KvArchitectureTest {
     "dev.flotilla.raft.fsm..",
   };
 
-  private final JavaClasses classes =
+  private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("dev.flotilla.kv", "dev.flotilla.mvcc");
@@ -63,7 +63,7 @@ class KvArchitectureTest {
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(STATE_MACHINE)
-        .check(classes);
+        .check(CLASSES);
   }
 
   @Test
@@ -78,7 +78,7 @@ class KvArchitectureTest {
         .orShould()
         .dependOnClassesThat()
         .haveNameMatching("java\\.util\\.Random|java\\.util\\.UUID|java\\.lang\\.Thread")
-        .check(classes);
+        .check(CLASSES);
   }
 
   @Test
@@ -98,7 +98,7 @@ class KvArchitectureTest {
             "dev.flotilla.mvcc",
             "dev.flotilla.proto..",
             "dev.flotilla.slot..")
-        .check(classes);
+        .check(CLASSES);
   }
 
   @Test
@@ -116,7 +116,7 @@ class KvArchitectureTest {
             TXN,
             "dev.flotilla.proto.kv.v1..",
             "dev.flotilla.proto.operation..")
-        .check(classes);
+        .check(CLASSES);
   }
 
   /** They see one record and the codecs of numbers, so they can neither read more nor store. */
@@ -130,7 +130,7 @@ class KvArchitectureTest {
             resideInAnyPackage("dev.flotilla.kv..", "dev.flotilla.mvcc..", "dev.flotilla.raft..")
                 .and(not(resideInAPackage(OPERATION)))
                 .and(not(belongToAnyOf(DataRecord.class, RecordReader.class, RecordWriter.class))))
-        .check(classes);
+        .check(CLASSES);
   }
 
   @Test
@@ -141,7 +141,7 @@ class KvArchitectureTest {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("dev.flotilla.kv", OPERATION, TXN, "dev.flotilla.proto.operation..")
-        .check(classes);
+        .check(CLASSES);
   }
 
   @Test
@@ -151,7 +151,7 @@ class KvArchitectureTest {
         .resideOutsideOfPackage(RECORD)
         .should()
         .accessFieldWhere(target(owner(equivalentTo(RecordKind.class))))
-        .check(classes);
+        .check(CLASSES);
   }
 
   @Test
@@ -161,7 +161,7 @@ class KvArchitectureTest {
         .dependOnClassesThat(
             resideInAPackage("dev.flotilla.raft..")
                 .and(not(resideInAnyPackage("dev.flotilla.raft.env..", "dev.flotilla.raft.fsm.."))))
-        .check(classes);
+        .check(CLASSES);
   }
 
   @Test
@@ -172,11 +172,11 @@ class KvArchitectureTest {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.nio.file..", "java.nio.channels..", "org.rocksdb..")
-        .check(classes);
+        .check(CLASSES);
   }
 
   @Test
   void packagesHaveNoCycles() {
-    slices().matching("dev.flotilla.(**)").should().beFreeOfCycles().check(classes);
+    slices().matching("dev.flotilla.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 }

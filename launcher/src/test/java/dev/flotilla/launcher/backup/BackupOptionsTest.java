@@ -95,7 +95,7 @@ final class BackupOptionsTest {
   }
 
   private void assertRefused(int exitCode, String message, String command) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run(("backup " + command.replace("DIR", temp.toString())).split(" ")))
         .as(run::err)
         .isEqualTo(exitCode);
@@ -123,7 +123,7 @@ final class BackupOptionsTest {
 
   @Test
   void aLongStepShowsBytesAndTimeLeftAndAShortOneNothing() {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     AtomicLong nanos = new AtomicLong();
     ProgressMeter meter = ProgressDisplay.meter(run.terminal, nanos::get);
     meter.begin("short", 100);

@@ -97,7 +97,7 @@ final class TargetSpellingTest {
   @Test
   void aTargetThatIsPlainlyAPathIgnoresOptionsOfS3WithAWarning() {
     for (String target : List.of(temp.resolve("new").toString(), "./none", "../none")) {
-      CommandRun run = CommandRun.quick();
+      CommandRun run = new CommandRun();
       assertThat(run.run("backup", "list", target, "--s3-region", "eu-west-1"))
           .isEqualTo(ExitCode.NOT_FOUND);
       assertThat(run.err()).startsWith("warning: --s3-region").contains("has no backup");
@@ -124,7 +124,7 @@ final class TargetSpellingTest {
     Files.createFile(temp.resolve("IDENTITY"));
     Files.createFile(temp.resolve("LOCK"));
     Files.createDirectories(temp.resolve("backups").resolve(GENERATION));
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
 
     assertThat(run.run("backup", "list", temp.resolve("backups").toString()))
         .isNotEqualTo(ExitCode.USAGE);
@@ -136,7 +136,7 @@ final class TargetSpellingTest {
   void aRestoreNamesAFileOfAnotherKind() throws IOException {
     Path dump =
         Files.writeString(temp.resolve("dump.rdb"), "REDIS0011\u00fa", StandardCharsets.ISO_8859_1);
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
 
     assertThat(run.run("restore", "--describe", dump.toString())).isEqualTo(ExitCode.FAILED);
 
@@ -196,7 +196,7 @@ final class TargetSpellingTest {
             "backup verify",
             "backup prune --keep 1d",
             "restore --describe")) {
-      CommandRun run = CommandRun.quick();
+      CommandRun run = new CommandRun();
       String cluster = command.matches(".*(list|verify)") ? "" : " -c " + temp.resolve("none");
       assertThat(run.run((command + " s3:acme/db" + cluster).split(" ")))
           .as(command)
@@ -212,7 +212,7 @@ final class TargetSpellingTest {
       Files.createDirectory(temp.resolve("test" + i));
     }
     for (String command : List.of("backup list", "backup verify", "restore --describe")) {
-      CommandRun run = CommandRun.quick();
+      CommandRun run = new CommandRun();
       assertThat(run.run((command + " " + temp).split(" ")))
           .isEqualTo(command.startsWith("restore") ? ExitCode.FAILED : ExitCode.NOT_FOUND);
       assertThat(run.err())
@@ -223,7 +223,7 @@ final class TargetSpellingTest {
 
   @Test
   void aRestoreFromNowhereSaysWhatToCheck() {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run("restore", "--describe", temp.resolve("typo").toString()))
         .isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("has no backup", "Name the target as it was named");

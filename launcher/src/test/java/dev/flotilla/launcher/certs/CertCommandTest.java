@@ -45,7 +45,7 @@ class CertCommandTest {
     List<String> all = new ArrayList<>(List.of("cert"));
     all.addAll(List.of(arguments));
     all.addAll(List.of("--config", temp.resolve("shop.yaml").toString()));
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run(all.toArray(String[]::new))).as(run.err()).isEqualTo(exitCode);
     return run;
   }

@@ -27,7 +27,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 class CommandTreeTest {
   @TempDir Path temp;
 
-  private final CommandRun run = CommandRun.quick();
+  private final CommandRun run = new CommandRun();
   private final List<String> requests = new ArrayList<>();
   private HttpServer balancer;
   private int status = 200;

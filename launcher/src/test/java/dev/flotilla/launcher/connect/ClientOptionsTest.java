@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClientOptionsTest {
-  private final CommandRun run = CommandRun.quick();
+  private final CommandRun run = new CommandRun();
 
   @Test
   @Tag("slow")
@@ -105,7 +105,7 @@ class ClientOptionsTest {
               List.of("delete", "k"))) {
         List<String> arguments = new ArrayList<>(command);
         arguments.addAll(List.of("-c", balancer.url()));
-        CommandRun refused = CommandRun.quick();
+        CommandRun refused = new CommandRun();
         assertThat(refused.run(arguments.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
         assertThat(refused.err()).contains(HttpApi.LOG_IN);
         arguments.addAll(List.of("--token-file", token));
@@ -128,7 +128,7 @@ class ClientOptionsTest {
     for (String command : List.of("lock", "elect", "watch", "export", "import")) {
       try (FakeBalancer balancer = new FakeBalancer()) {
         balancer.answerNext("GET", 401, "{}");
-        CommandRun refused = CommandRun.quick();
+        CommandRun refused = new CommandRun();
         // The file's path also serves as the name, the prefix and the file to import.
         assertThat(refused.run(command, token, "-c", balancer.url())).isEqualTo(ExitCode.FAILED);
         assertThat(refused.err()).contains("requires a login", HttpApi.LOG_IN);

@@ -27,7 +27,7 @@ final class AbsentKeyTest {
   private String getAtATerminal(String key, String format) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream err = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-    Terminal terminal = new Terminal(CommandRun.quick().terminal.out(), err, true, false);
+    Terminal terminal = new Terminal(new CommandRun().terminal.out(), err, true, false);
     assertThat(
             CommandTree.only(terminal, "get")
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
@@ -51,7 +51,7 @@ final class AbsentKeyTest {
   void aScriptWaitsForNoList() {
     balancer.put("redis/0/bull:id", "1");
 
-    assertThat(CommandRun.quick().run("get", "bull:id", "-c", balancer.url()))
+    assertThat(new CommandRun().run("get", "bull:id", "-c", balancer.url()))
         .isEqualTo(ExitCode.NOT_FOUND);
     assertThat(balancer.requests).noneMatch(request -> request.contains("/v1/kv?"));
   }

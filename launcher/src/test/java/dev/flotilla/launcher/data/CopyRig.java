@@ -77,7 +77,7 @@ final class CopyRig implements AutoCloseable {
   }
 
   CommandRun run(int exitCode, String... words) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run(withCluster(words).toArray(String[]::new))).as(run::err).isEqualTo(exitCode);
     return run;
   }

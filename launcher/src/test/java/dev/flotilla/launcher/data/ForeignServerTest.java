@@ -62,7 +62,7 @@ class ForeignServerTest {
               "status",
               "health",
               "step-down g1")) {
-        CommandRun run = CommandRun.quick();
+        CommandRun run = new CommandRun();
         String line = command + " --cluster 127.0.0.1:" + server.getAddress().getPort();
         assertThat(run.run(line.split(" ", -1)))
             .as("%s: %s", command, run.err())
@@ -77,7 +77,7 @@ class ForeignServerTest {
   @Test
   void anEmptyTimeToLiveIsRefusedAsByHttp() {
     try (FakeBalancer balancer = new FakeBalancer()) {
-      assertThat(CommandRun.quick().run("set", "--ttl", "", "k", "v", "-c", balancer.url()))
+      assertThat(new CommandRun().run("set", "--ttl", "", "k", "v", "-c", balancer.url()))
           .isEqualTo(ExitCode.USAGE);
       assertThat(balancer.requests).isEmpty();
     }

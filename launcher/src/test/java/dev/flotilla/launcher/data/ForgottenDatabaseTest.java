@@ -16,7 +16,7 @@ final class ForgottenDatabaseTest {
 
   /** Returns standard error. */
   private static String run(String line, Path file) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run((line + " -c " + file).split(" "))).as(run::err).isZero();
     return run.err();
   }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class ScanCommandTest {
-  private final CommandRun run = CommandRun.quick();
+  private final CommandRun run = new CommandRun();
   @AutoClose private final FakeBalancer balancer = new FakeBalancer();
 
   private int scan(String... arguments) {

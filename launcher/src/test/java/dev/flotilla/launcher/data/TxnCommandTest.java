@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class TxnCommandTest {
   private static final String GET = json("{'op':'get','key':'a'}\n");
 
-  private final CommandRun run = CommandRun.quick();
+  private final CommandRun run = new CommandRun();
   @AutoClose private final FakeBalancer balancer = new FakeBalancer();
 
   private static String json(String text) {

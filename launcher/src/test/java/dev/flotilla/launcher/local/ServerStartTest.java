@@ -6,7 +6,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import org.junit.jupiter.api.Test;
 
 final class ServerStartTest {
-  private final CommandRun run = CommandRun.quick();
+  private final CommandRun run = new CommandRun();
 
   @Test
   void theVariableForTheLogIsAnOrdinaryBoolean() {

@@ -175,7 +175,7 @@ class UpCommandTest {
   void upAcceptsTheFoldersLayout(@TempDir Path folder) throws Exception {
     String port = "--base-port=" + FreePorts.base();
     prepare(new DataDirectory(folder), "--single", port);
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run("up", "--data-dir=" + folder, port, "--set=timings.nothing=1"))
         .isEqualTo(ExitCode.BAD_CONFIGURATION);
     assertThat(run.err()).contains("no such key");

@@ -102,7 +102,7 @@ final class RedisImportTest {
     List<String> words = new ArrayList<>(List.of("import", "--redis", url));
     words.addAll(List.of("--cluster", clusterFile.toString()));
     words.addAll(List.of(options));
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run(words.toArray(String[]::new)))
         .as(() -> run.out() + run.err())
         .isEqualTo(exitCode);
@@ -177,12 +177,12 @@ final class RedisImportTest {
     assertSame(views);
 
     String full = target.call("XINFO STREAM jobs FULL COUNT 0");
-    CommandRun export = CommandRun.quick();
+    CommandRun export = new CommandRun();
     assertThat(export.run("export", "--cluster", clusterFile.toString())).isZero();
     Path file = Files.writeString(temp.resolve("groups.jsonl"), export.out());
     awaitHere("FLUSHALL", "+OK");
     assertThat(
-            CommandRun.quick().run("import", file.toString(), "--cluster", clusterFile.toString()))
+            new CommandRun().run("import", file.toString(), "--cluster", clusterFile.toString()))
         .isZero();
     assertThat(target.call("XINFO STREAM jobs FULL COUNT 0")).isEqualTo(full);
     assertSame(views);
@@ -277,7 +277,7 @@ final class RedisImportTest {
     Path folder = Files.createDirectory(temp.resolve("secure"));
     ClusterBuilder other = ClusterBuilder.in(folder).nodes(1).group("g1", "n1").tls(true);
     other.write();
-    assertThat(CommandRun.quick().run("cert", "create", "--cluster", "" + other.file(), "balancer"))
+    assertThat(new CommandRun().run("cert", "create", "--cluster", "" + other.file(), "balancer"))
         .isZero();
     String own = folder.resolve("tls/balancer").toString();
     Path authority = folder.resolve("tls/ca.crt");

@@ -101,7 +101,7 @@ final class RedisSourceTest {
     List<String> words = new ArrayList<>(List.of("import", "--redis", url, "--once"));
     words.addAll(List.of("--to", "redis://127.0.0.1:" + port));
     words.addAll(List.of(options));
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run(words.toArray(String[]::new)))
         .as(() -> run.out() + run.err())
         .isEqualTo(exitCode);

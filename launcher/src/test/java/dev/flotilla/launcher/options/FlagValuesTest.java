@@ -21,7 +21,7 @@ import picocli.CommandLine.ParameterException;
 /** Values as the real tree of commands reads them. No command runs. */
 final class FlagValuesTest {
   private static CommandSpec parse(String... arguments) {
-    return CommandTree.only(CommandRun.quick().terminal, arguments[0])
+    return CommandTree.only(new CommandRun().terminal, arguments[0])
         .parseArgs(arguments)
         .asCommandLineList()
         .getLast()

@@ -17,7 +17,7 @@ class LimitsCommandTest {
   private static final int MIB = 1 << 20;
 
   private final FakeBalancer balancer = new FakeBalancer();
-  private final CommandRun run = CommandRun.quick();
+  private final CommandRun run = new CommandRun();
   private long nanos;
 
   @AfterEach

@@ -23,7 +23,7 @@ class QuotasCommandTest {
   private static final long MIB = 1 << 20;
 
   private final FakeBalancer balancer = new FakeBalancer();
-  private final CommandRun run = CommandRun.quick();
+  private final CommandRun run = new CommandRun();
 
   @AfterEach
   void close() {

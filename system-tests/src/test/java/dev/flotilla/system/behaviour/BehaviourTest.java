@@ -73,7 +73,7 @@ final class BehaviourTest {
   }
 
   private static Player.Printed run(List<String> arguments) {
-    CommandRun command = CommandRun.quick();
+    CommandRun command = new CommandRun();
     int exitCode = command.run(arguments.toArray(String[]::new));
     return new Player.Printed(exitCode, command.out(), command.err());
   }

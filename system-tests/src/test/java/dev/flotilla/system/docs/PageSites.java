@@ -100,7 +100,7 @@ final class PageSites implements AutoCloseable {
   String run(String file, String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--cluster", path(Sites.WEST, file)));
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run(all.toArray(String[]::new))).as(() -> run.out() + run.err()).isZero();
     return run.out();
   }

@@ -157,7 +157,7 @@ final class TwoSitesIT {
   }
 
   private Instant newestCut() {
-    CommandRun list = CommandRun.quick();
+    CommandRun list = new CommandRun();
     list.run("backup", "list", sites.path(WEST, "backups"), "-o", "json");
     return Json.MAPPER.readTree(list.out()).findValuesAsString("to").stream()
         .map(Instant::parse)

@@ -135,7 +135,7 @@ final class BackupTargetsIT {
     Files.move(temp.resolve("away"), target);
     untilLogged("works again");
     stopService(service);
-    CommandRun verify = CommandRun.quick();
+    CommandRun verify = new CommandRun();
     assertThat(verify.run("backup", "verify", target.toString())).as(verify::out).isZero();
   }
 

@@ -31,7 +31,7 @@ final class DashboardQuotasIT {
               "set cache/key " + "x".repeat(1_015),
               "quota set " + MARKUP + " --bytes 2KiB",
               "quota set cache/ --bytes 4KiB --evict")) {
-        CommandRun run = CommandRun.quick();
+        CommandRun run = new CommandRun();
         assertThat(run.run((line + " -c " + url).split(" "))).as(run::err).isZero();
       }
 

@@ -137,7 +137,7 @@ final class DashboardSitesIT {
   }
 
   private void run(String line) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run((line + " -c " + file).split(" "))).as(run::err).isZero();
   }
 

@@ -29,7 +29,7 @@ final class DashboardWordsIT {
     try (InJvmCluster cluster = ClusterBuilder.in(directory).upInThisJvm(1, 1)) {
       String url = "http://" + cluster.config().balancer().advertise();
       for (String key : List.of("0/acme:cart", "1/zebra", "12/acme:job", "2/able", "3/acme:page")) {
-        CommandRun run = CommandRun.quick();
+        CommandRun run = new CommandRun();
         assertThat(run.run("set", "redis/" + key, "x", "-c", url)).as(run::err).isZero();
       }
 

@@ -112,7 +112,7 @@ final class PlantedCausesIT {
   }
 
   private static String flotilla(String... words) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     int code =
         run.run(
             Stream.concat(Stream.of(words), Stream.of("-c", cluster.url(0)))

@@ -28,7 +28,7 @@ final class SiteCommandsTest {
 
   /** Returns all that it prints. */
   private static String flotilla(Object cluster, String line) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run((line + " -c " + cluster).split(" "))).as(run::err).isZero();
     return run.out() + run.err();
   }

@@ -64,7 +64,7 @@ public record LiveScrape(List<Target> targets) {
   /** Sets a quota, because some metrics exist only for one, and waits until they are there. */
   public static void addQuota(ClusterConfig config) {
     String balancer = "http://" + config.balancer().advertise();
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run("quota", "set", "tenant/", "--bytes", "1GiB", "-c", balancer))
         .as(run::err)
         .isZero();
@@ -77,7 +77,7 @@ public record LiveScrape(List<Target> targets) {
   /** The same for sites. The nodes must be in the zones east, central and west. */
   public static void addSites(ClusterConfig config) {
     String balancer = "http://" + config.balancer().advertise();
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run("placement", "set", "sites=east,central,west", "-c", balancer))
         .as(run::err)
         .isZero();

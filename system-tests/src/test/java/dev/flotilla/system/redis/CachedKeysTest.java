@@ -77,7 +77,7 @@ final class CachedKeysTest {
   private static String run(String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--cluster", temp.resolve("cluster.yaml").toString()));
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run(all.toArray(String[]::new))).as(() -> run.out() + run.err()).isZero();
     return run.out();
   }

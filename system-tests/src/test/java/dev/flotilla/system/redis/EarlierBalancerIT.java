@@ -78,7 +78,7 @@ final class EarlierBalancerIT {
     cluster.node(1).start(Release.THIS);
     cluster.awaitHealthy();
     String current = "http://" + cluster.balancerAddresses().getLast();
-    CommandRun early = CommandRun.quick();
+    CommandRun early = new CommandRun();
     assertThat(early.run("limits", "raise", "-c", current)).isOne();
     assertThat(early.err()).contains("flotilla upgrade finalize");
 
@@ -89,7 +89,7 @@ final class EarlierBalancerIT {
           .until(() -> socket.call("FUNCTION FLUSH"), "+OK"::equals);
       assertThat(call(socket, "SET", "string", LARGEST)).contains("limits.value-bytes is 1048576");
     }
-    CommandRun raise = CommandRun.quick();
+    CommandRun raise = new CommandRun();
     assertThat(raise.run("limits", "raise", "-c", current)).as(raise::err).isZero();
   }
 

@@ -39,7 +39,7 @@ final class NewFormsTest {
   }
 
   private static CommandRun flotilla(ClusterBuilder cluster, String... words) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     String[] all =
         Stream.concat(Stream.of(words), Stream.of("-c", cluster.file().toString()))
             .toArray(String[]::new);

@@ -77,7 +77,7 @@ final class QuotasTest {
 
   /** Returns all that it prints. */
   private static String flotilla(int exitCode, String line) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     assertThat(run.run((line + " -c " + file).split(" "))).as(run::err).isEqualTo(exitCode);
     return run.out() + run.err();
   }

@@ -76,7 +76,7 @@ final class RedisDataIT {
             .balancer("redis: '127.0.0.1:" + port + "'");
     IntStream.rangeClosed(1, 3).forEach(group -> restored.group("g" + group, "n1"));
     try (InJvmCluster cluster = restored.inThisJvm()) {
-      CommandRun run = CommandRun.quick();
+      CommandRun run = new CommandRun();
       assertThat(run.run("restore", target, "--open", "-c", restored.file().toString()))
           .as(() -> run.out() + run.err())
           .isZero();

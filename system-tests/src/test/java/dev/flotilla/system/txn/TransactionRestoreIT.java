@@ -207,7 +207,7 @@ final class TransactionRestoreIT {
   private void foundAClusterOn(Path target, Restored cut) throws Exception {
     ClusterBuilder builder = emptyCluster(4);
     try (InJvmCluster cluster = builder.inThisJvm()) {
-      CommandRun run = CommandRun.quick();
+      CommandRun run = new CommandRun();
       String time = Instant.ofEpochMilli(cut.millis).toString();
       int exitCode =
           run.run(

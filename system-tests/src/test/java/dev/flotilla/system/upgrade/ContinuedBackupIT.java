@@ -147,7 +147,7 @@ final class ContinuedBackupIT {
   private void assertNoRestoreInto(Release old) throws Exception {
     try (ProcessCluster empty = oneNode("refused", old).withoutBootstrap().processes()) {
       empty.node(1).start();
-      CommandRun run = CommandRun.quick();
+      CommandRun run = new CommandRun();
       assertThat(run.run(words("restore TARGET --open --timeout 2m -c " + empty.file())))
           .isEqualTo(ExitCode.BAD_CONFIGURATION);
       assertThat(run.err()).contains("Nothing was changed", "level 7");
@@ -177,7 +177,7 @@ final class ContinuedBackupIT {
 
   private String run(Release release, String command) throws IOException, InterruptedException {
     if (release.equals(Release.THIS)) {
-      CommandRun run = CommandRun.quick();
+      CommandRun run = new CommandRun();
       assertThat(run.run(words(command))).as(() -> command + ": " + run.out() + run.err()).isZero();
       return run.out();
     }

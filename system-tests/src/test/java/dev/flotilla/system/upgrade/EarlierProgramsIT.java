@@ -60,7 +60,7 @@ final class EarlierProgramsIT {
     ClusterBuilder builder =
         ClusterBuilder.in(temp).nodes(1).group("g1", "n1").keyspace("etcd", 2, "n1");
     try (InJvmCluster cluster = builder.inThisJvm().awaitReady()) {
-      CommandRun add = CommandRun.quick();
+      CommandRun add = new CommandRun();
       assertThat(add.run("groups", "add", "g2", "--nodes", "n1", "-c", builder.file().toString()))
           .as(add::err)
           .isZero();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class RestoreLimitsTest {
   @TempDir Path temp;
 
-  private final CommandRun run = CommandRun.quick();
+  private final CommandRun run = new CommandRun();
 
   private int restore(String keyBytes, String valueBytes) throws IOException {
     Path file = temp.resolve("limited.yaml");

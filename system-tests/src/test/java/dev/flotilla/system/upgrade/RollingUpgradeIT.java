@@ -148,7 +148,7 @@ final class RollingUpgradeIT {
             .redisPort();
     String file = builder.file().toString();
     try (InJvmCluster restored = builder.inThisJvm()) {
-      CommandRun run = CommandRun.quick();
+      CommandRun run = new CommandRun();
       assertThat(run.run("restore", backup.target().toString(), "--open", "-c", file))
           .as(run::err)
           .isZero();

@@ -189,7 +189,7 @@ final class StoredBackupTest {
 
   /** What a command prints that succeeds. */
   private static JsonNode json(String... words) {
-    CommandRun run = CommandRun.quick();
+    CommandRun run = new CommandRun();
     String[] command =
         Stream.concat(Stream.of(words), Stream.of("-o", "json")).toArray(String[]::new);
     assertThat(run.run(command)).as(() -> run.out() + run.err()).isZero();
@@ -238,7 +238,7 @@ final class StoredBackupTest {
   void readingItsDataFindsDamageThatKeepsTheSize() throws IOException {
     var _ = RecordedData.unpack("backup-0.3.0", temp);
     String[] command = {"restore", "--describe", "--read-data", temp + "/target"};
-    CommandRun whole = CommandRun.quick();
+    CommandRun whole = new CommandRun();
     assertThat(whole.run(command)).as(whole::err).isEqualTo(ExitCode.DONE);
     try (Stream<Path> files = Files.walk(temp.resolve("target"))) {
       for (Path object : files.filter(it -> it.toString().matches(".*/objects/\\w+")).toList()) {
@@ -247,7 +247,7 @@ final class StoredBackupTest {
         Files.write(object, content);
       }
     }
-    CommandRun damaged = CommandRun.quick();
+    CommandRun damaged = new CommandRun();
     assertThat(damaged.run(command)).isEqualTo(ExitCode.FAILED);
     assertThat(damaged.err()).contains("is damaged");
   }
