@@ -127,6 +127,21 @@
     <test.jit.level>1</test.jit.level>
     <!-- JVM options of the tests; override with -Dtest.jvm.args=... -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -Xmx1g -Xss4m -XX:+UseParallelGC -XX:InlineSmallCode=500</test.jvm.args>
+    <!-- Huge pages save page faults and TLB misses. Systems without them ignore the option. -->
+    <huge.pages.args>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</huge.pages.args>
+    <!-- More JVM options for a module's fast tests. The slow suites, -Pfull and .ci/test do not use them. -->
+    <fast.test.args/>
+    <!-- A value for fast.test.args that runs three test classes at a time. Tests may block threads of the common pool,
+         so it grows too. No core is left for the optimising compiler. See IsolationTest. -->
+    <concurrent.test.args>
+      -Djunit.jupiter.execution.parallel.enabled=true
+      -Djunit.jupiter.execution.parallel.mode.classes.default=concurrent
+      -Djunit.jupiter.execution.parallel.config.strategy=fixed
+      -Djunit.jupiter.execution.parallel.config.fixed.parallelism=3
+      -Djunit.jupiter.execution.parallel.config.fixed.max-pool-size=3
+      -Djava.util.concurrent.ForkJoinPool.common.parallelism=6
+      -XX:TieredStopAtLevel=1
+    </concurrent.test.args>
   </properties>
 
   <dependencyManagement>
@@ -479,7 +494,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
-            <argLine>${test.jvm.args} -XX:TieredStopAtLevel=${test.jit.level}</argLine>
+            <argLine>${test.jvm.args} -XX:TieredStopAtLevel=${test.jit.level} ${huge.pages.args} ${fast.test.args}</argLine>
             <environmentVariables>
               <!-- The servers that these tests start live for seconds. -->
               <FLOTILLA_JAVA_OPTS>-XX:TieredStopAtLevel=1</FLOTILLA_JAVA_OPTS>
@@ -791,6 +806,14 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <!-- Without fast.test.args, because the slow tests need the machine to themselves. -->
+              <argLine>${test.jvm.args} -XX:TieredStopAtLevel=${test.jit.level}</argLine>
+            </configuration>
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>

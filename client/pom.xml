@@ -15,6 +15,7 @@
   <description>The Java client: finds the cluster, routes by slot, remembers leaders, retries exactly once. Applications get it as flotilla-client.</description>
 
   <properties>
+    <fast.test.args>${concurrent.test.args}</fast.test.args>
     <main.release>21</main.release>
   </properties>
 

@@ -50,6 +50,7 @@
   </dependencies>
 
   <properties>
+    <fast.test.args>${concurrent.test.args}</fast.test.args>
     <test.jit.level>4</test.jit.level>
     <!-- The simulated disk. -->
     <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>

@@ -15,6 +15,9 @@
   <description>Tests of the whole product: clusters, faults, upgrades, packages, deployments and the manual.</description>
 
   <properties>
+    <!-- A cluster in this JVM allocates a quarter of the heap as caches. Three at a time need three times the usual
+         heap, with caches of the usual size. -->
+    <fast.test.args>${concurrent.test.args} -Xmx3g -Dflotilla.memory.caches=228</fast.test.args>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Judges what clients of real processes were told. As sources, so that these tests need not wait for the simulator's. -->

@@ -17,11 +17,13 @@ import dev.flotilla.slot.SlotRange;
 import dev.flotilla.testing.Fuzzer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * H30: commands and queries that are nearly valid have an answer, the same on every replica. The
  * text format makes messages that parse and have strange contents.
  */
+@Isolated("the fuzzer reads System.out")
 class KvFuzzTest {
   private static final Attempt ATTEMPT = TxnSteps.attempt(5, "t");
   private static final CommandResult PREPARED =

@@ -18,11 +18,13 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * H30: commands and queries that are nearly valid have an answer, the same on every replica. The
  * text format makes messages that parse and have strange contents.
  */
+@Isolated("the fuzzer reads System.out")
 class MvccFuzzTest {
   private static final int EXAMPLES = 60;
 

@@ -16,8 +16,10 @@ import java.util.List;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** The program in the package's text is compiled and run as it stands there. */
+@Isolated("replaces System.out")
 final class PackageTextTest {
   private static final int MAX_LINES = 45;
 

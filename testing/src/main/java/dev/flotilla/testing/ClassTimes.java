@@ -20,12 +20,12 @@ final class ClassTimes {
 
   private final List<Row> rows = new ArrayList<>();
 
-  void add(Row row) {
+  synchronized void add(Row row) {
     rows.add(row);
   }
 
   /** The slowest class first, several on a line. */
-  List<String> lines() {
+  synchronized List<String> lines() {
     List<String> lines = new ArrayList<>();
     for (Row row : rows.stream().sorted(Comparator.comparing(Row::seconds).reversed()).toList()) {
       String cell = String.format(Locale.ROOT, "  %s %.1f s", row.name(), row.seconds());
@@ -39,7 +39,7 @@ final class ClassTimes {
   }
 
   /** In one write, because the tests of another module may append at the same time. */
-  void appendTo(Path file) {
+  synchronized void appendTo(Path file) {
     StringBuilder text = new StringBuilder();
     for (Row row : rows) {
       text.append(

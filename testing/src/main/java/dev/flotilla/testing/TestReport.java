@@ -5,10 +5,12 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.reporting.ReportEntry;
-import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
@@ -25,14 +27,10 @@ public final class TestReport implements TestExecutionListener {
   private final Recent recent = new Recent();
   private final PrintStream out = System.out;
   private final PrintStream err = System.err;
-  private final AtomicInteger passed = new AtomicInteger();
-  private final AtomicInteger failed = new AtomicInteger();
-  private final AtomicInteger skipped = new AtomicInteger();
+  private final Counts total = new Counts();
+  private final Map<String, Counts> runningClasses = new ConcurrentHashMap<>();
   private final ClassTimes times = new ClassTimes();
   private long startNanos;
-
-  /** The clock and the counts when the running class began. Classes run one at a time. */
-  private ClassTimes.Row before = new ClassTimes.Row("", 0, 0, 0, 0);
 
   @Override
   public void testPlanExecutionStarted(TestPlan plan) {
@@ -49,8 +47,8 @@ public final class TestReport implements TestExecutionListener {
     out.printf(
         "%-14s %5d tests passed, %d failed, %d s%n%s%n",
         Path.of("").toAbsolutePath().getFileName(),
-        passed.get(),
-        failed.get(),
+        total.passed.get(),
+        total.failed.get(),
         (System.nanoTime() - startNanos) / 1_000_000_000,
         String.join(System.lineSeparator(), times.lines()));
     String file = System.getProperty("test.times");
@@ -61,11 +59,12 @@ public final class TestReport implements TestExecutionListener {
 
   @Override
   public void executionStarted(TestIdentifier test) {
-    if (test.getSource().orElse(null) instanceof ClassSource) {
-      recent.take();
-    }
     if (isTopLevelClass(test)) {
-      before = new ClassTimes.Row("", seconds(), passed.get(), failed.get(), skipped.get());
+      // A class that is still running may fail, and then needs its output.
+      if (runningClasses.isEmpty()) {
+        recent.take();
+      }
+      runningClasses.put(topLevelClass(test), new Counts());
     }
   }
 
@@ -73,13 +72,23 @@ public final class TestReport implements TestExecutionListener {
     return test.getUniqueIdObject().getLastSegment().getType().equals("class");
   }
 
-  private double seconds() {
-    return (System.nanoTime() - startNanos) / 1e9;
+  /** A test's id begins with the engine and the top-level class. The engine's own has no class. */
+  private static String topLevelClass(TestIdentifier test) {
+    var segments = test.getUniqueIdObject().getSegments();
+    return segments.size() > 1 ? segments.get(1).getValue() : "";
+  }
+
+  private void count(TestIdentifier test, Consumer<Counts> change) {
+    change.accept(total);
+    Counts ofClass = runningClasses.get(topLevelClass(test));
+    if (ofClass != null) {
+      change.accept(ofClass);
+    }
   }
 
   @Override
   public void executionSkipped(TestIdentifier test, String reason) {
-    skipped.incrementAndGet();
+    count(test, counts -> counts.skipped.incrementAndGet());
     out.println("skipped: " + test.getLegacyReportingName() + ": " + reason);
   }
 
@@ -91,25 +100,33 @@ public final class TestReport implements TestExecutionListener {
   @Override
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
     switch (result.getStatus()) {
-      case SUCCESSFUL -> passed.addAndGet(test.isTest() ? 1 : 0);
+      case SUCCESSFUL -> count(test, counts -> counts.passed.addAndGet(test.isTest() ? 1 : 0));
       case ABORTED ->
           executionSkipped(test, result.getThrowable().map(Throwable::getMessage).orElse(""));
       case FAILED -> {
-        failed.incrementAndGet();
+        count(test, counts -> counts.failed.incrementAndGet());
         out.println("--- output of " + test.getLegacyReportingName() + " and what ran before it");
         out.println(recent.take());
         out.println("--- end of the output of " + test.getLegacyReportingName());
       }
     }
     if (isTopLevelClass(test)) {
+      Counts counts = runningClasses.remove(topLevelClass(test));
       times.add(
           new ClassTimes.Row(
               test.getLegacyReportingName().replaceFirst(".*\\.", ""),
-              seconds() - before.seconds(),
-              passed.get() - before.passed(),
-              failed.get() - before.failed(),
-              skipped.get() - before.skipped()));
+              (System.nanoTime() - counts.startNanos) / 1e9,
+              counts.passed.get(),
+              counts.failed.get(),
+              counts.skipped.get()));
     }
+  }
+
+  private static final class Counts {
+    final long startNanos = System.nanoTime();
+    final AtomicInteger passed = new AtomicInteger();
+    final AtomicInteger failed = new AtomicInteger();
+    final AtomicInteger skipped = new AtomicInteger();
   }
 
   /** Keeps the most recent output, at least {@code MAX_BYTES / 2} of it. */

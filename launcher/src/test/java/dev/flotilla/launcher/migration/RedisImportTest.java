@@ -181,8 +181,7 @@ final class RedisImportTest {
     assertThat(export.run("export", "--cluster", clusterFile.toString())).isZero();
     Path file = Files.writeString(temp.resolve("groups.jsonl"), export.out());
     awaitHere("FLUSHALL", "+OK");
-    assertThat(
-            new CommandRun().run("import", file.toString(), "--cluster", clusterFile.toString()))
+    assertThat(new CommandRun().run("import", file.toString(), "--cluster", clusterFile.toString()))
         .isZero();
     assertThat(target.call("XINFO STREAM jobs FULL COUNT 0")).isEqualTo(full);
     assertSame(views);

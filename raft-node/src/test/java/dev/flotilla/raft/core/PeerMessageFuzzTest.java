@@ -11,11 +11,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Messages that are nearly valid, from a member and from an outsider, for a leader and for a
  * follower. Members that contradict each other stop a replica; nobody else does.
  */
+@Isolated("the fuzzer reads System.out")
 final class PeerMessageFuzzTest {
   private static final int OUTSIDER = 99;
 

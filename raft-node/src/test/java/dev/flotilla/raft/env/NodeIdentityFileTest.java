@@ -10,8 +10,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** H50: a folder says whose it is, and a replaced one cannot pass for its predecessor. */
+@Isolated("the fuzzer reads System.out")
 final class NodeIdentityFileTest {
   private final SimulatedDisk disk = new SimulatedDisk();
 

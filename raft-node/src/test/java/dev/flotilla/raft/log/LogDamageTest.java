@@ -25,9 +25,11 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /** H34: a torn tail is cut, damage is refused, and the two are not taken for each other. */
+@Isolated("configures logging")
 final class LogDamageTest {
   private static final String FIRST = "wal/0000000000000001.wal";
 

@@ -16,8 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** H34: files that are nearly what was written are refused, or hold what was there once. */
+@Isolated("the fuzzer reads System.out")
 final class LogFuzzTest {
   private final SimulatedDisk disk = new SimulatedDisk();
   private final List<Map<Integer, LogModel.Group>> states = new ArrayList<>();

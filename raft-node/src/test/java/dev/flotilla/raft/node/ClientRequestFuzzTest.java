@@ -21,8 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Each request of a batch is either refused or queued. */
+@Isolated("the fuzzer reads System.out")
 final class ClientRequestFuzzTest {
   private static final RequestBatch BATCH =
       RequestBatch.newBuilder()

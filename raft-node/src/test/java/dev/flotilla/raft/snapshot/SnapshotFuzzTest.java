@@ -15,8 +15,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Manifests, chunks and reports that are nearly valid. What is stored has the right checksums. */
+@Isolated("the fuzzer reads System.out")
 final class SnapshotFuzzTest {
   private static final int[] SIZES = {1_500, 0, 700};
 

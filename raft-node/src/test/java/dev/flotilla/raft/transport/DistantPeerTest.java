@@ -17,7 +17,9 @@ import java.util.TreeMap;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated("measures real time")
 final class DistantPeerTest {
   private static final Duration ONE_WAY = Duration.ofMillis(5);
   private static final int STALLS_AFTER_BYTES = 100_000;

@@ -28,9 +28,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Over real sockets on the loopback interface. */
 @Timeout(60)
+@Isolated("measures real time")
 final class GrpcTransportTest extends TransportContract {
   private final Network network = new Network(2);
   private final Map<Integer, Integer> ports = new HashMap<>();

@@ -9,7 +9,9 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated("measures real time")
 final class PeerDistanceTest {
   @AutoClose private final Network network = new Network(1);
   private final PeerDistance distance = new PeerDistance(network, this::send);

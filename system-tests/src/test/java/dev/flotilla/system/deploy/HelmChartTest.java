@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,6 +40,7 @@ import tools.jackson.databind.JsonNode;
 
 /** The chart, linted and rendered by Helm itself, without a Kubernetes. */
 @EnabledOnOs(OS.LINUX)
+@ResourceLock("Helm's native library")
 class HelmChartTest {
   private static final Path DEPLOY = Path.of("..", "deploy").toAbsolutePath().normalize();
   private static final Path CHART = DEPLOY.resolve("helm/flotilla");

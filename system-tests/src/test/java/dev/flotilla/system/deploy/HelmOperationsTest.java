@@ -26,11 +26,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import picocli.CommandLine.ParseResult;
 import tools.jackson.databind.JsonNode;
 
 /** What an operator does with the chart after its installation, without a Kubernetes. */
 @EnabledOnOs(OS.LINUX)
+@ResourceLock("Helm's native library")
 class HelmOperationsTest {
   private static final Path HELM = Path.of("..", "deploy", "helm").toAbsolutePath().normalize();
   private static final String POOL = "pools: [{name: a, id: 11, zone: west-a, nodes: %d}]\n";

@@ -18,10 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import tools.jackson.databind.JsonNode;
 
 /** The chart's port and Service for Redis's clients. */
 @EnabledOnOs(OS.LINUX)
+@ResourceLock("Helm's native library")
 final class HelmRedisTest {
   @TempDir private Path directory;
 

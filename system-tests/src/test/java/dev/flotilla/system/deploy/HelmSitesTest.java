@@ -12,10 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import tools.jackson.databind.JsonNode;
 
 /** The setting {@code sites} needs a zone for every node, also for the founders. */
 @EnabledOnOs(OS.LINUX)
+@ResourceLock("Helm's native library")
 final class HelmSitesTest {
   @TempDir private Path directory;
 

@@ -12,12 +12,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** {@code helm upgrade --reuse-values}, which renders this chart with an earlier values.yaml. */
 @EnabledOnOs(OS.LINUX)
+@ResourceLock("Helm's native library")
 class HelmUpgradeTest {
   private static final Path EARLIER = Path.of("src/test/resources/helm");
   private static final String WITHOUT_TLS = "0.1.0-1f050935";
