@@ -119,7 +119,7 @@ final class ClientCommands {
     return printable(word, "Client names");
   }
 
-  /** Such text is a field of a line of CLIENT LIST. */
+  /** Validates text that will become a field of a line of CLIENT LIST. */
   private static String printable(ByteString word, String what) {
     if (word.size() > MAX_NAME_BYTES) {
       throw new CommandError(
@@ -160,7 +160,7 @@ final class ClientCommands {
 
   private static Reply setNoEvict(RedisClient client, List<ByteString> words) {
     boolean on = isOn(words.get(2));
-    // The connections of other users would be closed in its place.
+    // NO-EVICT is privileged, because other users' connections would be closed instead.
     if (on && !client.identity.has(Level.OPERATE)) {
       throw new CommandError(
           "NOPERM this user has no permissions to run the 'client|no-evict' command");
@@ -247,7 +247,7 @@ final class ClientCommands {
         .thenApply(lines -> Reply.text(String.join("", lines)));
   }
 
-  /** Other loops ask it, so it keeps nothing of the caller but its name. */
+  /** The predicate runs on other loops, so it captures values instead of the caller. */
   private static Predicate<RedisClient> reachableBy(RedisClient caller, Level forOthers) {
     boolean all = caller.identity.has(forOthers);
     String login = caller.identity.login();

@@ -21,10 +21,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a connection is: its certificate, or the token that it has sent. As on the other ports, a
- * token counts only while authentication is enabled, and until then a port with TLS demands a
- * certificate. Rights are looked up for each command, so a token that is revoked or expires ends at
- * once.
+ * A connection's identity: its certificate, or the token that it has sent. As on the other ports, a
+ * token counts only while authentication is enabled; until then a TLS port demands a certificate.
+ * Rights are looked up for each command, so revocation and expiry apply at once.
  */
 final class ClientIdentity {
   static final String DEFAULT_USER = "default";
@@ -96,7 +95,7 @@ final class ClientIdentity {
     certificate = CertificateCheck.principal(session);
   }
 
-  /** The permit of whoever the connection is under the present rules. */
+  /** The permit of the connection's principal under the current access rules. */
   @SuppressWarnings("ReferenceEquality") // the same login, not an equal one
   Permit permit() {
     Principal current = principal(rules());
@@ -106,7 +105,7 @@ final class ClientIdentity {
     return share.permit();
   }
 
-  /** Who it was when its rights were last looked up. */
+  /** The caller as of the last call of {@link #permit}. */
   Caller caller() {
     return share.permit().caller();
   }
@@ -123,12 +122,12 @@ final class ClientIdentity {
     return !(lacksCertificate && rules().isOpen()) && permit().permissions().includes(level);
   }
 
-  /** The answer to a command while it is not authenticated. */
+  /** The error for a command of an unauthenticated connection. */
   Reply refusal() {
     return rules().isOpen() ? NO_CERTIFICATE : NO_AUTH;
   }
 
-  /** Whether a token is all that it lacks. */
+  /** Whether the connection is unauthenticated, and a token would be enough. */
   boolean lacksToken() {
     return !isAuthenticated() && refusal().equals(NO_AUTH);
   }
@@ -153,7 +152,7 @@ final class ClientIdentity {
     return Objects.requireNonNullElse(login(), DEFAULT_USER);
   }
 
-  /** Null if it has not logged in, which is not the same as a user who is named like that. */
+  /** The user's name, or null without a login, which differs from a user named "default". */
   @Nullable String login() {
     Principal principal = permit().caller().principal();
     return principal == null ? null : principal.user();
@@ -165,7 +164,7 @@ final class ClientIdentity {
   }
 
   /**
-   * Logs in with a token as the password. After a failure the connection is who it was.
+   * Logs in with a token as the password. A failure leaves the identity unchanged.
    *
    * @param user the token's owner or {@code default}; null if the client has named none
    * @return OK or an error

@@ -20,15 +20,15 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
   private static final int FIRST_RECORD_TYPE = 20;
   private static final int ENCRYPTED = 23;
 
-  /** The header, the alert, its true type, and the tag. */
+  /** The record header, the alert, its inner content type, and the authentication tag. */
   private static final int ALERT_RECORD_BYTES = HEADER_BYTES + 2 + 1 + 16;
 
-  /** Java pads its records. */
+  /** The JDK's TLS implementation pads its records. */
   private static final int PADDED_RECORD_BYTES = ALERT_RECORD_BYTES + 16;
 
   private final BooleanSupplier owesReplies;
 
-  /** Not null while it holds a record back. */
+  /** Not null while a record is held back. */
   private @Nullable ChannelHandlerContext holding;
 
   CloseNotifyDelay(BooleanSupplier owesReplies) {
@@ -54,7 +54,7 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
     }
   }
 
-  /** Passes on what it holds, if no reply is owed any more. */
+  /** Passes on the record that is held back, if no reply is owed any more. */
   void lookAgain() {
     ChannelHandlerContext context = holding;
     if (context != null && !owesReplies.getAsBoolean()) {

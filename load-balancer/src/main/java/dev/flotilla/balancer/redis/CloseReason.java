@@ -34,7 +34,7 @@ enum CloseReason {
       Dropped.MISSED_MESSAGES,
       "a subscription could not begin within a minute, for lack of a group or of its user's rate");
 
-  /** How the metrics count it. */
+  /** The reason's label in the metrics. */
   final Dropped kind;
 
   final String text;

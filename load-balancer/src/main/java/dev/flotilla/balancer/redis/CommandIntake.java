@@ -11,7 +11,7 @@ import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Passes a connection's commands from its reader to its session, while the gate has room. */
+/** Passes a connection's commands from its reader to its session, with backpressure. */
 final class CommandIntake {
   private static final Reply NO_RULES =
       Reply.error("LOADING the balancer has not loaded the access rules yet");
@@ -56,9 +56,9 @@ final class CommandIntake {
   }
 
   /**
-   * Takes as many commands as it can. Returns whether it has taken any.
+   * Submits as many commands as admission control allows. Returns whether it submitted any.
    *
-   * @param inTurn whether all connections that have waited longer have just had their chance
+   * @param inTurn whether all connections that have waited longer have just been retried
    */
   boolean take(boolean inTurn, long now) {
     heldPublish = false;
@@ -98,7 +98,7 @@ final class CommandIntake {
     return unanswered == 0 || (unanswered < window && client.identity.isAuthenticated());
   }
 
-  /** Decodes or submits something. Returns false if it must wait. */
+  /** Decodes or submits the next command. Returns false if the connection must wait. */
   private boolean step(boolean inTurn, long now) {
     if (clients.isStarting()) {
       return false;
@@ -113,7 +113,7 @@ final class CommandIntake {
           return giveUp(NO_MEMORY, now);
         }
         reader.decode(client.identity.isAuthenticated(), now);
-        // A part of a command is progress. A whole one must still be let in.
+        // Decoding part of a command ends the wait. A complete one still needs admission.
         if (reader.peek() == null) {
           setWaiting(false, now);
         }
@@ -149,7 +149,7 @@ final class CommandIntake {
     reader.take();
     setWaiting(false, now);
 
-    // EXEC takes over what the session has kept.
+    // The memory of the queued MULTI and the watched keys is now charged to EXEC.
     boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
     long bytes = words.heapBytes() + (isExec ? client.session.keptBytes() : 0);
     ReceivedCommand received = new ReceivedCommand(client, command, words.words(), bytes, now);
@@ -167,8 +167,8 @@ final class CommandIntake {
   }
 
   /**
-   * A short command can also make a large value, as a script does, so a new balancer holds every
-   * write. Later it holds only the large ones, because clients must not depend on the group meta.
+   * Whether a write must wait until the value size limit is known. At startup all do, as a short
+   * script can make a large value. Later only large ones do, so clients survive without meta.
    */
   private boolean awaitsValueLimit(CommandSpec command, List<ByteString> words) {
     Gate gate = clients.host().gate();
@@ -178,7 +178,7 @@ final class CommandIntake {
             || words.stream().mapToLong(ByteString::size).sum() > gate.certainValueBytes());
   }
 
-  /** Whether it counts among the operations in flight. */
+  /** Whether the command counts against the limit of operations in flight. */
   private boolean needsPlace(CommandSpec command) {
     return command.needsCluster()
         && !connection.isBlocked()
@@ -190,9 +190,9 @@ final class CommandIntake {
   }
 
   /**
-   * If it stayed open, the rules could arrive after a refused MULTI, and the rest would run. After
-   * an error in its handshake, ioredis fails all that waits, and a SUBSCRIBE among that ends its
-   * process. So those commands wait, and then get no reply.
+   * Closes the connection, or else the access rules could arrive after a refused MULTI, and the
+   * rest would run. Local commands and subscriptions wait, and then get no reply: after a handshake
+   * error ioredis fails all pending commands, and a failed SUBSCRIBE ends its process.
    */
   private boolean closeForLackOfRules(long now) {
     PortCommand command = nextCommand();
@@ -207,7 +207,7 @@ final class CommandIntake {
     return true;
   }
 
-  /** Refuses the next command if it has waited in vain. Returns whether it has. */
+  /** Refuses the next command and returns true, if its wait for admission has timed out. */
   private boolean giveUp(Reply error, long now) {
     if (!hasWaitedInVain(now)) {
       return false;
@@ -223,7 +223,7 @@ final class CommandIntake {
     return true;
   }
 
-  /** For the longest timeout, and with nothing of this connection's own in its way. */
+  /** Whether the wait has timed out, with no command or reply of this connection pending. */
   private boolean hasWaitedInVain(long now) {
     long maxNanos = clients.host().gate().limits().maxTimeout().toNanos();
     return waitsForRoom && now - waitingSinceNanos >= maxNanos && connection.isQuiet();
@@ -234,7 +234,7 @@ final class CommandIntake {
     return words.isEmpty() ? null : service.find(words);
   }
 
-  /** Whether the commands behind the next one could mean something else without it. */
+  /** Whether dropping the next command could change the meaning of later ones. */
   private boolean mayChangeConnection(@Nullable PortCommand next) {
     return next == null
         ? reader.peek() == null && reader.commandWords().isEmpty() // its name is still to come

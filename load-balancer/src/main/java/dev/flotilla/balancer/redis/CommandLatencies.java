@@ -26,7 +26,7 @@ final class CommandLatencies {
     return Stream.of(buckets).allMatch(bucket -> bucket.sum() == 0);
   }
 
-  /** As LATENCY HISTOGRAM has it: the counts are cumulative, and empty buckets are left out. */
+  /** Formats for LATENCY HISTOGRAM: the counts are cumulative, and empty buckets are left out. */
   Reply reply() {
     List<Reply> counts = new ArrayList<>();
     long sum = 0;

@@ -24,8 +24,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * MONITOR, which shows the commands of this balancer as they start. Their values are in it, and a
- * script may use any key, so it takes the right to read all of Redis's keys. Thread-safe.
+ * MONITOR, which shows this balancer's commands as they start. It reveals their values, and a
+ * script may use any key, so it needs the right to read all Redis keys. Thread-safe.
  */
 final class CommandMonitors {
   private static final int MAX_MONITORS = 16;
@@ -36,14 +36,11 @@ final class CommandMonitors {
   private static final int MAX_ARGUMENT_BYTES = 4 << 10;
   private static final int MAX_LINE_CHARS = 64 << 10;
 
-  /** About what a line takes in memory beside its text. */
   private static final int LINE_OVERHEAD_BYTES = 128;
 
   private static final KeyInterval ALL_KEYS = KeyInterval.ofPrefix(RedisKeys.ROOT);
 
-  /**
-   * @param queuedBytes of the lines that are on their way to its loop
-   */
+  /** A monitoring client, and the size of the lines that are queued for its event loop. */
   private record Monitor(RedisClient client, AtomicLong queuedBytes) {}
 
   private final InstantSource clock;

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The bytes that a connection has received and not yet turned into commands. */
 final class CommandReader {
-  /** More than a connection usually reads ahead. */
+  /** Buffered input up to this size is normal, and does not count as backlog. */
   private static final int READ_AHEAD_BYTES = 64 << 10;
 
-  /** How far it reads ahead while it takes no commands. */
+  /** The limit on buffered input while the connection accepts no commands. */
   private static final int MAX_BACKLOG_BYTES = 8 << 20;
 
-  /** Roughly what a buffer takes beside its capacity. */
+  /** The approximate heap overhead of one buffer. */
   private static final int BUFFER_BYTES = 128;
 
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -47,7 +47,7 @@ final class CommandReader {
     buffers.add(bytes);
   }
 
-  /** Whether it needs more bytes to get any further. */
+  /** Whether the reader needs more bytes to make progress. */
   boolean isEmpty() {
     return next == null && buffers.isEmpty();
   }
@@ -90,7 +90,7 @@ final class CommandReader {
     next = null;
   }
 
-  /** Decodes up to the end of a command or of one buffer. It must not be empty. */
+  /** Decodes up to the end of a command or of one buffer. The reader must not be empty. */
   void decode(boolean authenticated, long nowNanos) {
     ByteBuffer bytes = unread == null ? buffers.element().nioBuffer() : unread;
     int before = bytes.remaining();
@@ -117,17 +117,17 @@ final class CommandReader {
     return whole || decoder.skipCommand();
   }
 
-  /** Whether the command that is arriving has fallen ten seconds behind 16 KiB a second. */
+  /** Whether the command that is arriving has fallen ten seconds behind 16 KiB per second. */
   boolean isTooSlow(long nowNanos) {
     return decoder.isInsideCommand() && nowNanos - deadlineNanos > 0;
   }
 
-  /** The time until now was not the client's fault. */
+  /** Restarts the timeout, for a new command or after a delay that the balancer has caused. */
   void extendDeadline(long nowNanos) {
     deadlineNanos = nowNanos + GRACE_NANOS;
   }
 
-  /** Drops all. No more bytes are added. */
+  /** Drops all input. No more bytes may be added. */
   void clear() {
     expectsMore = false;
     buffers.forEach(ByteBuf::release);

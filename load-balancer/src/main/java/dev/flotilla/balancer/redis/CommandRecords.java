@@ -9,9 +9,7 @@ import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reports a connection's answered commands to the metrics, the slow log and the load statistics.
- */
+/** Reports a connection's answered commands to the metrics, slow log and load statistics. */
 final class CommandRecords {
   /** The record of an EXEC names the first few keys of its MULTI. */
   private static final int MAX_MULTI_KEYS = 8;

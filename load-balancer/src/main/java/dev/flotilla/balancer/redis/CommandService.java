@@ -70,7 +70,7 @@ final class CommandService {
     return table;
   }
 
-  /** Call it once a second, on the engine's loop. */
+  /** Refreshes cluster-wide Pub/Sub state. Call it once per second, on the engine loop. */
   void refresh() {
     engine.notifications().refresh();
     engine.census().share(host.load().knowsOthers());

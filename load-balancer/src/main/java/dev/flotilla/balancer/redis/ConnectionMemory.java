@@ -2,7 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.net.Network;
 
-/** Keeps what a connection holds in the gate, and beyond it, in line with what it uses. */
+/** Reserves a connection's memory with admission control, and tracks use beyond that. */
 final class ConnectionMemory {
   /** The memory of the commands in the session's queue. */
   long unansweredBytes;
@@ -31,15 +31,15 @@ final class ConnectionMemory {
   }
 
   /**
-   * Whether it may finish one command without the gate.
+   * Whether the connection may finish one command without a memory reservation.
    *
-   * @param inTurn whether all connections that have waited longer have just had their chance
+   * @param inTurn whether all connections that have waited longer have just been retried
    */
   boolean mayBorrow(boolean inTurn) {
     return inTurn ? spare.tryBorrow(this) : spare.isBorrower(this);
   }
 
-  /** Whether {@link #settle} would close nobody. */
+  /** Whether {@link #settle} would close no connection. */
   boolean fits() {
     return tryHold() || spare.hasRoom(usedBytes() - share.heldBytes() - overdraftBytes);
   }
@@ -48,7 +48,7 @@ final class ConnectionMemory {
     return overdraftBytes > 0;
   }
 
-  /** This may close the connection, or others. */
+  /** Adjusts the reservation to the current use. An excess may close this or other connections. */
   void settle() {
     long overdraft = 0;
     if (tryHold()) {

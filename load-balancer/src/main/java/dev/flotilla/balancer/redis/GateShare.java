@@ -8,13 +8,11 @@ import dev.flotilla.balancer.gate.RequestKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one connection holds in the gate: memory, and one place among the requests in flight. Like a
+ * A connection's share of admission control: memory, and one of the requests in flight. As for a
  * small HTTP request, the first {@link Gate#SMALL_BYTES} need no reservation.
  */
 final class GateShare {
-  /**
-   * Reservations change in steps of this size, so that most commands leave the gate's lock alone.
-   */
+  /** Reservations change in steps, so most commands avoid the lock of {@link Gate}. */
   private static final int STEP_BYTES = 16 << 10;
 
   private final Gate gate;
@@ -32,7 +30,7 @@ final class GateShare {
     return permit;
   }
 
-  /** Becomes another caller's. That one holds nothing yet. */
+  /** Releases all reservations, and charges future ones to this principal. */
   void handTo(@Nullable Principal principal) {
     if (!closed) {
       Caller next = gate.connect(permit.caller().address(), principal);
@@ -41,7 +39,7 @@ final class GateShare {
     }
   }
 
-  /** Reserves or releases, so that it holds so much; false without a change if there is no room. */
+  /** Resizes the memory reservation. Returns false, without a change, if there is no room. */
   boolean tryHold(long bytes) {
     long steps = Math.ceilDiv(Math.max(0, bytes - Gate.SMALL_BYTES), STEP_BYTES);
     long missing = steps * STEP_BYTES - reservedBytes;

@@ -21,7 +21,7 @@ final class LocalCommands {
     CompletableFuture<Reply> run(RedisClient client, List<ByteString> words);
   }
 
-  /** The same for a command that answers at once. */
+  /** Like {@link Waiting}, for a command that answers at once. */
   @FunctionalInterface
   interface Immediate {
     Reply run(RedisClient client, List<ByteString> words);

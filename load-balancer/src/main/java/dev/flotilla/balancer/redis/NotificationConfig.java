@@ -19,7 +19,7 @@ final class NotificationConfig {
 
   private NotificationConfig() {}
 
-  /** Applications ask for their events when they start, and give up if that is refused. */
+  /** Needs no privilege if the events are on already: applications fail to start on a refusal. */
   static CompletableFuture<Reply> set(
       RedisClients clients, NotificationSetting setting, RedisClient client, ByteString value) {
     RedisHost host = clients.host();

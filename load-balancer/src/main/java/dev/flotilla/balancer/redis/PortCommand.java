@@ -7,25 +7,22 @@ import dev.flotilla.redis.command.SessionAction;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** What the port knows of a command beyond its row, and how often it has answered it. */
+/** A command's table entry, with the port's own attributes and call statistics. */
 final class PortCommand {
   final CommandSpec spec;
 
-  /** Null if the engine runs it. */
+  /** Null if the engine runs the command. */
   final LocalCommands.@Nullable Waiting local;
 
-  /**
-   * Whether rate limits and the audit log count it. They count the commands of a MULTI, not EXEC.
-   */
+  /** Whether rate limits and the audit log count the command. EXEC's commands count, not EXEC. */
   final boolean isOperation;
 
-  /** Whether the load counts it as a write. Of a MULTI, it counts the commands. */
+  /** Whether the load statistics count the command as a write; false for EXEC itself. */
   final boolean writes;
 
-  /** Whether its first argument is a script or names one, and keys follow. */
+  /** Whether the first argument is a script or names one, and keys follow. */
   final boolean runsScript;
 
-  /** Its name in the audit log. */
   final String auditName;
 
   final CommandLatencies latencies = new CommandLatencies();

@@ -25,25 +25,25 @@ import org.jspecify.annotations.Nullable;
 
 /** An entry of a session's queue that also serves the slow log and the load statistics. */
 final class ReceivedCommand extends PendingCommand implements OperationRecord {
-  /** What Redis's errors begin with when the cluster could not serve a command. */
+  /** The prefix of the error for a command whose outcome is unknown. */
   private static final ByteString TIMEOUT = ByteString.copyFromUtf8("TIMEOUT ");
 
   private static final int MAX_CODE_LENGTH = 32;
   private static final Pattern SCRIPT_NAME = Pattern.compile("\\w{1,64}");
 
-  /** Null if it is unknown, or was dropped unread. */
+  /** Null if the command is unknown, or was dropped unread. */
   final @Nullable PortCommand command;
 
   final long heapBytes;
   final long sinceNanos;
 
-  /** Null until the gate is asked. Only then is it known whose it is, and in which database. */
+  /** Null until admission, because earlier commands may change the user and the database. */
   private @Nullable Caller caller;
 
   private ByteString keyPrefix = ByteString.EMPTY;
   private boolean refusedByGate;
 
-  /** Null if its keys are a range of its words, which needs no list. */
+  /** Null if the keys are a range of the arguments, which needs no list. */
   private @Nullable List<ByteString> keys = List.of();
 
   private boolean repeatsKeys;
@@ -69,7 +69,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     this.sinceNanos = sinceNanos;
   }
 
-  /** The gate has been asked for it. */
+  /** Records the caller, the keys and the decision of admission control. */
   void admitted(CommandSpec spec, boolean refused) {
     caller = client.identity.caller();
     keyPrefix = RedisKeys.prefix(client.session.database());
@@ -83,7 +83,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     }
   }
 
-  /** An EXEC stands for the stored keys of its MULTI. */
+  /** Attributes the stored keys of a MULTI to this EXEC. */
   void repeat(List<ByteString> storedKeys) {
     keyPrefix = ByteString.EMPTY;
     keys = storedKeys;
@@ -147,7 +147,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     return words.size();
   }
 
-  /** A digest and the name of a function are single words, and the text of a script is not. */
+  /** The function's name or the script's SHA-1. A script's text is never a single word. */
   @Override
   public @Nullable String script() {
     if (command == null || !command.runsScript || caller == null || refusedByGate) {
@@ -221,7 +221,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     return ofCluster && !refusedByGate ? OperationOutcome.FAILED : OperationOutcome.REJECTED;
   }
 
-  /** A script may put anything into its error, so of those only the port's own codes are told. */
+  /** The error code. A script's errors may hold anything, so only cluster failures keep theirs. */
   @Override
   public String error() {
     if (!(reply instanceof Reply.Failure failure)) {

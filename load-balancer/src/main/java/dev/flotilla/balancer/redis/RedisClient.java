@@ -22,7 +22,7 @@ final class RedisClient {
   final boolean readsStale;
   final long connectedNanos;
 
-  // What the client has said of itself; empty = nothing.
+  // Set by CLIENT SETNAME and SETINFO; empty = not set.
   String name = "";
   String library = "";
   String libraryVersion = "";
@@ -102,7 +102,6 @@ final class RedisClient {
     }
   }
 
-  /** Makes the client like a new one. */
   void reset() {
     session.reset();
     stopMonitoring();

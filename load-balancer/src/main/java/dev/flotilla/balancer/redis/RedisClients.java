@@ -183,7 +183,7 @@ final class RedisClients {
         loops.stream().map(loop -> loop.forEach(action)).toArray(CompletableFuture[]::new));
   }
 
-  /** Closes the connections that have taken too long. */
+  /** Applies the timeouts of all connections. */
   CompletableFuture<Void> check() {
     int unlogged = closedSinceCheck.getAndSet(0) - MAX_LOG_LINES_PER_CHECK;
     if (unlogged > 0) {
@@ -196,7 +196,7 @@ final class RedisClients {
     return stopping;
   }
 
-  /** Call it on the first loop. */
+  /** Begins a graceful shutdown. Call it on the engine loop. */
   void stop() {
     stopping = true;
     var _ = forEach(ClientConnection::retry);

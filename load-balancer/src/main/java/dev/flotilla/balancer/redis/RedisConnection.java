@@ -29,14 +29,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life of one connection: it reads commands, sends their replies in order, and ends. It is
- * confined to its event loop.
+ * One connection: reads its commands, sends their replies in order, and closes it. It is confined
+ * to its event loop.
  *
  * <p>Many clients write a whole pipeline before they read. So unread replies stop the commands only
- * when the gate has no more memory for them, and the reading only some MiB later.
+ * when admission control has no more memory for them, and the reading only some MiB later.
  *
- * <p>After its input has ended, the commands that have arrived still run, also if nobody listens.
- * One that would block is dropped with all behind it, so a client that has gone takes no element.
+ * <p>Commands that arrived before the end of the input still run, even if nobody listens. One that
+ * would block is dropped with all later ones, so a client that has gone takes no element.
  */
 final class RedisConnection extends ChannelInboundHandlerAdapter implements ClientConnection {
   private static final Logger log = LoggerFactory.getLogger(RedisConnection.class);
@@ -44,7 +44,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   /** A client that reads nothing for so long is gone, or soon fills the memory. */
   private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** The same while its replies take much memory, or keep its next command waiting. */
+  /** The shorter timeout while unread replies take much memory, or delay the next command. */
   private static final long COSTLY_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long LOGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -76,11 +76,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     ENDED
   }
 
-  /** Of its oldest command. */
+  /** Whether the connection's oldest command is blocked. */
   private enum Wait {
     NONE,
     BLOCKED,
-    /** It is told to stop waiting, but an element that is just being taken is still sent. */
+    /** The command is being unblocked, but an element that it is just taking is still sent. */
     INTERRUPTED
   }
 
@@ -100,16 +100,16 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private Input input = Input.SILENT;
   private Wait wait = Wait.NONE;
 
-  /** Null unless the port has decided to close it. */
+  /** Null unless the port has decided to close the connection. */
   private @Nullable CloseReason closedFor;
 
   private boolean workIsDue;
   private long discardedBytes;
 
-  /** Whether more had arrived when the latest reply became known. */
+  /** Whether more input had already arrived when the latest reply became ready. */
   private boolean wasAheadOfReply;
 
-  /** When it was last seen authenticated, or began to linger. */
+  /** When the connection was last seen authenticated, or began to linger. */
   private long graceSinceNanos;
 
   RedisConnection(
@@ -161,7 +161,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     return client.session.unanswered() == 0 && writer.isEmpty();
   }
 
-  /** Whether it has more to send without any further input. */
+  /** Whether the connection has more to send without any further input. */
   private boolean owesReplies() {
     return !isBlocked() && (!reader.isEmpty() || (!isQuiet() && reader.isBetweenCommands()));
   }
@@ -482,7 +482,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     if (writer.stalledNanos(now) > (costly ? COSTLY_UNREAD_NANOS : UNREAD_NANOS)) {
       CloseReason reason = costly ? CloseReason.COSTLY_REPLIES_UNREAD : CloseReason.REPLIES_UNREAD;
       if (state == State.OPEN && !reader.isBetweenCommands()) {
-        // It may be stuck writing. Once the rest is discarded, it gets one more chance to read.
+        // The client may be stuck writing. Discarding its input gives it one more chance to read.
         writer.extendDeadline(now);
         fail(reason.lastError(), reason);
       } else {

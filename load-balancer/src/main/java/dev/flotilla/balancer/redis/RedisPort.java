@@ -37,14 +37,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Listens for Redis's clients. What runs their commands is loaded when the first one connects. */
+/** Listens for Redis clients. The command engine is loaded when the first one connects. */
 public final class RedisPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RedisPort.class);
 
   /** A connection that has stopped reading keeps one such buffer. */
   private static final int MAX_READ_BYTES = 16 << 10;
 
-  /** Then other connections get a turn. One read may hold a thousand commands. */
+  /** Socket reads before other connections are served. One may hold a thousand commands. */
   private static final int READS_PER_TURN = 1;
 
   /** With the system's default, finding a dead peer takes two hours. */
@@ -212,7 +212,7 @@ public final class RedisPort implements AutoCloseable {
     return ((InetSocketAddress) listeners.getFirst().localAddress()).getPort();
   }
 
-  /** That for stale reads, if it is open. */
+  /** The port for stale reads if it is open, or else the main port. */
   int lastPort() {
     return ((InetSocketAddress) listeners.getLast().localAddress()).getPort();
   }
@@ -221,7 +221,7 @@ public final class RedisPort implements AutoCloseable {
     return clients;
   }
 
-  /** Applies the limits on time now, and waits until it has. */
+  /** Applies the connections' timeouts now, and waits until that is done. */
   void check() {
     startCheck().join();
   }

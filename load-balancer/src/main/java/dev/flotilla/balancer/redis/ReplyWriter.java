@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 final class ReplyWriter implements ChannelFutureListener {
   private static final int CHUNK_BYTES = 64 << 10;
 
-  /** Then other connections get a turn. */
+  /** The chunks written before the event loop serves other connections. */
   private static final int CHUNKS_PER_TURN = 16;
 
   private final Channel channel;
@@ -115,7 +115,7 @@ final class ReplyWriter implements ChannelFutureListener {
     return isEmpty() ? 0 : nowNanos - progressNanos;
   }
 
-  /** The client is still busy with its side of the exchange. */
+  /** Restarts the timeout for unread replies. */
   void extendDeadline(long nowNanos) {
     progressNanos = nowNanos;
   }

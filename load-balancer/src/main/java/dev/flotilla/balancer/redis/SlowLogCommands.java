@@ -36,8 +36,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * SLOWLOG and its settings, for Redis's commands at all balancers. A user sees its own. Seeing the
- * others takes the level {@code OBSERVE}, and any change {@code OPERATE}.
+ * SLOWLOG and its settings, for the Redis commands of all balancers. Users see their own entries.
+ * Seeing others needs the privilege {@code OBSERVE}, and any change {@code OPERATE}.
  */
 final class SlowLogCommands {
   private static final String SLOWER_THAN = "slowlog-log-slower-than";
@@ -149,11 +149,7 @@ final class SlowLogCommands {
         MAX_LENGTH, Integer.toString(now.getMaxEntries()));
   }
 
-  /**
-   * For CONFIG SET.
-   *
-   * @param wanted by the names of {@link #settings}
-   */
+  /** Applies CONFIG SET. The map's keys are those of {@link #settings}. */
   CompletableFuture<Reply> set(RedisClient client, Map<String, ByteString> wanted) {
     Optional<Long> micros = number(wanted, SLOWER_THAN, -1, Long.MAX_VALUE);
     Optional<Long> length = number(wanted, MAX_LENGTH, 0, SlowEntries.MAX_ENTRIES);

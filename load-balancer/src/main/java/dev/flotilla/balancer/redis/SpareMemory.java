@@ -12,14 +12,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory that connections use beyond what the gate has granted them. Thread-safe. There
- * are two such uses:
+ * Limits the memory that connections use beyond what admission control has granted. Thread-safe.
+ * There are two such uses:
  *
  * <ul>
- *   <li>A reply has arrived. Beyond the limit, that of a read becomes an error. Any other cannot be
+ *   <li>Replies. Beyond the limit, the reply to a read becomes an error. Other replies cannot be
  *       dropped, so the connections that use the most are closed, and those with NO-EVICT last.
- *   <li>Many large commands have each arrived in part, and wait for each other's memory. One at a
- *       time may then finish without the gate.
+ *   <li>Large commands that have each arrived in part, and wait for each other's memory. One at a
+ *       time may then finish without a reservation.
  * </ul>
  */
 final class SpareMemory {

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The subcommands of CLIENT with which a client keeps its own cache true. */
+/** The subcommands of CLIENT for client-side caching. */
 final class TrackingCommands {
 
   private static final int MAX_PREFIXES = 1_024;
@@ -185,7 +185,7 @@ final class TrackingCommands {
     if (id == null) {
       return tracking.turnOn(mode, null).thenApply(_ -> Reply.OK);
     }
-    // Nobody may send another user's connection what that has not asked for.
+    // Invalidations may be redirected only to a connection of the same user.
     String login = client.identity.login();
     return clients
         .<SessionTracking>ask(other ->
@@ -229,7 +229,7 @@ final class TrackingCommands {
     return client.session.tracking().mode() == null ? -1 : to == null ? 0 : to.id();
   }
 
-  /** Its letters among the flags of CLIENT LIST. */
+  /** The tracking flags that CLIENT LIST shows. */
   static String flagsOf(RedisClient client) {
     TrackingMode mode = client.session.tracking().mode();
     return mode == null

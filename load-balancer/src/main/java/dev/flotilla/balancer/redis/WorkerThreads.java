@@ -12,10 +12,10 @@ import java.util.concurrent.TimeoutException;
 /** The threads of scripts and of large commands. A thread ends when it is idle. */
 record WorkerThreads(ExecutorService brief, ExecutorService lengthy)
     implements Workers, AutoCloseable {
-  /** Far beyond the time that a read may take, so only a bug lets it pass. */
+  /** Far above the timeout of a read, so only a bug can exceed it. */
   private static final long MAX_WAIT_SECONDS = 300;
 
-  /** Two at least of each kind, so that one long script delays no other. */
+  /** Each pool has at least two threads, so that one long script delays no other. */
   static WorkerThreads start() {
     Runtime runtime = Runtime.getRuntime();
     // A lengthy script may hold 64 MiB, and all of them should take a quarter of the heap at most.

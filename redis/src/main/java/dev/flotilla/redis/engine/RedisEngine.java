@@ -112,7 +112,6 @@ public final class RedisEngine {
     return broker.channels();
   }
 
-  /** The number of keys for which a blocked command waits. */
   public int awaitedKeys() {
     return waiters.awaitedKeys();
   }

@@ -198,7 +198,7 @@ final class Batch implements Persistence {
     lanes.offer(lane());
   }
 
-  /** Moves the jobs into one new batch for each class. Returns nothing if there is only one. */
+  /** Moves the jobs into one new batch per classifier value. Empty if all values are equal. */
   List<Batch> splitBy(Function<JobSource, Object> classifier) {
     Map<Object, List<Job>> pieces = new LinkedHashMap<>();
     for (Job job : jobs) {

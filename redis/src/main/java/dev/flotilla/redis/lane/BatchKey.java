@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** One key of a batch: as it was read, and as the current run has changed it. */
+/** One key of a batch: its stored state, and the current run's changes to it and its parts. */
 final class BatchKey {
   /**
    * The key after the run's writes so far.
@@ -36,16 +36,16 @@ final class BatchKey {
 
   final ByteString name;
 
-  /** The number of the request that has read it, from 1; 0 = not read yet. */
+  /** The number of the request that read the key, from 1; 0 = not read yet. */
   int request;
 
-  /** Its value is empty if it was left out. */
+  /** The stored item, or null if absent. Its value is empty if the read omitted it. */
   @Nullable Item stored;
 
   /** The size of a string that the read has left out; 0 = none. */
   int leftOutBytes;
 
-  /** Reads may leave out a larger string. */
+  /** The size above which a read may omit a string value. */
   int wantedStringBytes = ReadSet.SHORT_STRING_BYTES;
 
   long changeRevision;
@@ -53,34 +53,32 @@ final class BatchKey {
   /** The change revision after the commit; 0 = unknown. */
   long committedRevision;
 
-  /**
-   * Whether it was not really read, so that nothing may depend on it without the commit's check.
-   */
+  /** Whether the record is a speculative read, which the commit must validate if it is used. */
   boolean speculative;
 
-  /** False only if the stored key certainly has none. */
+  /** False only if the stored key certainly has no parts (the pages of a collection). */
   boolean mayHaveParts = true;
 
   /** The parts that were read; empty = absent. */
   Map<Long, ByteString> parts = Map.of();
 
-  /** The parts to read next; null = the key is not among the wanted ones. */
+  /** The parts to read next; null = no read of the key is pending. */
   @Nullable Set<Long> wantedParts;
 
-  // The rest is of the current run.
+  // The remaining fields belong to the current run.
 
   @Nullable Version version;
 
-  /** Whether the commit must find it unchanged. */
+  /** Whether the commit must validate that the key is unchanged. */
   boolean checked;
 
-  /** Whether a client's command has looked at it as it is stored. */
+  /** Whether a client's command has read the key's stored state. */
   boolean seen;
 
   /** Whether a client that tracks keys has read a version that this run wrote. */
   boolean trackedAfterWrite;
 
-  /** How many jobs have used it, and the number of the last. */
+  /** How many jobs have used the key. */
   int uses;
 
   int lastJob;
@@ -104,7 +102,7 @@ final class BatchKey {
             : null;
   }
 
-  /** Whether it may have parts after the run's writes. */
+  /** Whether the key may have parts after the run's writes. */
   boolean mayKeepParts() {
     return version == null
         ? mayHaveParts
@@ -123,7 +121,7 @@ final class BatchKey {
         : new Item(item.type(), stored.value(), item.expiresAtMillis());
   }
 
-  /** Whether the current value is the stored one, and that is not known. */
+  /** Whether the run has not replaced the stored value, and that value has not been read. */
   boolean lacksValue() {
     return (version == null || !version.valueChanged) && (!isRead() || leftOutBytes > 0);
   }

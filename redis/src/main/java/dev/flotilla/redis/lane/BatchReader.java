@@ -24,14 +24,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads from the groups what one attempt of a batch wants, round after round. */
+/** Fills the read set of one attempt of a batch, from the cache or the groups, in rounds. */
 final class BatchReader {
   private static final int MAX_ROUNDS = 1000;
 
-  /** For all rounds together. */
+  /** The timeout for all rounds together. */
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** What each wait of a script adds to that. The limit of its keys and bytes bounds them. */
+  /** Extends the timeout per blocking read of a script, whose key and byte limits bound these. */
   private static final long NANOS_PER_WAIT = TimeUnit.MILLISECONDS.toNanos(5);
 
   /** A batch yields to a writer only briefly, because the two may turn out not to conflict. */
@@ -48,12 +48,10 @@ final class BatchReader {
           "ERR a command, MULTI or script may read at most "
               + EngineErrors.mebibytes(ReadSet.MAX_BYTES));
 
-  /** How a round ends. */
+  /** How a round of reads ends. */
   sealed interface Outcome {}
 
-  /** The outcomes that need no words. */
   enum Progress implements Outcome {
-    /** All that was wanted has been read. */
     COMPLETE,
     /** A key that the commit would check has already changed. */
     KEY_CHANGED,
@@ -139,12 +137,12 @@ final class BatchReader {
     return false;
   }
 
-  /** Counts a run that has lacked something, and returns how many there were. */
+  /** Counts a run that needed an unread record, and returns the count so far. */
   int countRound() {
     return ++rounds;
   }
 
-  /** Reads all that is wanted for a run on a worker, which waits meanwhile. */
+  /** Blocks a worker thread while the engine loop performs the pending reads. */
   Outcome readFromWorker() {
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     steps.execute(() -> {
@@ -155,7 +153,7 @@ final class BatchReader {
     return outcome.resultNow();
   }
 
-  /** Reads all that is wanted. */
+  /** Performs all pending reads of the read set. */
   void read(Consumer<Outcome> next) {
     DatabaseListing.Question question = reads.nextListing();
     if (reads.bytes() > ReadSet.MAX_BYTES) {
@@ -204,7 +202,7 @@ final class BatchReader {
     }
   }
 
-  /** A roll call costs less than a read, and waits for no fsync. */
+  /** A cache lookup. Validating the cache costs less than a leader read, and awaits no fsync. */
   private final class FromCache extends Lookup {
     private final List<BatchKey> keys;
     private final Consumer<Outcome> next;
@@ -265,7 +263,7 @@ final class BatchReader {
         });
   }
 
-  /** A run on keys that are about to change would only cost a commit that fails. */
+  /** A non-snapshot read. It may yield to a pending writer, which would make the commit fail. */
   private KvRequest.Txn looseRead(List<Command> ops, @Nullable Claim claim) {
     boolean isFirst = !hasAskedLeaders;
     hasAskedLeaders = true;

@@ -18,9 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /** Runs the jobs of a batch once, in order, on an event loop or a worker thread. */
 final class BatchRun {
-  /**
-   * Jobs that have not started by then are left to the next batch, so other lanes get the thread.
-   */
+  /** A run's time slice. Later jobs move to the next batch, so other lanes get the thread. */
   private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final Logger LOG = LoggerFactory.getLogger(BatchRun.class);

@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Runs commands that only read on records of the cache, outside any lane and on any loop. */
+/** Runs read-only commands on cached records, outside any lane and on any event loop. */
 public final class CachedRun {
   private static final JobSource NO_CONNECTION = new JobSource();
 
   private CachedRun() {}
 
   /**
-   * @param lookup has found the keys of all commands, in their order
-   * @return their replies; null if they need more than those records and cached pages, or more time
+   * @param lookup holds the records of all commands' keys, in order
+   * @return the replies; null if the commands need uncached data, or too much time
    */
   public static @Nullable List<Reply> replies(
       LaneContext context,

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The transaction that makes a run count: its writes, and the checks of what it has read. */
+/** The transaction that commits a batch: its writes, and the validation of its read set. */
 final class CommitPlan {
   private final ReadSet reads;
   private final List<Command> ops = new ArrayList<>();
@@ -37,9 +37,9 @@ final class CommitPlan {
 
   /**
    * @param contended the key of the last conflict, or null
-   * @param messages the writes that publish its messages
-   * @param notes for the watchers of its keys
-   * @param makesRoom whether a group with a full disk is to accept it
+   * @param messages the writes that publish the batch's Pub/Sub messages
+   * @param notes the encoded events for the watchers of each key
+   * @param makesRoom whether a group with a full disk is to accept the writes
    */
   CommitPlan(
       ReadSet reads,
@@ -72,7 +72,7 @@ final class CommitPlan {
       Collections.swap(ops, 0, primary);
     }
     if (!messages.isEmpty()) {
-      // As the primary they appear at the commit, and so in the order of commits.
+      // In the primary group, messages become visible at the commit, and so in commit order.
       ops.addAll(0, messages);
       writes = true;
       messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
@@ -88,7 +88,7 @@ final class CommitPlan {
     }
     Command.Builder noted = op.toBuilder().setNote(note);
     if (op.hasCheck()) {
-      // The key has come and gone within the batch, and only a write carries a note.
+      // The batch created and deleted the key, and only a write can carry its events.
       Check absent = op.getCheck();
       noted.setDelete(
           Delete.newBuilder().setKey(absent.getKey()).setCondition(absent.getCondition()));
@@ -108,7 +108,7 @@ final class CommitPlan {
     return writes;
   }
 
-  /** The error for a limit that it passes, or null. */
+  /** The error text if the transaction exceeds a limit, or null. */
   @Nullable String excess(int maxBytes) {
     if (ops.size() > TxnLimits.MAX_OPS) {
       return EngineErrors.TOO_MANY_KEYS;
@@ -123,9 +123,7 @@ final class CommitPlan {
     return bytes;
   }
 
-  /**
-   * Whether the run has only read, and all at one instant, so that there is nothing to validate.
-   */
+  /** Whether the batch has only read, and all at one instant, which needs no validation. */
   boolean needsNoRequest() {
     return !writes && (ops.isEmpty() || hasReadOneInstant());
   }
@@ -161,7 +159,7 @@ final class CommitPlan {
     for (int i = 0; i < ops.size(); i++) {
       Command op = ops.get(i);
       BatchKey key = reads.key(CommandOperation.of(op).key(op));
-      // A key that is still locked has its revision too, and the next commit follows its unlocking.
+      // The revision is valid even if the key is still locked: the next commit awaits the unlock.
       long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
       key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
       if (!isLatest
@@ -205,7 +203,7 @@ final class CommitPlan {
                 && RedisKeys.ALL_DATABASES.contains(op.getPut().getKey()));
   }
 
-  /** The same as one plain write, if it changes one key that has no parts; otherwise null. */
+  /** The plan as one plain write, if it changes one key that has no parts; otherwise null. */
   @Nullable Command asSingleKeyWrite() {
     Command op = ops.size() == 1 ? ops.getFirst() : null;
     if (op == null || op.hasCheck() || op.getMakesRoom()) {
@@ -265,7 +263,7 @@ final class CommitPlan {
     return put;
   }
 
-  /** The splices, unless the whole content is smaller. */
+  /** Encodes a page's edit as a diff, unless the whole content is smaller. */
   private static PartEdit smallest(long number, BatchKey.Edit edit) {
     PartEdit.Builder part = PartEdit.newBuilder().setNumber(number);
     if (edit.after().isEmpty()) {

@@ -65,7 +65,7 @@ final class Committer {
   private final long[] recentNanos = new long[RECENT_KEYS];
   private Combined singleKeyWrites = new Combined();
 
-  /** Keyed by the groups that they write to, so a group that is down delays only its own. */
+  /** Keyed by the groups written to, so a group that is down delays only its own writers. */
   private final Map<BitSet, Combined> transactions = new LinkedHashMap<>();
 
   Committer(LaneContext context) {
@@ -162,9 +162,7 @@ final class Committer {
     shared.sent.complete(List.of(context.router.execute(request, context.call(shared))));
   }
 
-  /**
-   * One batch's part of a shared answer. A refusal may concern another batch, so it is transient.
-   */
+  /** One batch's share of the answer. A refusal may be another's fault, so it is transient. */
   private static KvAnswer partOf(KvAnswer shared, int from, int count) {
     if (shared instanceof KvAnswer.Committed committed) {
       List<CommandResult> all = committed.results();

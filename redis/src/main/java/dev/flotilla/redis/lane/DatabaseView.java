@@ -19,7 +19,7 @@ class DatabaseView implements KeyView {
   final Workspace workspace;
   ByteString prefix;
 
-  /** Null for the port's own keys. */
+  /** Null for internal keys, such as stored scripts, whose accesses are not checked here. */
   private final @Nullable JobAccess access;
 
   DatabaseView(Workspace workspace, ByteString prefix, @Nullable JobAccess access) {
@@ -196,7 +196,7 @@ class DatabaseView implements KeyView {
     return null;
   }
 
-  /** As this run has written it, or else as it was read. */
+  /** The part as this run has written it, or else as it was read; null if it is unread. */
   private static @Nullable ByteString known(BatchKey owner, long number) {
     BatchKey.Version version = owner.version;
     if (version != null) {

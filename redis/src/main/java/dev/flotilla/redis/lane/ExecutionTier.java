@@ -2,20 +2,20 @@ package dev.flotilla.redis.lane;
 
 import java.util.concurrent.TimeUnit;
 
-/** Where a job runs. It begins as low as it can, and starts again higher when it outgrows that. */
+/** Where a job runs. A job that exceeds the limits of its tier restarts in the next. */
 enum ExecutionTier {
-  /** On the loop, which all connections share. */
+  /** On an event loop, which many connections share. */
   LOOP(512 << 10, 5),
   BRIEF(16 << 20, 100),
   /** Alone in its batch, on the threads for lengthy jobs. */
   LENGTHY(Long.MAX_VALUE, Long.MAX_VALUE),
-  /** The same, and it waits for each record that it lacks instead of running again. */
+  /** Like {@link #LENGTHY}, but the job blocks for each unread record instead of restarting. */
   WAITING(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  /** Of the values and pages that one job reads and writes. */
+  /** The limit on the values and pages that one job reads and writes. */
   final long maxBytes;
 
-  /** After which a MULTI or script begins no further command. */
+  /** The running time after which a MULTI or script starts no further command in this tier. */
   final long maxNanos;
 
   ExecutionTier(long maxBytes, long maxMillis) {

@@ -53,14 +53,14 @@ public record Invocation(
             || positions.hasDestination(arguments));
   }
 
-  /** Whether it replaces its keys without looking at them. */
+  /** Whether the command overwrites its keys without reading them. */
   boolean isBlind() {
     return plainSet != null || spec.has(CommandFlag.BLIND_WRITE);
   }
 
   /**
-   * A named key for which the caller certainly lacks the right, or null. Only the view knows which
-   * of several keys a command reads and which it writes, so it checks each access again.
+   * A declared key for which the caller certainly lacks the right, or null. Which keys a command
+   * reads or writes is known only as it runs, so {@link JobAccess} checks each access again.
    */
   public @Nullable ByteString forbiddenKey() {
     boolean writesAny = false;

@@ -55,9 +55,7 @@ public final class Job {
   /** Whether the job runs alone, because a group has rejected a batch that it was in. */
   boolean isolated;
 
-  /**
-   * Whether its commit had no room to store its scripts: a disk is full, or it has too many keys.
-   */
+  /** Whether the commit omits the job's scripts, because of a full disk or too many keys. */
   boolean storesNoScripts;
 
   boolean missedCache;

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class JobContext extends DatabaseView implements CommandContext {
   private static final Reply NOT_READ = Reply.error("ERR not read yet");
 
-  /** Each command has a limit, but thousands of them could hold a shared thread for hours. */
+  /** Each command has a limit, but thousands in a MULTI could hold a shared thread for hours. */
   private static final int MAX_MULTI_SECONDS = 10;
 
   private final Job job;
@@ -85,7 +85,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     return Reply.array(replies);
   }
 
-  /** Returns for how long the job has run. */
+  /** Returns the job's running time, or throws if that exceeds its tier's limit. */
   private long checkTime() {
     long nanos = workspace.context.nanoTime() - startNanos;
     if (nanos > workspace.tier.maxNanos) {
@@ -176,7 +176,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     }
   }
 
-  /** Repeats only this command until it has all its records, so the script sees no gap. */
+  /** Repeats one command until its records are read, so the script need not restart. */
   private Reply handleWithWaits(
       CommandHandler handler,
       List<ByteString> arguments,

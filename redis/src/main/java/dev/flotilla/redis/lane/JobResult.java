@@ -81,7 +81,7 @@ public final class JobResult {
     return unserved;
   }
 
-  /** Whether a probe has tried to write. Its reply is void, and the command must run again. */
+  /** Whether a read-only trial run tried to write. If so, the command must run again. */
   public boolean discardedWrites() {
     return discardedWrites;
   }

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class JobTrace {
 
-  /** What an event counts among the bytes that a batch may write. */
+  /** The bytes that an event counts against a batch's write limit. */
   private static final int EVENT_BYTES = 8;
 
-  /** A key that the running command may have changed, as that found it. */
+  /** A key's state before the running command, and the events that the command has reported. */
   private record Before(
       BatchKey.@Nullable Version version, boolean existed, List<KeyEvent> reported) {}
 
@@ -67,7 +67,7 @@ final class JobTrace {
     }
   }
 
-  /** A handler begins, perhaps again. */
+  /** Called before each run of a command's handler, including repeated runs. */
   void begin(boolean isRead) {
     onlyReads = isRead;
     ofCommand.clear();
@@ -99,7 +99,7 @@ final class JobTrace {
     before(workspace.reads.key(name)).reported.add(event);
   }
 
-  /** The handler has returned, and its writes stay. */
+  /** Records the events of a command that has succeeded. */
   @SuppressWarnings("ReferenceEquality") // each write makes a version, even an equal one
   void end(CommandSpec spec, List<ByteString> arguments, int database) {
     CommandTrait.Notifies row = spec.notifies();
@@ -146,7 +146,7 @@ final class JobTrace {
               : own == KeyEvent.MOVE_TO ? KeyEvent.MOVE_FROM : KeyEvent.DEL);
       return events;
     }
-    // Redis deletes what these replace.
+    // Redis deletes the destination of these commands first, so the key counts as new.
     boolean isNew =
         !before.existed
             || own == KeyEvent.RENAME_TO

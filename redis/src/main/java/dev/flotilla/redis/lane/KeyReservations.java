@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A batch's reservations, which the wire calls claims. Leaders keep younger batches from writing
- * the keys that an older batch has read and reserved.
+ * A batch's reservations ({@link Claim} on the wire). Leaders keep younger batches from writing the
+ * keys that an older batch has read and reserved.
  */
 final class KeyReservations {
   /** Identifies the batch, and tells the groups its age. */

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of jobs that runs one batch at a time, apart from those that have merged, split or
- * stalled.
+ * A queue of jobs that share keys or connections. It runs one batch at a time, except after lanes
+ * have merged, or a batch has split or stalled.
  */
 final class Lane {
   /** Ties a key or a connection to a lane while it has jobs there. */
@@ -71,9 +71,7 @@ final class Lane {
     return current;
   }
 
-  /**
-   * Merges two current lanes. They share no key and no connection, so any order of jobs is right.
-   */
+  /** Merges two current lanes. They share no key or connection, so any job order is valid. */
   Lane merge(Lane other) {
     if (other == this) {
       return this;

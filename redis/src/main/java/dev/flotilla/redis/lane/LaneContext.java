@@ -20,7 +20,7 @@ import dev.flotilla.slot.Slots;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
-/** What the lanes of one balancer work with. */
+/** The services and caches that the lanes of one balancer share. */
 public final class LaneContext {
   private static final long CACHE_BYTES = 32 << 20;
 
@@ -66,7 +66,6 @@ public final class LaneContext {
     this.speculation = new SpeculativeReads(records);
   }
 
-  /** The limit of what one transaction writes. */
   int maxTxnBytes() {
     return TxnLimits.maxBytes(router.layout().level());
   }

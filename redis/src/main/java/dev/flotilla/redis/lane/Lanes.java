@@ -21,7 +21,7 @@ final class Lanes {
   private final Consumer<Lane> onReady;
   private final Map<ByteString, Lane.Assignment> keys = new HashMap<>();
 
-  /** Probes have lanes of their own, so that idle queue workers never delay a push. */
+  /** Read-only trial runs of blocking commands have their own lanes, so they delay no push. */
   private final Map<ByteString, Lane.Assignment> probedKeys = new HashMap<>();
 
   Lanes(LaneContext context, Consumer<Lane> onReady) {
@@ -111,7 +111,7 @@ final class Lanes {
     }
   }
 
-  /** Has the lane's next batch started, if the lane is ready for one. */
+  /** Schedules the lane's next batch, if the lane is ready for one. */
   void offer(Lane lane) {
     if (lane.isReady()) {
       onReady.accept(lane);

@@ -15,12 +15,12 @@ public final class MultiReplies {
 
   static final String TOO_LARGE = "ERR " + LIMIT;
 
-  /** For a command that runs after the commit. */
+  /** Replaces the oversized reply of a command that runs after the commit. */
   public static final Reply DROPPED = Reply.error("ERR the command has run, but " + LIMIT);
 
   private long bytes;
 
-  /** False if there is no room for it. */
+  /** Counts the reply, and returns false if the total exceeds the limit. */
   public boolean add(Reply reply) {
     bytes += RespEncoder.heapBytes(RespVersion.RESP2, reply);
     return bytes <= MAX_BYTES;

@@ -1,6 +1,6 @@
 package dev.flotilla.redis.lane;
 
-/** Limits what all batches together have read. */
+/** Limits the total memory of all batches' read sets. */
 public final class ReadMemory {
   public static final long MAX_BYTES = 2 * ReadSet.MAX_BYTES;
 
@@ -9,7 +9,7 @@ public final class ReadMemory {
 
   private long heldBytes;
 
-  /** Changes what a batch holds, and tells whether it may go on with that. */
+  /** Updates a batch's memory use. Returns false if its growth exceeds the limit. */
   public boolean hold(long before, long now) {
     heldBytes += now - before;
     return now <= Math.max(before, SMALL_BYTES) || heldBytes <= MAX_BYTES;

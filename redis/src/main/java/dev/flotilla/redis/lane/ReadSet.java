@@ -26,21 +26,18 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What one attempt of a batch has read, and what it wants to read next. One thread uses it at a
- * time.
- */
+/** The completed and pending reads of one attempt of a batch. One thread uses it at a time. */
 final class ReadSet {
   /** The values, parts and names of keys that one batch may hold. */
   static final long MAX_BYTES = 64 << 20;
 
-  /** A string up to this size comes with its key, although no command has asked for it. */
+  /** A string up to this size is prefetched with its key, even if no command needs the value. */
   static final int SHORT_STRING_BYTES = 1 << 10;
 
-  /** The same for the keys that a script declares, because it may well ask. */
+  /** The prefetch limit for a script's declared keys, whose values it will probably need. */
   private static final int SCRIPT_STRING_BYTES = 16 << 10;
 
-  /** Any key tells the time, also an absent one. */
+  /** Read only to learn a group's time, which comes even with an absent key. */
   private static final ByteString CLOCK = ByteString.copyFromUtf8("redis/clock");
 
   private final PageCache cache;
@@ -65,7 +62,7 @@ final class ReadSet {
     return keys.computeIfAbsent(name, BatchKey::new);
   }
 
-  /** In the order of their first use. */
+  /** The keys in the order of their first use. */
   Collection<BatchKey> keys() {
     return keys.values();
   }
@@ -75,7 +72,7 @@ final class ReadSet {
     return clockMillis;
   }
 
-  /** The same, or else a guess that is rather too late. */
+  /** {@link #clockMillis()} if known, or else an estimate that errs on the late side. */
   long roughMillis() {
     return clockMillis != 0 ? clockMillis : estimatedMillis;
   }
@@ -84,12 +81,12 @@ final class ReadSet {
     return bytes;
   }
 
-  /** Whether the key was read at the same instant as all others of which this is true. */
+  /** Whether the key came from the first request, and that request read a snapshot. */
   boolean isOfSnapshot(BatchKey key) {
     return firstIsSnapshot && key.request == 1 && !key.speculative;
   }
 
-  // ---- wishes ----
+  // ---- pending reads ----
 
   void want(BatchKey key) {
     if (key.wantedParts == null) {
@@ -98,13 +95,13 @@ final class ReadSet {
     }
   }
 
-  /** Wants the key with its value, however large that is. */
+  /** Requests the key with its value, however large that is. */
   void wantValue(BatchKey key) {
     want(key);
     key.wantedStringBytes = Integer.MAX_VALUE;
   }
 
-  /** Wants a key that the command names, with as much as it probably needs. */
+  /** Requests a declared key, with as much of its value as the command probably needs. */
   void wantFor(CommandSpec command, BatchKey key) {
     want(key);
     if (command.has(CommandFlag.READS_STRINGS)) {
@@ -124,7 +121,7 @@ final class ReadSet {
     parts.add(part);
   }
 
-  /** A speculative key came without the time of its group, which judges its expiry. */
+  /** Requests the time. Speculative keys are re-read, as their groups' clocks decide expiry. */
   void wantClock() {
     if (wanted.isEmpty()) {
       List<BatchKey> known = keys().stream().filter(BatchKey::isRead).toList();
@@ -149,8 +146,8 @@ final class ReadSet {
   }
 
   /**
-   * Takes guesses for the wanted keys. If a request is needed anyway, it takes only those of own
-   * commits, whose keys may still be locked. False if it has taken none.
+   * Serves pending reads speculatively, and returns false if it serves none. If a request is needed
+   * anyway, it serves only keys from this balancer's commits, which may still be locked.
    */
   boolean speculate(SpeculativeReads speculation, long nowNanos) {
     int before = wanted.size();
@@ -187,16 +184,14 @@ final class ReadSet {
     bytes += record.value().size();
   }
 
-  /**
-   * The wanted keys, if a cache can answer for all. Of one that is read, only the time is wanted.
-   */
+  /** The pending keys if a cache can serve all, or null. Keys already read need only the time. */
   @Nullable List<BatchKey> wantedRecords() {
     return wanted.size() <= Lookup.MAX_KEYS && wanted.stream().allMatch(ReadSet::needsOnlyRecord)
         ? List.copyOf(wanted)
         : null;
   }
 
-  /** Takes the cache's answer for these keys, which are all that are wanted. */
+  /** Stores the cache's answer for these keys, which must cover all pending reads. */
   void accept(List<BatchKey> named, Lookup lookup, boolean snapshot) {
     requests++;
     firstIsSnapshot |= snapshot && requests == 1;
@@ -211,12 +206,12 @@ final class ReadSet {
     wanted.clear();
   }
 
-  /** Whether some keys were not really read, so that only a commit makes a run count. */
+  /** Whether some keys were read speculatively, so that results are valid only after a commit. */
   boolean isSpeculative() {
     return speculative;
   }
 
-  /** Null if it is not read yet; it is then wanted. */
+  /** Returns the listing, or requests it and returns null if it is not read yet. */
   DatabaseListing.@Nullable Result listing(DatabaseListing.Question question) {
     DatabaseListing.Result result = listings.get(question);
     if (result == null) {
@@ -241,11 +236,7 @@ final class ReadSet {
     return !wanted.isEmpty();
   }
 
-  /**
-   * Asks for as many of the wanted keys and parts as fit into one request.
-   *
-   * @param level of the cluster
-   */
+  /** Builds as many of the pending reads as fit into one request at this cluster level. */
   List<Command> nextRequest(int level) {
     List<Command> ops = new ArrayList<>();
     int parts = 0;
@@ -276,10 +267,9 @@ final class ReadSet {
   }
 
   /**
-   * Takes the answer to the last request. What did not fit into it is still wanted.
+   * Stores the answer to the last request. Reads that did not fit into it stay pending.
    *
-   * @return false if a key has already changed that the commit would check, or whose value came
-   *     late
+   * @return false if a re-read key has changed, and needs validation or had its value omitted
    */
   boolean accept(List<CommandResult> results, boolean snapshot) {
     requests++;

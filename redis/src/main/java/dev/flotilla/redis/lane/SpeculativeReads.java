@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys as they probably are, which spares a batch its read: as the cache has them, or as this
- * balancer's latest commits have left them. A guess counts only once a commit has checked it.
+ * Saves a batch its reads by supplying possibly stale records, from the cache or from this
+ * balancer's latest commits. The batch's commit must validate each record that it uses.
  */
 final class SpeculativeReads {
   private static final int MAX_CONFLICTS = 512;
@@ -20,23 +20,20 @@ final class SpeculativeReads {
 
   private final RollCalls cache;
 
-  /** When a guess of each key was last wrong, the earliest first. */
+  /** When each key was last involved in a conflict, the earliest first. */
   private final LinkedHashMap<ByteString, Long> conflicts = new LinkedHashMap<>();
 
   SpeculativeReads(RollCalls cache) {
     this.cache = cache;
   }
 
-  /**
-   * There is none for the port's own keys, because a check would bring their group into each
-   * commit.
-   */
+  /** Null if uncached, contended or internal: an internal key's group would join each commit. */
   @Nullable CachedRecord of(ByteString key, long nowNanos) {
     boolean isContended = lastConflict(key, nowNanos) != null;
     return isContended || !RedisKeys.ALL_DATABASES.contains(key) ? null : cache.guess(key);
   }
 
-  /** When somebody else last got in the way of a write to the key, if that was a moment ago. */
+  /** The time of the key's last conflict, or null if there was no recent one. */
   @Nullable Long lastConflict(ByteString key, long nowNanos) {
     while (!conflicts.isEmpty() && nowNanos - conflicts.firstEntry().getValue() >= CONFLICT_NANOS) {
       conflicts.pollFirstEntry();
@@ -57,7 +54,7 @@ final class SpeculativeReads {
     return cache.latestMillis(key);
   }
 
-  /** A commit has left the key so. */
+  /** Caches the state in which a commit has left the key. */
   void remember(BatchKey key, long changeRevision) {
     Item item = key.current();
     if (item != null && item.type().stored() == ValueType.UNRECOGNIZED) {
@@ -81,7 +78,7 @@ final class SpeculativeReads {
     cache.forget(key);
   }
 
-  /** A wrong guess costs more than the read that it was to save. */
+  /** Suspends speculation on the key, because a failed commit costs more than the saved read. */
   void noteConflict(ByteString key, long nowNanos) {
     conflicts.putLast(key, nowNanos);
     if (conflicts.size() > MAX_CONFLICTS) {

@@ -137,7 +137,7 @@ final class Workspace {
     completeJobs = -1;
   }
 
-  /** Like {@link #use}, for one of the port's own keys. */
+  /** Like {@link #use}, for an internal key, such as that of a stored script. */
   BatchKey useInternal(ByteString name) {
     if (reads.key(name).uses == 0 && internalKeys < FREE_INTERNAL_KEYS) {
       internalKeys++;

@@ -23,11 +23,10 @@ final class WriteBuffer {
 
   private static final int MESSAGE_OVERHEAD_BYTES = 64;
 
-  /** A point to return to. */
   record Savepoint(int undos, int messages, long bytes) {}
 
   private sealed interface Undo {
-    /** The job that wrote what this brings back; 0 = none. */
+    /** The job that wrote the version which this entry restores; 0 = none. */
     int job();
 
     void apply();
@@ -140,7 +139,7 @@ final class WriteBuffer {
     set(key, new BatchKey.Version(item, ttlMillis, true, true, null, job));
   }
 
-  /** Keeps the parts. The key's present state must be known. */
+  /** Updates the key, and keeps its parts. The key's current state must be known. */
   void change(BatchKey key, @Nullable Item item, boolean valueChanged) {
     BatchKey.Version old = key.version;
     set(
@@ -151,9 +150,7 @@ final class WriteBuffer {
                 item, 0, valueChanged || old.valueChanged(), old.partsDropped(), old.edits(), job));
   }
 
-  /**
-   * @param after empty = deleted
-   */
+  /** Writes one part of the key, or deletes it if {@code after} is empty. */
   void edit(BatchKey key, long number, ByteString before, ByteString after) {
     BatchKey.Version version = key.version;
     Map<Long, BatchKey.Edit> edits = version == null ? null : version.edits();

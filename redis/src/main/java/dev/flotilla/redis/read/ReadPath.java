@@ -17,17 +17,17 @@ import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The way of one event loop's reads. */
+/** Answers read-only commands from one event loop's cache. */
 public final class ReadPath {
-  /** Hears what has become of gathered reads, on their loop. */
+  /** Receives the outcome of reads that were started together, on their event loop. */
   public interface Listener {
     /**
      * @param replies one for each command
-     * @param changeRevisions by the place of a key among those of all commands
+     * @param changeRevisions maps a key's index among all commands' keys to its revision
      */
     void answered(List<Reply> replies, IntToLongFunction changeRevisions);
 
-    /** They have had no effect, and must go to a lane. */
+    /** The cache cannot answer the reads, so the caller must run them in a lane. */
     void missed();
   }
 
@@ -37,7 +37,7 @@ public final class ReadPath {
   private final RandomGenerator random;
 
   /**
-   * @param random only the loop uses it
+   * @param random must be confined to this event loop
    */
   public ReadPath(RollCalls cache, LaneContext lanes, EngineEvents events, RandomGenerator random) {
     this.cache = cache;
@@ -47,10 +47,9 @@ public final class ReadPath {
   }
 
   /**
-   * Begins the reads, whose rights are checked. The listener may be called before this returns.
+   * Starts reads whose rights were checked. The listener may be called before this returns.
    *
-   * @param staleAfterNanos if present, the records may be a moment old, but not older than this
-   *     time
+   * @param staleAfterNanos if present, allows slightly stale records, but none older than this
    */
   public void start(
       List<Invocation> commands, int database, OptionalLong staleAfterNanos, Listener listener) {

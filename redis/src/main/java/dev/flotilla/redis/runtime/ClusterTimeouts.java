@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 public final class ClusterTimeouts {
   private static final long NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** A failover, and after it the steps of a transaction over several groups. */
+  /** Enough for a failover, followed by a transaction over several groups. */
   private static final int ROUND_TRIPS = 10;
 
   private ClusterTimeouts() {}
@@ -18,7 +18,7 @@ public final class ClusterTimeouts {
     return NANOS + forDistance(router);
   }
 
-  /** The part of that which distant nodes add. */
+  /** The extra time that a timeout allows for distant nodes. */
   public static long forDistance(KvService router) {
     return ROUND_TRIPS * router.distanceNanos();
   }

@@ -8,9 +8,9 @@ import java.util.function.LongSupplier;
 /**
  * Time, randomness, threads and watches of the engine.
  *
- * @param wallMillis since 1970; it orders the claims of different balancers
+ * @param wallMillis since 1970; it orders the key reservations of different balancers
  * @param loop the engine loop, which runs tasks in order and never inside the call
- * @param workers if they keep rejecting a batch, that gets TRYAGAIN
+ * @param workers the worker threads; a batch that they keep rejecting gets TRYAGAIN
  * @param watches for blocked commands and subscribers
  */
 public record EngineEnvironment(

@@ -33,7 +33,7 @@ public final class EngineErrors {
     return reply.equals(Reply.error(NO_PERMISSION));
   }
 
-  /** Whether it is an error after which libraries send commands again. */
+  /** Whether the reply is an error after which libraries send commands again. */
   public static boolean isTransient(Reply reply) {
     return reply instanceof Reply.Failure failure
         && TRANSIENT.stream().anyMatch(failure.text()::startsWith);
@@ -43,14 +43,12 @@ public final class EngineErrors {
     return "ERR a command, MULTI or script may write at most " + mebibytes(maxBytes);
   }
 
-  /** Rounded down to a half. */
+  /** Formats a size, rounded down to half a MiB. */
   public static String mebibytes(long bytes) {
     return (bytes >> 20) + ((bytes >> 19) % 2 == 0 ? " MiB" : ".5 MiB");
   }
 
-  /**
-   * @param subject such as {@code this command}
-   */
+  /** The error for a subject, such as "this command", that needs a higher cluster level. */
   public static Reply needsLevel(String subject, int needed, int level) {
     return Reply.error(
         ("ERR %s needs level %d, and the cluster is at level %d; once all processes run release"

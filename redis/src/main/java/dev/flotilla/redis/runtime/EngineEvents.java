@@ -12,15 +12,15 @@ public interface EngineEvents {
   /** A batch starts again because a key has changed since it was read. */
   default void conflict() {}
 
-  /** A batch has to wait because an older one has claimed a key. */
+  /** A batch has to wait, because another has reserved a key or is about to write it. */
   default void yielded() {}
 
   /** A refused batch is tried again in pieces. */
   default void batchSplit() {}
 
-  /** The lanes themselves have refused so many commands, because this quota is full. */
+  /** The balancer itself has refused commands, because the quota of this prefix is full. */
   default void refusedForQuota(ByteString prefix, int commands) {}
 
-  /** Commands that only read have found so many keys, and missed so many. */
+  /** Counts the keyspace hits and misses of read-only commands. */
   default void lookedUp(int hits, int misses) {}
 }

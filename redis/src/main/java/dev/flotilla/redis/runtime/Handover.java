@@ -31,9 +31,7 @@ public final class Handover {
     return done;
   }
 
-  /**
-   * Passes the future's value on in a task of the executor. If the future fails, that task throws.
-   */
+  /** Passes the future's value on in a task of the executor, which throws if the future failed. */
   public static <T> void then(CompletableFuture<T> future, Executor executor, Consumer<T> next) {
     var _ = future.whenComplete((_, _) -> executor.execute(() -> next.accept(future.resultNow())));
   }

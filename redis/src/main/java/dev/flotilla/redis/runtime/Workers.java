@@ -5,10 +5,10 @@ import java.util.concurrent.Executor;
 
 /** The threads for jobs that must not run on the loop. An executor may reject a task. */
 public interface Workers {
-  /** For scripts and large commands, each of which takes a fraction of a second. */
+  /** Runs scripts and large commands that take a fraction of a second. */
   Executor brief();
 
-  /** For those that take longer, so that they do not hold up the others. */
+  /** Runs longer jobs, so that they do not delay the brief ones. */
   Executor lengthy();
 
   /** Lets a task of {@link #lengthy} wait until the loop has completed the future. */

@@ -150,7 +150,7 @@ final class CommandDispatcher {
 
   /**
    * @param reply differs from the result's if a blocked command was unblocked or timed out
-   * @param standsAlone whether it is a blocking command or a MULTI, which libraries send by itself
+   * @param standsAlone true for a blocking command or a MULTI, which libraries send alone
    */
   private void complete(
       PendingCommand command, JobResult result, Reply reply, boolean standsAlone) {

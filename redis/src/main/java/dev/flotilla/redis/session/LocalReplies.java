@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/**
- * Runs the local commands of a MULTI that has committed, one by one, and fills in their replies.
- */
+/** Runs a committed MULTI's local commands, such as INFO, in order, and fills in the replies. */
 final class LocalReplies {
   private final List<Invocation> commands;
   private final List<Reply> replies;
@@ -49,7 +47,7 @@ final class LocalReplies {
     return CompletableFuture.completedFuture(Reply.array(replies));
   }
 
-  /** After a TRYAGAIN among its replies, Redisson would send the whole MULTI again. */
+  /** Turns a transient error into ERR, because Redisson would send the whole MULTI again. */
   private static Reply inside(Reply reply) {
     return EngineErrors.isTransient(reply)
         ? Reply.error("ERR " + ((Reply.Failure) reply).text().toStringUtf8())

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class MultiQueue {
   private static final long MAX_BYTES = 16 << 20;
 
-  /** Roughly what an argument takes beside its bytes. */
+  /** The approximate heap overhead of one argument. */
   private static final int ARGUMENT_BYTES = 48;
 
   static final String FULL = "ERR a MULTI may queue at most " + EngineErrors.mebibytes(MAX_BYTES);
@@ -38,7 +38,7 @@ final class MultiQueue {
     return Math.min(bytes, MAX_BYTES);
   }
 
-  /** False if there is no room for it. */
+  /** Returns false if the command would exceed the MULTI's size limit. */
   boolean add(Invocation command) {
     if (abort != null) {
       return true;
@@ -57,18 +57,18 @@ final class MultiQueue {
     return true;
   }
 
-  /** A command was refused, so EXEC will be, with the first of these errors. */
+  /** Makes EXEC fail, because a command was rejected. The first error is kept. */
   void spoil(Reply error) {
     abort = abort == null ? error : abort;
     commands.clear();
   }
 
-  /** The answer to EXEC if it is spoiled, or else null. */
+  /** The error that EXEC must return, or null if no command was rejected. */
   @Nullable Reply abort() {
     return abort;
   }
 
-  /** Whether later commands of the connection depend on its outcome. */
+  /** Whether the MULTI has a SELECT or a local command, on which later commands depend. */
   boolean changesSession() {
     return changesSession;
   }

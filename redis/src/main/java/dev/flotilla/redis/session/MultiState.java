@@ -56,9 +56,7 @@ final class MultiState {
     return Reply.OK;
   }
 
-  /**
-   * @throws CommandError if there is no room for it
-   */
+  /** Queues the command, or throws {@link CommandError} if the MULTI is full. */
   Reply add(Invocation command) {
     if (!Objects.requireNonNull(queue).add(command)) {
       throw new CommandError(MultiQueue.FULL);
@@ -89,9 +87,7 @@ final class MultiState {
     watched.clear();
   }
 
-  /**
-   * @throws CommandError if this WATCH may not run
-   */
+  /** Throws {@link CommandError} for a WATCH inside a MULTI, or of too many keys. */
   void check(Invocation watch) {
     if (queue != null) {
       throw new CommandError("ERR WATCH inside MULTI is not allowed");
@@ -108,7 +104,7 @@ final class MultiState {
     return Reply.OK;
   }
 
-  /** A command has run, and failed. */
+  /** Makes the next EXEC fail if the failed command is a WATCH outside a MULTI. */
   void noteFailureOf(CommandSpec spec) {
     if (queue == null && spec.action() == SessionAction.WATCH) {
       watched.noteFailedWatch();
@@ -116,9 +112,9 @@ final class MultiState {
   }
 
   /**
-   * A command does not run, which spoils an open MULTI. Returns its reply.
+   * Returns the reply to a rejected command, and makes an open MULTI fail.
    *
-   * @param spec null if it is unknown
+   * @param spec null for an unknown command
    */
   Reply reject(@Nullable CommandSpec spec, Reply error) {
     if (spec != null

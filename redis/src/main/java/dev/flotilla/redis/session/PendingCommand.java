@@ -48,7 +48,7 @@ public class PendingCommand {
     this.words = words;
   }
 
-  /** Makes the command fail with this error when its turn comes. That also aborts a MULTI. */
+  /** Makes the command fail with this error instead of starting. That also aborts a MULTI. */
   public final PendingCommand dropped(Reply error, boolean oversized) {
     dropError = error;
     isOversized = oversized;

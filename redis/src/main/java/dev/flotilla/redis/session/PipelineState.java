@@ -14,15 +14,15 @@ import java.util.concurrent.TimeUnit;
 final class PipelineState {
   static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** For a command whose client is ready to wait. */
+  /** How long a blocking command or a subscription may wait at a rate limit. */
   private static final long MAX_BLOCKING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** For the MULTIs of a pipeline. Redisson sends them again after three seconds. */
+  /** How long a pipeline's MULTIs may wait at a rate limit. Redisson resends them after 3 s. */
   private static final long MAX_MULTI_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private boolean hasUsedKeys;
 
-  // Of the current pipeline.
+  // The state of the current pipeline.
   long firstCommand;
   private boolean pipelineHasUsedKeys;
   private boolean refused;
@@ -48,14 +48,14 @@ final class PipelineState {
     return refused;
   }
 
-  /** Whether the command gets no turn. A subscription changes no data, and needs its reply. */
+  /** Whether the command must not run. A subscription changes no data, and needs its reply. */
   boolean refuses(CommandSpec command) {
     return refused && command.needsCluster() && !command.action().changesSubscriptions();
   }
 
   /**
-   * Whether a command that is beyond its rate asks again after a pause, which is then counted.
-   * Workers exit when a pop or a MULTI fails, and subscribers stop listening.
+   * Whether a rate-limited command retries after a pause; if so, counts the pause. Queue workers
+   * exit when a pop or a MULTI fails, and subscribers stop listening.
    */
   boolean pauses(CommandSpec command, boolean inMulti) {
     boolean expectsToWait =
@@ -69,11 +69,11 @@ final class PipelineState {
   }
 
   /**
-   * The workers of Celery and RQ exit after TRYAGAIN, but take LOADING for a broken connection and
-   * keep trying. After LOADING, redis-py repeats a whole pipeline, of which nothing must have taken
+   * Whether to answer LOADING, on which Celery's and RQ's workers reconnect, instead of TRYAGAIN,
+   * on which they exit. redis-py then repeats the whole pipeline, so none of it may have taken
    * effect. Only on a new connection is that certain, because a pipeline may arrive in pieces.
    *
-   * @param standsAlone whether it is a blocking command or a MULTI, which libraries send by itself
+   * @param standsAlone true for a blocking command or a MULTI, which libraries send alone
    */
   boolean shouldConnectAgain(boolean standsAlone) {
     return !(standsAlone ? pipelineHasUsedKeys : hasUsedKeys);

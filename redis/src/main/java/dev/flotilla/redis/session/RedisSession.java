@@ -66,7 +66,7 @@ public final class RedisSession {
     }
   }
 
-  /** Keeps a queued command and the later ones from starting, until the result is run. */
+  /** Keeps a queued command and later ones from starting, until the returned callback runs. */
   public Runnable hold(PendingCommand command) {
     command.isHeld = true;
     return () -> {
@@ -80,7 +80,7 @@ public final class RedisSession {
     source.endInput();
   }
 
-  /** Refuses the rest of the pipeline if that only reads, and returns whether it does. */
+  /** Refuses the rest of the pipeline and returns true, if all queued commands are reads. */
   public boolean refuseRestIfReadOnly() {
     for (PendingCommand each = queue.head(); each != null; each = each.next) {
       if (!each.onlyReads()) {
@@ -250,9 +250,7 @@ public final class RedisSession {
     return true;
   }
 
-  /**
-   * Spares a command a transient error that its client would not survive, by a pause or a close.
-   */
+  /** Delays the command or disconnects, if a transient error would break the client. */
   private boolean avoidsError(PendingCommand command, CommandSpec spec, Reply error) {
     if (!EngineErrors.isTransient(error) || queue.pipeline.refuses(spec)) {
       return false;

@@ -10,16 +10,14 @@ import java.util.Map;
 
 /** The keys that guard a connection's next EXEC. */
 final class WatchedKeys {
-  /** Roughly what a key takes beside its bytes. */
+  /** The approximate heap overhead of one key. */
   private static final long KEY_BYTES = 128;
 
   private Map<ByteString, Long> revisions = Map.of();
   private long nameBytes;
   private boolean failed;
 
-  /**
-   * @throws CommandError if the keys of this WATCH are too many
-   */
+  /** Throws {@link CommandError} if this WATCH would exceed the limits on watched keys. */
   void checkRoomFor(Invocation watch) {
     if (revisions.size() + watch.keys().size() > TxnLimits.MAX_OPS
         || nameBytes + watch.bytes() > TxnLimits.EARLIER_MAX_BYTES) {
@@ -40,7 +38,7 @@ final class WatchedKeys {
     }
   }
 
-  /** A client may not have looked at that error, so its next EXEC must not run unguarded. */
+  /** The client may ignore a WATCH's error, so its next EXEC must fail rather than run. */
   void noteFailedWatch() {
     failed = true;
   }

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch that is open while its user needs it, and for some seconds more, because workers that
- * have a job soon wait again. It is confined to the engine's loop.
+ * A watch on a key range that stays open for some seconds after its last use, because busy queue
+ * workers soon block again. It is confined to the engine loop.
  */
 public final class StandingWatch {
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -32,9 +32,7 @@ public final class StandingWatch {
     /** From now on every change arrives. */
     void begun();
 
-    /**
-     * @param events of whole log entries of one group
-     */
+    /** Delivers the events of one or more complete log entries of one group. */
     void changed(List<Event> events);
 
     /** Changes may be lost until the watch has {@link #begun} again. */
@@ -70,7 +68,7 @@ public final class StandingWatch {
     this.ticks = loop.environment().task("redis-watch");
   }
 
-  /** Whether it has begun in all groups, and has lost nothing since. */
+  /** Whether the watch has begun in all groups, and has lost no event since. */
   public boolean isLive() {
     return live;
   }
@@ -101,9 +99,7 @@ public final class StandingWatch {
     }
   }
 
-  /**
-   * See {@link KeyWatch#checkProgress}. The answer comes on the loop, unless the watch has ended.
-   */
+  /** See {@link KeyWatch#checkProgress}. Calls back on the loop, unless the watch has ended. */
   public void checkProgress(long nanos, Consumer<Boolean> then) {
     Reader asked = reader;
     if (asked != null) {

@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command waits for.
+ * What a blocked command waits for.
  *
- * @param keys as they are stored, with their database's prefix
- * @param type that one of them must get
- * @param group the consumer group that it reads for, or null
+ * @param keys the stored names, with their database's prefix
+ * @param type the type that one of the keys must get
+ * @param group the consumer group that the command reads for, or null
  * @param timeoutMillis 0 = no limit
  */
 public record Wait(

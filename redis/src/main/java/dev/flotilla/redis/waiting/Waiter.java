@@ -5,17 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A blocked command. It keeps its place in its lines while it runs again. */
+/** A blocked command. It keeps its place in each key's wait queue while it runs again. */
 public final class Waiter {
-  /** The command itself. */
   public interface Command {
     /**
-     * Puts it into a lane. The caller must later hear {@link #foundNothing} or {@link #leave}, but
+     * Runs the command again. It must report back with {@link #foundNothing} or {@link #leave}, but
      * not during this call.
      */
     void runAgain();
 
-    /** Its time is over, and it is in no lane. It has left its lines. */
+    /** Called when the wait has expired. The command is neither running nor queued. */
     void giveUp();
   }
 
@@ -24,7 +23,7 @@ public final class Waiter {
   final WaitingGroup group;
   final long ticket;
 
-  /** The lines whose rounds wait for the current run, and a ticket from its start. */
+  /** The wait queues that need the result of the current run; empty if none is in flight. */
   private final List<WaitingLine> turns = new ArrayList<>(1);
 
   private long runTicket;
@@ -48,7 +47,7 @@ public final class Waiter {
     }
   }
 
-  /** Its run has ended, and it would block again. */
+  /** Reports that the command has run, and would block again. */
   public void foundNothing() {
     if (overdue) {
       remove();
@@ -59,7 +58,7 @@ public final class Waiter {
     }
   }
 
-  /** It has its answer, or its connection has closed. */
+  /** Removes the waiter from its wait queues, and lets them wake the next waiters. */
   public void leave() {
     remove();
     endTurns(false);

@@ -25,26 +25,26 @@ public final class Waiters {
   private final TaskLoop loop;
   private final StandingWatch watch;
 
-  /** By the stored key. */
+  /** The wait queues of each stored key. */
   private final Map<ByteString, Map<WaitingLine.Key, WaitingLine>> lines = new LinkedHashMap<>();
 
   /**
-   * The number of the latest change, by a hash of the key. So a command that is parked learns of a
-   * change since its read without reading again.
+   * The sequence number of the latest change, by key hash. It tells a command that is about to
+   * block of a change since its read, without another read.
    */
   private final long[] recent = new long[RECENT_KEYS];
 
-  /** The same for the changes that fill no key, but may have removed a consumer group. */
+  /** Like {@link #recent}, for changes that add no element but may remove a consumer group. */
   private final long[] recentOthers = new long[RECENT_KEYS];
 
   private final Map<Wait, WaitingGroup> groups = new LinkedHashMap<>();
   private long changes;
 
-  /** The watch may have lacked changes up to this one. */
+  /** The watch may have missed changes up to this sequence number. */
   private long completeAfter;
 
   /**
-   * @param keys of all databases
+   * @param keys the key range of all databases
    */
   public Waiters(Watches watches, TaskLoop loop, KeyInterval keys) {
     this.loop = loop;
@@ -57,21 +57,17 @@ public final class Waiters {
     this.watch = new StandingWatch(watches, loop, keys, collections, new Changes());
   }
 
-  /** For how many keys any command waits. */
+  /** The number of keys for which a command waits. */
   public int awaitedKeys() {
     return lines.size();
   }
 
-  /**
-   * Orders a command's arrival among the other arrivals and the changes. Take it before reading.
-   */
+  /** The next sequence number, which orders arrivals, runs and changes. Take it before reading. */
   public long newTicket() {
     return ++changes;
   }
 
-  /**
-   * Puts a command that has found nothing into its keys' lines. Call {@link #wakeIfChanged} next.
-   */
+  /** Queues a command that has found nothing. Call {@link #wakeIfChanged} next. */
   public Waiter park(Wait wait, long ticket, Waiter.Command command) {
     WaitingGroup group = groups.computeIfAbsent(wait.withTimeout(0), this::enterLines);
     Waiter waiter = new Waiter(this, command, group, ticket);
@@ -103,7 +99,7 @@ public final class Waiters {
     return group;
   }
 
-  /** Makes up for the changes between a new waiter's arrival and now. */
+  /** Wakes a new waiter's queues if their keys may have changed since its command arrived. */
   public void wakeIfChanged(Waiter waiter) {
     long mark = waiter.ticket;
     long now = newTicket();
@@ -120,11 +116,7 @@ public final class Waiters {
     }
   }
 
-  /**
-   * A key has been written.
-   *
-   * @param type that it now has; null if it is gone
-   */
+  /** Wakes the commands that wait for a written key. The type is null if the key was deleted. */
   public void changed(ByteString key, @Nullable KeyType type) {
     long[] numbers = type == null || type.wakes() == Wakes.NOBODY ? recentOthers : recent;
     numbers[slot(key)] = ++changes;
@@ -192,13 +184,13 @@ public final class Waiters {
         if (event.getType() == Event.EventType.PUT) {
           Waiters.this.changed(key, type);
         } else if (type.wakes() == Wakes.READERS) {
-          // Its consumer groups have gone with it.
+          // Deleting a stream also deletes its consumer groups.
           Waiters.this.changed(key, null);
         }
       }
     }
 
-    /** A group that is down keeps the watch from beginning, but must not stop others' queues. */
+    /** Polls, because one group's outage stops the watch but must not stop the other groups. */
     @Override
     public void stillInterrupted() {
       wakeAll();

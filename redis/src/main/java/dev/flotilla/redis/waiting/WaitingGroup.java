@@ -7,8 +7,8 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The clients that wait for the same keys. They share one entry in each key's line, so joining and
- * leaving cost the same for one key as for hundreds.
+ * The clients that wait for the same keys. They share one entry in each key's wait queue, so
+ * joining and leaving cost the same for one key as for hundreds.
  */
 final class WaitingGroup {
   static final Comparator<Waiter> BY_ARRIVAL = Comparator.comparingLong(waiter -> waiter.ticket);

@@ -9,12 +9,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those who wait for one key to have one type, the oldest first.
+ * The queue of blocked commands that wait for one key to have one type, the oldest first.
  *
- * <p>They are woken in rounds, one after the other. The commands of a round usually share a batch.
- * Rounds grow until a command finds nothing, so one element costs two runs however long the line
- * is, and many elements cost few commits. Readers take nothing away, so a round has them all. But
- * each consumer group has a line of its own, whose members do take from each other.
+ * <p>Commands are woken in successive rounds, each of which usually shares a batch. Rounds grow
+ * until a command finds nothing, so one element costs two runs however long the queue is, and many
+ * elements cost few commits. XREAD consumes nothing, so one round wakes all such readers. Each
+ * consumer group has its own queue, because its members do compete for entries.
  */
 final class WaitingLine {
   /** The second command usually shows, without another read, that the first has taken all. */
@@ -33,19 +33,19 @@ final class WaitingLine {
   private boolean seenEmpty;
   private boolean changedInRound;
 
-  /** The ticket of the latest change. A run that started before it may have missed it. */
+  /** The sequence number of the latest change. A run that started earlier may have missed it. */
   private long changeTicket;
 
   WaitingLine(Key key) {
     this.key = key;
   }
 
-  /** Whether its commands must run again now that the key has this type, or is absent. */
+  /** Whether the waiters must run again now that the key has this type, or is absent. */
   boolean isConcernedBy(@Nullable KeyType type) {
     return type == key.type || key.group != null;
   }
 
-  /** The key may have elements. */
+  /** Starts a round, now or after the current one, because the key may have elements. */
   void wake(long ticket) {
     changeTicket = ticket;
     changedInRound = true;
