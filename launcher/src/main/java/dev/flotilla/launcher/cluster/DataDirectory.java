@@ -178,11 +178,11 @@ public final class DataDirectory {
     return Files.exists(restoreMarker());
   }
 
-  /** Earlier releases wrote their default into the file, where it would undo a raised limit. */
+  /** Releases before 0.5 wrote their default into the file, where it would undo a raised limit. */
   private static ClusterConfig withoutEarlierValueLimit(ClusterConfig stored) {
     boolean isEarlier =
         formats(stored).stream().anyMatch(format -> format > 0)
-            && !formats(stored).contains(Levels.NEWEST);
+            && formats(stored).stream().allMatch(format -> format < Levels.V0_5);
     return isEarlier && stored.tuning().limits().maxValueBytes() == ValueLimits.EARLIER_BYTES
         ? stored.with(stored.tuning().withoutValueLimit())
         : stored;
