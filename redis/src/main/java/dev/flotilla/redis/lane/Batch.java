@@ -161,7 +161,6 @@ final class Batch implements Persistence {
   /** Lets the lane go on without this batch, once the batch has taken long. */
   void checkForStall() {
     if (held == null ? context.nanoTime() - stallsAtNanos >= 0 : heldForGroup != awaitedGroup) {
-      noteDelayIfFailing();
       lane().activeBatches -= held == null ? 1 : 0;
       updateHolds();
     }
@@ -173,6 +172,7 @@ final class Batch implements Persistence {
    * doubt.
    */
   private void updateHolds() {
+    noteDelayIfFailing();
     if (held != null) {
       held.forEach(assignment -> assignment.holds--);
     }

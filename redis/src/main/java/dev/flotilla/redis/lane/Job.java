@@ -38,8 +38,8 @@ public final class Job {
   /** The lane assignments of {@link #keys}, while the job is in a lane. */
   List<Lane.Assignment> assignments = List.of();
 
-  /** The first key for which the lane has deferred the job. */
-  Lane.@Nullable Assignment firstObstacle;
+  /** The keys that stalled batches have held ever since the lane first deferred the job. */
+  @Nullable List<Lane.Assignment> firstObstacles;
 
   /** Gives a command such as SPOP the same random numbers in each run. */
   long seed;

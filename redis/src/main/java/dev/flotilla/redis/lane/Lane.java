@@ -169,8 +169,10 @@ final class Lane {
     deferred.add(job);
     ordered.put(job.source.assignment, Order.ALL_JOBS);
     if (obstacle != job.source.assignment) {
-      job.firstObstacle = Objects.requireNonNullElse(job.firstObstacle, obstacle);
-      if (obstacle != job.firstObstacle) {
+      List<Assignment> keys = Objects.requireNonNullElse(job.firstObstacles, job.assignments);
+      job.firstObstacles =
+          keys.stream().filter(key -> key.holds > 0 || ordered.containsKey(key)).toList();
+      if (job.firstObstacles.isEmpty()) {
         job.assignments.forEach(key -> ordered.put(key, Order.ALL_JOBS));
       } else if (job.mayBlock() && !job.isProbe) {
         job.assignments.forEach(key -> ordered.putIfAbsent(key, Order.BLOCKING_JOBS));

@@ -101,7 +101,7 @@ public final class IdlePops {
             confirming = false;
             if (result.unserved() != null) {
 
-              covered.forEach(unconfirmed::remove);
+              covered.stream().filter(pop -> !pop.isOverdue()).forEach(unconfirmed::remove);
             } else if (!result.discardedWrites()) {
               emptyResult = null;
               List.copyOf(unconfirmed)

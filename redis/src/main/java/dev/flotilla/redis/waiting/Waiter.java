@@ -24,9 +24,9 @@ public final class Waiter {
   final long ticket;
 
   /** The wait queues that need the result of the current run; empty if none is in flight. */
-  private final List<WaitingLine> turns = new ArrayList<>(1);
+  final List<WaitingLine> rounds = new ArrayList<>(1);
 
-  private long runTicket;
+  long runTicket;
   @Nullable Cancellable timeout;
   private boolean overdue;
   private boolean gone;
@@ -38,13 +38,28 @@ public final class Waiter {
     this.command = command;
   }
 
-  void takeTurn(WaitingLine line) {
-    boolean idle = turns.isEmpty();
-    turns.add(line);
-    if (idle) {
+  /** Makes the line's round wait for this command's current run, or else for a new one. */
+  void joinRound(WaitingLine line) {
+    if (isIdle()) {
+      runTicket = Long.MAX_VALUE;
+      waiters.runSoon(this);
+    }
+    rounds.add(line);
+  }
+
+  void run() {
+    if (!gone) {
       runTicket = waiters.newTicket();
       command.runAgain();
     }
+  }
+
+  boolean isIdle() {
+    return rounds.isEmpty();
+  }
+
+  public boolean isOverdue() {
+    return overdue;
   }
 
   /** Reports that the command has run, and would block again. */
@@ -52,7 +67,7 @@ public final class Waiter {
     if (overdue) {
       remove();
     }
-    endTurns(true);
+    leaveRounds(true);
     if (overdue) {
       command.giveUp();
     }
@@ -61,7 +76,7 @@ public final class Waiter {
   /** Removes the waiter from its wait queues, and lets them wake the next waiters. */
   public void leave() {
     remove();
-    endTurns(false);
+    leaveRounds(false);
   }
 
   /** Ends the wait. A run that is under way may still find something, so it is awaited. */
@@ -70,7 +85,7 @@ public final class Waiter {
       return;
     }
     overdue = true;
-    if (turns.isEmpty()) {
+    if (rounds.isEmpty()) {
       remove();
       command.giveUp();
     }
@@ -86,10 +101,10 @@ public final class Waiter {
     }
   }
 
-  private void endTurns(boolean foundNothing) {
-    List<WaitingLine> ended = List.copyOf(turns);
+  private void leaveRounds(boolean foundNothing) {
+    List<WaitingLine> ended = List.copyOf(rounds);
     long started = runTicket;
-    turns.clear();
-    ended.forEach(line -> line.turnEnded(foundNothing, started));
+    rounds.clear();
+    ended.forEach(line -> line.runEnded(foundNothing, started));
   }
 }

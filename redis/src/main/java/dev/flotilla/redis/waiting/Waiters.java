@@ -12,6 +12,8 @@ import dev.flotilla.redis.view.KeyType.Wakes;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,7 @@ public final class Waiters {
   private final long[] recentOthers = new long[RECENT_KEYS];
 
   private final Map<Wait, WaitingGroup> groups = new LinkedHashMap<>();
+  private final NavigableSet<Waiter> woken = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
   private long changes;
 
   /** The watch may have missed changes up to this sequence number. */
@@ -128,6 +131,24 @@ public final class Waiters {
         }
       }
     }
+  }
+
+  /** Collects the waiters that one commit wakes, so that they run in the order of their arrival. */
+  void runSoon(Waiter waiter) {
+    if (woken.isEmpty()) {
+      loop.execute(this::runWoken);
+    }
+    woken.add(waiter);
+  }
+
+  private void runWoken() {
+    for (Waiter waiter = woken.last(); waiter != null; waiter = woken.lower(waiter)) {
+      for (WaitingLine line : waiter.group.lines) {
+        line.wakeThoseBefore(waiter);
+      }
+    }
+    woken.forEach(Waiter::run);
+    woken.clear();
   }
 
   void remove(Waiter waiter) {

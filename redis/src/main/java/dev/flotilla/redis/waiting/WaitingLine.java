@@ -57,14 +57,28 @@ final class WaitingLine {
   private void startRound() {
     changedInRound = false;
     seenEmpty = false;
-    Set<Waiter> round = oldest(onlyRead() ? Integer.MAX_VALUE : size);
-    running = round.size();
-    for (Waiter waiter : round) {
-      waiter.takeTurn(this);
+    for (Waiter waiter : oldest(onlyRead() ? Integer.MAX_VALUE : size)) {
+      running++;
+      waiter.joinRound(this);
+      if (waiter.runTicket < changeTicket && !onlyRead()) {
+        break; // its run may miss the change, and younger waiters must not pass it
+      }
     }
   }
 
-  void turnEnded(boolean foundNothing, long runTicket) {
+  /** A waiter that another key has woken may take from this one, so older waiters run first. */
+  void wakeThoseBefore(Waiter woken) {
+    if (running > 0 && groups.size() > 1 && !woken.rounds.contains(this)) {
+      for (Waiter waiter : oldest(LARGEST_ROUND)) {
+        if (waiter.ticket < woken.ticket && waiter.isIdle()) {
+          running++;
+          waiter.joinRound(this);
+        }
+      }
+    }
+  }
+
+  void runEnded(boolean foundNothing, long runTicket) {
     boolean fresh = runTicket > changeTicket;
     seenEmpty |= foundNothing && fresh;
     changedInRound |= foundNothing && !fresh && onlyRead();

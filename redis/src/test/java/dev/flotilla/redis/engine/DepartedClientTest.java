@@ -122,4 +122,20 @@ class DepartedClientTest {
     unlock.run();
     assertThat(client.await()).containsExactly(integer(1), integer(1));
   }
+
+  @Test
+  void aWriteThatHasWaitedBehindAnotherDepartedClientIsDropped() {
+    groups.set(1, Trouble.DOWN);
+    Client first = redis.connect();
+    first.send("INCR " + a);
+    redis.advance(Duration.ofMillis(200));
+    client.send("SET " + a + " old");
+    redis.advance(Duration.ofSeconds(1));
+    first.session.endInput();
+    client.session.endInput();
+    first.await();
+    groups.set(1, Trouble.NONE);
+    redis.advance(Duration.ofSeconds(20));
+    assertThat(redis.run("GET " + a)).isEqualTo(NULL);
+  }
 }

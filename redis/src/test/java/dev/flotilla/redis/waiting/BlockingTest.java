@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -399,5 +400,29 @@ class BlockingTest {
       }
     }
     assertThat(taken).containsExactlyInAnyOrderElementsOf(pushed);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"RPUSH a 1 2 3;RPUSH b x", "RPUSH b x;RPUSH a 1 2 3"})
+  void aWaiterThatAnotherKeyWakesDoesNotPassOlderOnes(String pushes) {
+    List<Client> line =
+        Stream.of("a", "a", "a", "a b").map(keys -> blocked("BLPOP " + keys + " 0")).toList();
+    workers.connect().pipeline(pushes.split(";"));
+    assertThat(line.stream().flatMap(client -> replies(client).stream()))
+        .containsExactly("[a, 1]", "[a, 2]", "[a, 3]", "[b, x]");
+  }
+
+  @Test
+  void aWaiterKeepsItsPlaceWhileItRunsInVain() {
+    for (int steps = 0; steps < 30; steps++) {
+      blocked("BLPOP b 0");
+      Client older = blocked("BLPOP a b 0");
+      Client younger = blocked("BLPOP a 0");
+      workers.connect().send("RPUSH b 1");
+      redis.loop.runSome(steps);
+      workers.connect().send("RPUSH a 2");
+      assertThat(replies(older)).as("after %d steps", steps).containsExactly("[a, 2]");
+      younger.session.close();
+    }
   }
 }
