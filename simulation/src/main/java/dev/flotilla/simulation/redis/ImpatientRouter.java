@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.redis;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
@@ -7,6 +8,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,10 +17,21 @@ import java.util.concurrent.CompletableFuture;
  * almost every doubt, so that a run would have hardly any unknown outcome.
  *
  * @param hastyPercent the share of such requests
+ * @param unavailable stored keys whose writes fail as if their group had no leader
  */
-record ImpatientRouter(KvService router, SplittableRandom random, int hastyPercent)
+record ImpatientRouter(
+    KvService router, SplittableRandom random, int hastyPercent, Set<ByteString> unavailable)
     implements KvService {
   private static final int MAX_HASTY_NANOS = 10_000_000;
+
+  private boolean isRefused(KvRequest request) {
+    return switch (request) {
+      case KvRequest.Write write -> unavailable.contains(write.key());
+      case KvRequest.Txn txn ->
+          txn.ops().stream().anyMatch(op -> unavailable.contains(op.getPut().getKey()));
+      default -> false;
+    };
+  }
 
   private CallOptions shortened(CallOptions options) {
     return random.nextInt(100) < hastyPercent
@@ -29,13 +42,19 @@ record ImpatientRouter(KvService router, SplittableRandom random, int hastyPerce
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+    if (isRefused(request)) {
+      return CompletableFuture.completedFuture(
+          KvAnswer.Failed.notApplied(0, 0, KvAnswer.FailureCode.NO_LEADER, "injected"));
+    }
     return router.execute(request, shortened(options));
   }
 
   @Override
   public List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions options) {
-    return router.executeAll(requests, shortened(options));
+    return requests.stream().anyMatch(this::isRefused)
+        ? KvService.super.executeAll(requests, options)
+        : router.executeAll(requests, shortened(options));
   }
 
   @Override

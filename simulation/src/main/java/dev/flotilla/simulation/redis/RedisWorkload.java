@@ -36,6 +36,7 @@ public final class RedisWorkload {
   private final List<Shelf> shelves = new ArrayList<>();
   private final CounterSessions counters;
   private final ListeningSessions listeners;
+  private final StalledPipelines stalled;
   private int connections;
   private boolean readsOrdinarily;
 
@@ -49,6 +50,7 @@ public final class RedisWorkload {
             world.randomStream(26_101, 0),
             stale -> ports.get(random.nextInt(ports.size())).connectForLong(stale));
     this.listeners = new ListeningSessions(world, world.randomStream(26_102, 0), ports);
+    this.stalled = new StalledPipelines(world, world.randomStream(26_103, 0));
   }
 
   /** Has all reads go to the leaders. Call it before the first. */
@@ -89,6 +91,7 @@ public final class RedisWorkload {
     int kind = random.nextInt(20);
     if (kind == 0) {
       exchange(link, steps.expiringList(shelf), _ -> {});
+      stalled.begin(ports.get(random.nextInt(ports.size())));
     } else if (kind < 4) {
       watchAndWrite(link, shelf);
     } else {
@@ -214,6 +217,7 @@ public final class RedisWorkload {
     return connections == 0
         && counters.isIdle()
         && listeners.isIdle()
+        && stalled.isIdle()
         && ports.stream().allMatch(SimulatedPort::isIdle);
   }
 

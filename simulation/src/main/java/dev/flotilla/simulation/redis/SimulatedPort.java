@@ -23,12 +23,15 @@ import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.tracking.TrackingMode;
 import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +57,7 @@ final class SimulatedPort {
 
   private final SplittableRandom clients;
   private final List<Link> waiting = new ArrayList<>();
+  private final Set<ByteString> unavailable = new LinkedHashSet<>();
   private boolean isSetting;
 
   SimulatedPort(
@@ -85,7 +89,7 @@ final class SimulatedPort {
     RollCalls cache = process.openCache();
     this.engine =
         new RedisEngine(
-            new ImpatientRouter(router, random.split(), 5 * random.nextInt(3)),
+            new ImpatientRouter(router, random.split(), 5 * random.nextInt(3), unavailable),
             cache,
             RedisCommands.builder().build(),
             environment,
@@ -96,6 +100,13 @@ final class SimulatedPort {
       sessions.add(engine.attach(each, readsOrdinarily ? process.uselessCache(each::after) : own));
     }
     this.clients = random.split();
+  }
+
+  /** Makes this balancer's writes to a key of database 0 fail for a while. */
+  void refuseWrites(String key, long nanos) {
+    ByteString stored = RedisKeys.of(0, ByteString.copyFromUtf8(key));
+    unavailable.add(stored);
+    process.after(nanos, () -> unavailable.remove(stored));
   }
 
   Link connect() {
@@ -174,6 +185,12 @@ final class SimulatedPort {
      * @param onReplies gets fewer replies than there are lines if the connection breaks
      */
     void send(List<String> lines, Consumer<List<Reply>> onReplies) {
+      int cut = clients.nextInt(4) == 0 ? 1 + clients.nextInt(lines.size()) : lines.size();
+      send(lines, cut, clients.nextInt(MAX_GAP_NANOS), onReplies);
+    }
+
+    /** Sends the first {@code cut} lines at once, and the others after a gap. */
+    void send(List<String> lines, int cut, int gapNanos, Consumer<List<Reply>> onReplies) {
       replies = new ArrayList<>();
       done = onReplies;
       if (isBroken()) {
@@ -182,13 +199,12 @@ final class SimulatedPort {
       }
       waiting.add(this);
       expected = lines.size();
-      int cut = clients.nextInt(4) == 0 ? 1 + clients.nextInt(expected) : expected;
+
       loop.execute(() -> {
         inPipeline = false;
         submit(lines.subList(0, cut));
         if (cut < lines.size()) {
-          loop.after(
-              clients.nextInt(MAX_GAP_NANOS), () -> submit(lines.subList(cut, lines.size())));
+          loop.after(gapNanos, () -> submit(lines.subList(cut, lines.size())));
         } else if (!lasts && clients.nextInt(10) == 0) {
           loop.after(clients.nextInt(MAX_PATIENCE_NANOS), session::endInput);
         }

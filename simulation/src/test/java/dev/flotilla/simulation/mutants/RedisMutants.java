@@ -32,11 +32,11 @@ final class RedisMutants {
                 "PipelineState",
                 "return refused && command.needsCluster()",
                 "return false && command.needsCluster()"),
-        of("redis-lanes-ignore-refusal", Focus.LATE_REDIS, "jobs run behind a refused job")
+        of("redis-lanes-ignore-refusal", Focus.BUSY_REDIS, "jobs run behind a refused job")
             .edit("Job", "source.refusedCommand = number;", ""),
         of("redis-direct-set-overtaken", Focus.BUSY_REDIS, "later commands pass a direct SET")
             .edit("CommandDispatcher", "onResult)) { queue.makeBarrier(command);", "onResult)) {"),
-        of("redis-stalled-batch-overtaken", Focus.LATE_REDIS, "a pipeline passes its stalled batch")
+        of("redis-stalled-batch-overtaken", Focus.BUSY_REDIS, "a pipeline passes its stalled batch")
             .edit("Lane", "connection.holds > 0", "false"),
         of("redis-probe-answers", Focus.BUSY_REDIS, "a pop answers from its discarded probe")
             .edit("BatchRun", "result.discardedWrites = true;", ""),

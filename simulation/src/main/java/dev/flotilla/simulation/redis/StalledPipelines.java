@@ -1,0 +1,64 @@
+package dev.flotilla.simulation.redis;
+
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Pipelines of two writes, of which the first fails for a while or until it is refused. The second
+ * arrives separately, and must neither overtake the first nor take effect without it.
+ */
+final class StalledPipelines {
+  private static final int READ_AFTER_NANOS = 250_000_000;
+  private static final long BRIEF_NANOS = 400_000_000;
+  private static final long BEYOND_TIMEOUT_NANOS = 3_500_000_000L;
+
+  private final World world;
+  private final SplittableRandom random;
+  private int count;
+  private int open;
+
+  StalledPipelines(World world, SplittableRandom random) {
+    this.world = world;
+    this.random = random;
+  }
+
+  boolean isIdle() {
+    return open == 0;
+  }
+
+  void begin(SimulatedPort port) {
+    String first = "first:" + ++count;
+    String second = "second:" + count;
+    String write = random.nextBoolean() ? "SET " + first + " 1" : "INCR " + first;
+    List<String> lines = List.of(write, "SET " + second + " 1");
+    port.refuseWrites(first, random.nextInt(4) == 0 ? BEYOND_TIMEOUT_NANOS : BRIEF_NANOS);
+    List<Reply> seen = new ArrayList<>();
+    List<String> read = List.of("MGET " + first + " " + second);
+    world.timeline().after(READ_AFTER_NANOS, () -> port.connect().send(read, seen::addAll));
+    open++;
+    int gapNanos = random.nextBoolean() ? 0 : random.nextInt(READ_AFTER_NANOS);
+    port.connect().send(lines, 1, gapNanos, replies -> check(lines, replies, seen));
+  }
+
+  private void check(List<String> lines, List<Reply> replies, List<Reply> seen) {
+    open--;
+    List<String> texts = replies.stream().map(RedisText::of).toList();
+    if (texts.size() < lines.size()) {
+      return; // the balancer has died
+    }
+    if (EngineErrors.isTransient(replies.getFirst()) && replies.getLast().equals(Reply.OK)) {
+      throw new Violation(
+          "nothing takes effect behind a refused command", lines + " gave " + texts);
+    }
+    if (!texts.getFirst().startsWith("-")
+        && seen.contains(Reply.array(Reply.NULL, Reply.bulk("1")))) {
+      throw new Violation(
+          "a pipeline takes effect in order", "a read saw only the last of " + lines);
+    }
+  }
+}
