@@ -3,29 +3,36 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.net.Network;
+import dev.flotilla.redis.runtime.IoLoop;
 import io.netty.channel.EventLoop;
+import io.netty.channel.SingleThreadEventLoop;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** An event loop and its connections. Other threads reach them only through tasks of this loop. */
-final class ConnectionLoop implements Executor {
+final class ConnectionLoop implements IoLoop {
   private static final Logger log = LoggerFactory.getLogger(ConnectionLoop.class);
 
   /** Admission control is polled, because other protocols free its capacity without notice. */
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
+  // Writes are collected over so many polls of the sockets, but a busy loop stops sooner.
+  private static final int GROUP_COMMIT_POLLS = 3;
+  private static final long GROUP_COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
   final EventLoop eventLoop;
   final RollCalls cache;
 
+  private final LongSupplier nanoTime;
   private final Set<ClientConnection> all = new LinkedHashSet<>();
 
   /** The connections that wait for admission, the oldest first. */
@@ -38,7 +45,8 @@ final class ConnectionLoop implements Executor {
   private boolean awaitsOthers;
   private boolean polling;
 
-  ConnectionLoop(CacheLoop own) {
+  ConnectionLoop(CacheLoop own, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
     this.eventLoop = own.loop();
     this.cache = own.cache();
   }
@@ -69,6 +77,20 @@ final class ConnectionLoop implements Executor {
     List<ClientConnection> now = due;
     due = new ArrayList<>(now.size());
     now.forEach(connection -> guarded(connection, ClientConnection::work));
+  }
+
+  @Override
+  public void afterPendingInput(Runnable task) {
+    afterPolls(GROUP_COMMIT_POLLS, nanoTime.getAsLong() + GROUP_COMMIT_NANOS, task);
+  }
+
+  private void afterPolls(int polls, long untilNanos, Runnable task) {
+    if (polls == 0 || nanoTime.getAsLong() - untilNanos > 0) {
+      ((SingleThreadEventLoop) eventLoop).executeAfterEventLoopIteration(task);
+    } else {
+      Runnable next = () -> afterPolls(polls - 1, untilNanos, task);
+      var _ = eventLoop.schedule(next, 0, TimeUnit.NANOSECONDS);
+    }
   }
 
   void setWaiting(ClientConnection connection, boolean waits) {

@@ -52,7 +52,7 @@ final class RedisClients {
   RedisClients(RedisOptions options, RedisHost host, List<CacheLoop> caches, RedisMetrics metrics) {
     this.options = options;
     this.host = host;
-    this.loops = caches.stream().map(ConnectionLoop::new).toList();
+    this.loops = caches.stream().map(cache -> new ConnectionLoop(cache, host::nanoTime)).toList();
 
     this.metrics = metrics;
     this.spare = new SpareMemory(host.gate().limits());

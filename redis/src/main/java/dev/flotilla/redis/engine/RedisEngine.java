@@ -15,6 +15,7 @@ import dev.flotilla.redis.pubsub.SubscriberCensus;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.IoLoop;
 import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.session.IdlePops;
 import dev.flotilla.redis.session.SessionContext;
@@ -23,7 +24,6 @@ import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.Waiters;
 import java.util.SplittableRandom;
-import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
@@ -84,10 +84,9 @@ public final class RedisEngine {
   /**
    * Connects a connection loop to the engine, before either is in use.
    *
-   * @param loop runs tasks in order, and never inside the call
    * @param cache that loop's read cache
    */
-  public SessionContext attach(Executor loop, RollCalls cache) {
+  public SessionContext attach(IoLoop loop, RollCalls cache) {
     LoopLink link = new LoopLink(loop, environment.loop());
     return new SessionContext(
         table,

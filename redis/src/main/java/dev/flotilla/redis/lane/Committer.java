@@ -23,9 +23,9 @@ import java.util.concurrent.TimeUnit;
  * Sends the commits of all batches, and chooses their form on the wire. Whatever the form, a batch
  * gets the answer that its own transaction would have had.
  *
- * <p>Two kinds of commit are combined with others of the same event loop iteration (group commit):
- * writes of a single key, which need no transaction, and blind writes of strings, such as pipelines
- * of SETs, which share one.
+ * <p>Two kinds of commit are combined with others that arrive at about the same time (group
+ * commit): writes of a single key, which need no transaction, and blind writes of strings, such as
+ * pipelines of SETs, which share one.
  */
 final class Committer {
   private static final int MAX_SHARED_OPS = 256;
@@ -103,7 +103,7 @@ final class Committer {
   private CompletableFuture<KvAnswer> addSingleKeyWrite(Batch batch, Command write) {
     int index = singleKeyWrites.ops.size();
     if (index == 0) {
-      context.environment.loop().execute(this::sendSingleKeyWrites);
+      context.environment.loop().afterPendingInput(this::sendSingleKeyWrites);
     }
     singleKeyWrites.batches.add(batch);
     singleKeyWrites.ops.add(write);
@@ -150,7 +150,7 @@ final class Committer {
     }
     Combined next = new Combined();
     transactions.put(groups, next);
-    context.environment.loop().execute(() -> sendTransaction(groups, next));
+    context.environment.loop().afterPendingInput(() -> sendTransaction(groups, next));
     return next;
   }
 

@@ -54,7 +54,7 @@ public final class DirectSets {
       return false;
     }
     if (pending.isEmpty()) {
-      link.loop().execute(this::sendPending);
+      link.loop().afterPendingInput(this::sendPending);
     }
     pending.add(new Pending(command, source, onResult));
     return true;
@@ -66,7 +66,7 @@ public final class DirectSets {
     request.send();
   }
 
-  /** The SETs of one event loop iteration, and their retry policy. */
+  /** The SETs that are sent together, and their retry policy. */
   private final class Request implements Persistence {
     private final List<Pending> sets;
     private final BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());

@@ -9,14 +9,14 @@ import java.util.function.LongSupplier;
  * Time, randomness, threads and watches of the engine.
  *
  * @param wallMillis since 1970; it orders the key reservations of different balancers
- * @param loop the engine loop, which runs tasks in order and never inside the call
+ * @param loop the engine loop
  * @param workers the worker threads; a batch that they keep rejecting gets TRYAGAIN
  * @param watches for blocked commands and subscribers
  */
 public record EngineEnvironment(
     RouterEnvironment router,
     LongSupplier wallMillis,
-    Executor loop,
+    IoLoop loop,
     Workers workers,
     Watches watches) {
   public long nanoTime() {

@@ -4,8 +4,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /** A connection loop, with its mailboxes to and from the engine loop. */
-public record LoopLink(Executor loop, Mailbox toEngine, Mailbox fromEngine) {
-  public LoopLink(Executor loop, Executor engine) {
+public record LoopLink(IoLoop loop, Mailbox toEngine, Mailbox fromEngine) {
+  public LoopLink(IoLoop loop, Executor engine) {
     this(loop, new Mailbox(loop, engine), new Mailbox(engine, loop));
   }
 

@@ -3,15 +3,15 @@ package dev.flotilla.redis.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.redis.runtime.IoLoop;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.PriorityQueue;
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** One thread's tasks and timers. Time passes only when nothing else is left to do. */
-public final class TestLoop implements Executor, RouterEnvironment.Ticker, RouterEnvironment.Timer {
+public final class TestLoop implements IoLoop, RouterEnvironment.Ticker, RouterEnvironment.Timer {
   private static final long START_MILLIS = 1_800_000_000_000L;
   private static final int MAX_TASKS_AT_ONCE = 10_000_000;
 

@@ -1,13 +1,13 @@
 package dev.flotilla.simulation.redis;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.redis.runtime.IoLoop;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.Executor;
 
 /**
  * The event loops of one balancer. Each runs its tasks in order, but falls behind the others at
@@ -35,7 +35,7 @@ final class SimulatedLoops {
     }
   }
 
-  final class Loop implements Executor {
+  final class Loop implements IoLoop {
     private final int index;
     private List<Runnable> tasks = new ArrayList<>();
 
@@ -54,6 +54,11 @@ final class SimulatedLoops {
 
     RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
       return process.after(delayNanos, () -> execute(task));
+    }
+
+    @Override
+    public void afterPendingInput(Runnable task) {
+      var _ = after(random.nextInt(MAX_LAG_NANOS / 10), task);
     }
 
     private void runTasks() {
