@@ -138,6 +138,13 @@ final class BatchProcessor {
       case BatchReader.Progress.COMPLETE -> run(reader);
       case BatchReader.Progress.KEY_CHANGED -> onConflict();
       case BatchReader.Progress.WRITER_AHEAD -> yieldTo(RetryCause.WRITER_AHEAD);
+      case BatchReader.Progress.PROBES_MISSED -> {
+        for (Job probe : batch.jobs()) {
+          probe.result = new JobResult(probe.database);
+          probe.result.needsWriteLane = true;
+        }
+        finish();
+      }
       case BatchReader.Progress.NO_MEMORY -> {
         batch.useMemory(0);
         lastReads = null;

@@ -57,6 +57,8 @@ final class BatchReader {
     KEY_CHANGED,
     /** Another balancer's batch is about to write the keys. */
     WRITER_AHEAD,
+    /** The cache cannot answer probes, and a snapshot would compete with the keys' writers. */
+    PROBES_MISSED,
     NO_MEMORY
   }
 
@@ -231,7 +233,11 @@ final class BatchReader {
     protected void missed() {
       steps.execute(() -> {
         usesCache = false;
-        readAtLeaders(next);
+        if (batch.jobs().getFirst().isProbe) {
+          next.accept(Progress.PROBES_MISSED);
+        } else {
+          readAtLeaders(next);
+        }
       });
     }
   }

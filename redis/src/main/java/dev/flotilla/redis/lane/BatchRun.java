@@ -68,7 +68,7 @@ final class BatchRun {
       result.reply = new JobContext(workspace, job, access, quotas).run();
       if (job.isProbe && workspace.writes.hasWritten()) {
         workspace.writes.rollBack(start);
-        result.discardedWrites = true;
+        result.needsWriteLane = true;
         return;
       }
       quotas.judge(workspace, start);

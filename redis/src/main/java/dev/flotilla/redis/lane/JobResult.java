@@ -33,7 +33,7 @@ public final class JobResult {
   /** The uses of keys that the command does not name, if the audit log wants them. */
   Set<Access> undeclared = Set.of();
 
-  boolean discardedWrites;
+  boolean needsWriteLane;
   Map<ByteString, Long> revisions = Map.of();
   Map<ByteString, Long> keysRead = Map.of();
   Map<ByteString, Long> keysChanged = Map.of();
@@ -81,9 +81,9 @@ public final class JobResult {
     return unserved;
   }
 
-  /** Whether a read-only trial run tried to write. If so, the command must run again. */
-  public boolean discardedWrites() {
-    return discardedWrites;
+  /** Whether a probe has tried to write, or missed the cache. Its reply is then void. */
+  public boolean needsWriteLane() {
+    return needsWriteLane;
   }
 
   /** The change revisions of the keys that were read, if the connection tracks keys. */

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.cache.Lookup;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -26,6 +27,9 @@ final class Lane {
 
     /** How many stalled jobs the later jobs of this key or connection must wait for. */
     int holds;
+
+    /** Identifies the last batch that counted this key. */
+    private @Nullable Object countedFor;
 
     Assignment(ByteString key) {
       this.key = key;
@@ -127,6 +131,7 @@ final class Lane {
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), MAX_JOBS));
     long bytes = 0;
     int keys = 0;
+    Object batch = new Object();
     while (!queue.isEmpty() && jobs.size() < MAX_JOBS) {
       Job job = queue.getFirst();
       Assignment obstacle = obstacleOf(job);
@@ -135,8 +140,12 @@ final class Lane {
         continue;
       }
       bytes += job.bytes;
-      keys += job.keys.size();
-      boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= MAX_KEYS && !job.runsAlone();
+      for (Assignment key : job.assignments) {
+        keys += batch.equals(key.countedFor) ? 0 : 1;
+        key.countedFor = batch;
+      }
+      int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
+      boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= maxKeys && !job.runsAlone();
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
         break;
       }

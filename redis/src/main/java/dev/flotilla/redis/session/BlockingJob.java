@@ -44,6 +44,10 @@ final class BlockingJob implements Waiter.Command {
   private final int database;
   private final Runnable onBlocked;
   private final BiConsumer<JobResult, Reply> onAnswer;
+
+  /** Kept only until the command blocks, because it may hold hundreds of keys. */
+  private IdlePops.@Nullable Signature signature;
+
   private long ticket;
   private IdlePops.@Nullable Cohort cohort;
   private long startNanos;
@@ -101,6 +105,7 @@ final class BlockingJob implements Waiter.Command {
       equal.add(park(equal.emptyResult), false);
       return;
     }
+    this.signature = signature;
     List<Runnable> followers = new ArrayList<>();
     List<Runnable> behindOther =
         sharesProbe ? idle.followers.putIfAbsent(signature, followers) : null;
@@ -110,13 +115,7 @@ final class BlockingJob implements Waiter.Command {
     }
     enterLane(result -> {
       onResult(result);
-      JobResult.Unserved unserved = result.unserved();
-      // BLMOVE waits for only one of its keys, so their order matters.
-      if (waiter != null && unserved != null && unserved.what().keys().equals(command.keys())) {
-        cohort = idle.open(signature, command, database);
-        cohort.emptyResult = result;
-        cohort.add(waiter, true);
-      }
+
       if (sharesProbe) {
         idle.followers.remove(signature);
         followers.forEach(Runnable::run);
@@ -140,7 +139,7 @@ final class BlockingJob implements Waiter.Command {
     failingSinceNanos = refused ? Objects.requireNonNullElse(failingSinceNanos, now) : null;
     if (source.isClosed() || (unblocked && (refused || (unserved != null && waiter == null)))) {
       answer(onTimeout);
-    } else if (result.discardedWrites()) {
+    } else if (result.needsWriteLane()) {
       probes = false;
       enterLane(this::onResult);
     } else if (failingSinceNanos != null && now - failingSinceNanos < RETRY_NANOS) {
@@ -152,7 +151,15 @@ final class BlockingJob implements Waiter.Command {
       waiter.foundNothing();
     } else {
       arguments = unserved.again();
-      context.waiters().wakeIfChanged(park(result));
+      IdlePops.Signature shared = signature;
+      Waiter parked = park(result);
+      // BLMOVE waits for only one of its keys, so their order matters.
+      if (shared != null && unserved.what().keys().equals(command.keys())) {
+        cohort = context.idlePops().open(shared, command, database);
+        cohort.emptyResult = result;
+        cohort.add(parked, true);
+      }
+      context.waiters().wakeIfChanged(parked);
     }
   }
 
@@ -163,6 +170,7 @@ final class BlockingJob implements Waiter.Command {
       wait = wait.withTimeout(Math.max(1, wait.timeoutMillis() - spent));
     }
     context.link().fromEngine().execute(onBlocked);
+    signature = null;
     lastResult = empty;
     onTimeout = empty.reply();
     waiter = context.waiters().park(wait, ticket, this);

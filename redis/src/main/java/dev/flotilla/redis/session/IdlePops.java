@@ -102,7 +102,7 @@ public final class IdlePops {
             if (result.unserved() != null) {
 
               covered.stream().filter(pop -> !pop.isOverdue()).forEach(unconfirmed::remove);
-            } else if (!result.discardedWrites()) {
+            } else if (!result.needsWriteLane()) {
               emptyResult = null;
               List.copyOf(unconfirmed)
                   .forEach(Waiter::expire); // each then runs by itself, and meets the error

@@ -1,8 +1,9 @@
 package dev.flotilla.redis.waiting;
 
 import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A blocked command. It keeps its place in each key's wait queue while it runs again. */
@@ -24,7 +25,7 @@ public final class Waiter {
   final long ticket;
 
   /** The wait queues that need the result of the current run; empty if none is in flight. */
-  final List<WaitingLine> rounds = new ArrayList<>(1);
+  final Set<WaitingLine> rounds = new LinkedHashSet<>();
 
   long runTicket;
   @Nullable Cancellable timeout;

@@ -10,9 +10,11 @@ import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyType.Wakes;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -142,9 +144,12 @@ public final class Waiters {
   }
 
   private void runWoken() {
+    Set<WaitingLine> done = new LinkedHashSet<>();
     for (Waiter waiter = woken.last(); waiter != null; waiter = woken.lower(waiter)) {
       for (WaitingLine line : waiter.group.lines) {
-        line.wakeThoseBefore(waiter);
+        if (!waiter.rounds.contains(line) && done.add(line)) {
+          line.wakeThoseBefore(waiter);
+        }
       }
     }
     woken.forEach(Waiter::run);

@@ -2,10 +2,11 @@ package dev.flotilla.redis.waiting;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
-import java.util.NavigableSet;
+import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,7 +69,7 @@ final class WaitingLine {
 
   /** A waiter that another key has woken may take from this one, so older waiters run first. */
   void wakeThoseBefore(Waiter woken) {
-    if (running > 0 && groups.size() > 1 && !woken.rounds.contains(this)) {
+    if (running > 0 && groups.size() > 1) {
       for (Waiter waiter : oldest(LARGEST_ROUND)) {
         if (waiter.ticket < woken.ticket && waiter.isIdle()) {
           running++;
@@ -92,17 +93,17 @@ final class WaitingLine {
     }
   }
 
-  private Set<Waiter> oldest(int count) {
-    NavigableSet<Waiter> oldest = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
+  /** The groups are nearly in the order of arrival, so sorting takes about linear time. */
+  private List<Waiter> oldest(int count) {
+    List<Waiter> oldest = new ArrayList<>(groups.size());
     for (WaitingGroup group : groups) {
-      for (Waiter waiter : group.waiters) {
-        oldest.add(waiter);
-        if (oldest.size() > count && oldest.removeLast() == waiter) {
-          break;
-        }
+      Iterator<Waiter> next = group.waiters.iterator();
+      for (int i = 0; i < count && next.hasNext(); i++) {
+        oldest.add(next.next());
       }
     }
-    return oldest;
+    oldest.sort(WaitingGroup.BY_ARRIVAL);
+    return oldest.subList(0, Math.min(count, oldest.size()));
   }
 
   boolean onlyRead() {

@@ -125,4 +125,30 @@ class IdleWorkersTest {
         .containsExactlyElementsOf(crowd.subList(50, 200));
     assertThat(redis.balancer().batches - batches).isLessThan(25);
   }
+
+  @Test
+  void busyWorkersWithOverlappingQueuesKeepUpWithoutConflicts() {
+    Random random = new Random(1);
+    redis.groups.roundTrip = Duration.ofNanos(500_000);
+    List<Client> workers = Stream.generate(redis::connect).limit(200).toList();
+    Client producer = redis.connect();
+    int taken = 0;
+    for (int millis = 0; millis < 200; millis++) {
+      for (int i = 0; i < 20 && millis < 100; i++) {
+        producer.send("LPUSH q" + random.nextInt(40) + " job");
+      }
+      for (Client worker : workers) {
+        taken += worker.take().size();
+        if (worker.session.unanswered() == 0) {
+          worker.send(
+              "BRPOP "
+                  + random.ints(5, 0, 40).mapToObj(i -> "q" + i + " ").collect(Collectors.joining())
+                  + 0);
+        }
+      }
+      redis.advance(Duration.ofMillis(1));
+    }
+    assertThat(taken).isEqualTo(2_000);
+    assertThat(redis.balancer().conflicts).isZero();
+  }
 }
