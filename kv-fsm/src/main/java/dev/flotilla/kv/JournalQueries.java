@@ -105,7 +105,7 @@ final class JournalQueries {
     if (record == null || !record.isLive(state.clockMillis())) {
       return ABSENT;
     }
-    state.quotas().noteRead(key);
+    state.quotas().noteRead(key, record);
     if (record.valueBytes() > MAX_VALUE_BYTES) {
       return TOO_LARGE;
     }

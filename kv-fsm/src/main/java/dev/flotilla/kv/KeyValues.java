@@ -15,6 +15,7 @@ import dev.flotilla.kv.txn.Claims;
 import dev.flotilla.kv.txn.TxnGroup;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +39,10 @@ final class KeyValues implements TxnGroup {
         new KeyState(
             isNew ? null : records.data(key), state.revision(slot) + 1, state.clockMillis());
     Evaluation evaluation = operation.evaluate(command, before);
-    ByteString full = state.quotas().fullOver(key);
-    if (full != null && !command.getPassesQuota() && addsBytes(key, before, evaluation.write())) {
-      state.quotas().countRefusals(full, 1);
-      return KeyResult.overQuota(full);
+    QuotaRule full = state.quotas().judging(command, key);
+    if (full != null && addsBytes(key, before, evaluation.write())) {
+      state.quotas().countRefusals(full.getPrefix(), 1);
+      return KeyResult.overQuota(full.getPrefix());
     }
     if (command.getNote().isEmpty() || evaluation.result().code() != KeyResult.Code.OK) {
       store(slot, key, before, evaluation.write());

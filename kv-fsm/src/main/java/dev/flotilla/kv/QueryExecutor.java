@@ -130,7 +130,7 @@ final class QueryExecutor {
     if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
-    state.quotas().noteRead(key);
+    state.quotas().noteRead(key, record);
     if (record.isTyped() && !query.getKnowsTypes()) {
       result.setStatus(Status.STATUS_INVALID).setMessage(ValueTypes.wrongType(record.type()));
     } else if (Integer.compareUnsigned(record.valueBytes(), get.getMaxValueBytes()) <= 0) {

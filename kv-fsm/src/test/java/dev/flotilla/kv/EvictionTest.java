@@ -187,4 +187,82 @@ class EvictionTest {
 
     assertThat(replica.queryBytes(search).getStatus()).isEqualTo(Status.STATUS_INVALID);
   }
+
+  private void fillVolatile(List<String> names) {
+    replica.applyEntry(
+        names.stream()
+            .map(name -> Commands.putFor(name, "v".repeat(BYTES - name.length()), 60_000))
+            .toArray(Command[]::new));
+  }
+
+  @Test
+  void aVolatilePolicyEvictsTheColdKeysWithATtlAmongManyWithout() {
+    QuotaOrders.set(replica, QuotaOrders.evictingVolatile("c/"));
+    List<String> persistent = names("a", 5_000);
+    List<String> hot = names("b", 100);
+    List<String> cold = names("c", 100);
+    fill(persistent);
+    fillVolatile(hot);
+    fillVolatile(cold);
+    hot.forEach(replica::get);
+
+    evictDownTo(replica, "c/", 150 * BYTES);
+    assertThat(List.of(present(replica, hot), present(replica, cold))).containsExactly(100L, 50L);
+
+    KvReplica restarted = new KvReplica(replica.engine, KvOptions.unassigned());
+    evictDownTo(restarted, "c/", 0);
+    assertThat(present(restarted, persistent)).isEqualTo(5_000).isEqualTo(use(restarted).getKeys());
+  }
+
+  @Test
+  void aVolatileSearchEndsIfItsOnlyCandidateIsLocked() {
+    QuotaOrders.set(replica, QuotaOrders.evictingVolatile("c/"));
+    fill(names("a", 1_000));
+    fillVolatile(List.of("c/locked"));
+    replica.apply(TxnSteps.prepare(TxnSteps.attempt(1, "x"), TxnSteps.read("c/locked")));
+
+    EvictionGoal goal = goal(replica, "c/", 0);
+    assertThat(IntStream.range(0, 10).mapToObj(_ -> find(replica, goal, true).getMore()))
+        .contains(false);
+  }
+
+  @Test
+  void aVictimThatHasLostItsTtlStays() {
+    QuotaOrders.set(replica, QuotaOrders.evictingVolatile("c/"));
+    fillVolatile(names("k", 2));
+    EvictionGoal goal = goal(replica, "c/", 0);
+    List<Victim> victims = find(replica, goal, true).getVictimsList();
+    replica.apply(Commands.touch("c/k1000", 0, Commands.ALWAYS, false));
+
+    evict(replica, goal, victims);
+
+    assertThat(TxnSteps.events(replica)).containsExactly("c/k1001 deleted");
+  }
+
+  @Test
+  void aLateEvictionIsVoidOnceTheQuotaHasAnotherMeasure() {
+    fill(names("k", 10));
+    EvictionGoal goal = goal(replica, "c/", 0);
+    List<Victim> victims = find(replica, goal, true).getVictimsList();
+    QuotaOrders.set(replica, QuotaOrders.exact(QuotaOrders.evicting("c/")));
+
+    evict(replica, goal, victims);
+
+    assertThat(use(replica).getKeys()).isEqualTo(10);
+  }
+
+  @Test
+  void noKeyIsEvictedForTheBytesOfAFrozenSlot() {
+    fill(names("{t}", 10));
+    fill(names("{u}", 10));
+    try (KvReplica target = MoveSteps.withoutSlots(KvSettings.DEFAULT)) {
+      MoveSteps move = new MoveSteps(replica, target, 2);
+      move.copyPage();
+      move.seal();
+
+      evictDownTo(replica, "c/", 9 * BYTES);
+
+      assertThat(use(replica).getKeys()).isEqualTo(9);
+    }
+  }
 }

@@ -132,4 +132,40 @@ class QuotaCountTest {
     assertThat(QuotaOrders.uses(replica)).isEmpty();
     assertThat(replica.machine.freesSpace(command)).isTrue();
   }
+
+  @Test
+  void aRecountKeepsTheOldCountInForceAndSurvivesWritesAndARestart() {
+    replica.applyEntry(
+        IntStream.range(100, 700).mapToObj(i -> put("a/" + i, "v")).toArray(Command[]::new));
+    set(replica, counting("a/"));
+    QuotaOrders.begin(replica, 100, counting("a/").toBuilder().setRecounts(true).build());
+    QuotaOrders.walkStep(replica);
+    replica.applyEntry(delete("a/100"), delete("a/699"));
+    assertThat(use(replica).getBytes()).isEqualTo(598 * 6);
+    assertThat(use(replica).getCounting()).isFalse();
+    assertThat(use(replica).hasExactBytes()).isFalse();
+
+    KvReplica restarted = new KvReplica(replica.engine, KvOptions.unassigned());
+    QuotaOrders.walkStep(restarted);
+    QuotaOrders.walkStep(restarted);
+    assertThat(use(restarted).getExactBytes()).isEqualTo(598 * 6);
+
+    QuotaOrders.begin(restarted, 101, QuotaOrders.exact(counting("a/")));
+    assertThat(use(restarted).getBytes()).isEqualTo(598 * 6);
+    assertThat(restarted.machine.wake()).isEmpty();
+  }
+
+  @Test
+  void theCountOfVolatileKeysFollowsTheirTtls() {
+    replica.applyEntry(put("a/1", "1"), Commands.putFor("a/2", "12", 100));
+    set(replica, QuotaOrders.evictingVolatile("a/"));
+    assertThat(use(replica).getVolatileBytes()).isEqualTo(5);
+
+    replica.applyEntry(Commands.touch("a/1", 100, Commands.ALWAYS, false), put("a/2", "12"));
+    assertThat(use(replica).getVolatileBytes()).isEqualTo(4);
+
+    replica.tickAfter(100);
+    assertThat(use(replica).getVolatileBytes()).isZero();
+    assertThat(use(replica).getBytes()).isEqualTo(5);
+  }
 }

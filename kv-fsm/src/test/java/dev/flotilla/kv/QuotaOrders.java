@@ -14,6 +14,7 @@ import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.QuotaUse;
 import dev.flotilla.proto.kv.v1.SetQuotas;
 import dev.flotilla.proto.kv.v1.Victim;
+import dev.flotilla.proto.operation.QuotaRules;
 import java.util.List;
 import java.util.Objects;
 import org.assertj.core.api.Assertions;
@@ -32,6 +33,14 @@ final class QuotaOrders {
 
   static QuotaRule evicting(String prefix) {
     return counting(prefix).toBuilder().setEvicts(true).build();
+  }
+
+  static QuotaRule exact(QuotaRule rule) {
+    return rule.toBuilder().setExactSizes(true).build();
+  }
+
+  static QuotaRule evictingVolatile(String prefix) {
+    return exact(evicting(prefix)).toBuilder().setOnlyVolatile(true).build();
   }
 
   static QuotaResult send(KvReplica replica, QuotaCommand.Builder step) {
@@ -77,6 +86,7 @@ final class QuotaOrders {
         .setPrefix(utf8(prefix))
         .setBytes(bytes)
         .setEpoch(epoch)
+        .setMeasure(QuotaRules.evictableMeasure(use(replica).getRule()))
         .build();
   }
 

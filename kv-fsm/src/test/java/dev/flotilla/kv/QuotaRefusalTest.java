@@ -18,6 +18,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class QuotaRefusalTest {
   private static final CommandResult REFUSAL = QuotaLimits.refusal(Commands.utf8("q/"));
@@ -149,5 +151,51 @@ class QuotaRefusalTest {
     replica.apply(Command.newBuilder().setTick(tick).build());
 
     assertThat(use(replica).getRefusedWrites()).isEqualTo(7);
+  }
+
+  private void fillAtLevel7(boolean overfull) {
+    QuotaOrders.set(
+        replica,
+        QuotaOrders.exact(QuotaOrders.full("q/")).toBuilder().setOverfull(overfull).build());
+  }
+
+  @Test
+  void aRemovalExcusesGrowthOnlyUntilTheQuotaIsOverfull() {
+    Command judged =
+        put("q/judged", "x").toBuilder().setPassesQuota(true).setReliesOnRemoval(true).build();
+    fillAtLevel7(false);
+    assertThat(status(txn(put("q/new", "x")))).isEqualTo(Status.STATUS_INVALID);
+    assertThat(
+            List.of(
+                status(with(Deletes.DELETES_HERE, delete("q/n"), put("q/new", "larger"))),
+                status(judged),
+                status(delete("q/judged"))))
+        .containsOnly(Status.STATUS_OK);
+
+    fillAtLevel7(true);
+    assertThat(
+            List.of(
+                with(Deletes.DELETES_HERE, delete("q/a"), put("q/c", "larger")),
+                with(Deletes.DELETES_ELSEWHERE, put("q/c", "x")),
+                judged))
+        .map(replica::apply)
+        .allMatch(QuotaLimits::isRefusal);
+    assertThat(status(with(Deletes.DELETES_HERE, delete("q/a"), put("q/taken/a", "12345"))))
+        .isEqualTo(Status.STATUS_OK);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"123456789, false", "1234567890, true"})
+  void theCommitJudgesTheGrowthOfAllPartsTogether(String value, boolean isRefused) {
+    fillAtLevel7(true);
+    Attempt attempt = TxnSteps.attempt(1, "q/b");
+    CommandResult prepared = replica.apply(TxnSteps.prepare(attempt, put("q/a", value)));
+    Command commit = TxnSteps.commit(1, attempt, prepared, put("q/b", "1"));
+
+    CommandResult answer = replica.apply(commit);
+
+    assertThat(QuotaLimits.isRefusal(answer)).isEqualTo(isRefused);
+    assertThat(replica.value("q/b")).isEqualTo(isRefused ? "12345" : "1");
+    assertThat(replica.apply(commit)).isEqualTo(answer);
   }
 }

@@ -22,7 +22,10 @@ final class QuotaMetrics {
 
   static void register(PrometheusRegistry registry, Supplier<List<QuotaStatus>> quotas) {
     QuotaMetrics all = new QuotaMetrics(registry, quotas);
-    all.gauge("limit_bytes", "A quota's limit.", QuotaStatus::limitBytes);
+    all.gauge(
+        "limit_bytes",
+        "A quota's limit, including any allowance.",
+        QuotaStatus::effectiveLimitBytes);
     all.gauge("used_bytes", "The bytes under a quota, in all groups.", QuotaStatus::usedBytes);
     all.gauge("evicts", "Whether a quota evicts keys.", quota -> quota.evicts() ? 1 : 0);
     all.gauge("full", "Whether a quota refuses writes.", quota -> quota.full() ? 1 : 0);

@@ -23,18 +23,22 @@ final class QuotaFindings {
         findings.add(
             warning(
                 subject,
-                quota.evicts()
+                quota.evictionLags()
                     ? "{its|their} eviction has fallen far behind, so {it refuses|they refuse} writes that add bytes"
                     : "{it is full, and refuses|they are full, and refuse} writes that add bytes",
-                quota.evicts()
+                quota.evictionLags()
                     ? "write less, or add groups"
                     : "delete keys, or raise {it|the quotas}",
                 Runbook.QUOTA_FULL));
-      } else if (!quota.evicts() && quota.percent() >= NEARLY_FULL_PERCENT) {
+      } else if (100.0 * quota.unevictableBytes() / quota.effectiveLimitBytes()
+          >= NEARLY_FULL_PERCENT) {
         findings.add(
             warning(
                 subject,
-                "at least " + NEARLY_FULL_PERCENT + " % of {it|each} are used",
+                "at least "
+                    + NEARLY_FULL_PERCENT
+                    + " % of {it|each} are used"
+                    + (quota.onlyVolatile() ? " by keys without a TTL" : ""),
                 "delete keys, or raise {it|the quotas}",
                 Runbook.QUOTA_NEARLY_FULL));
       }

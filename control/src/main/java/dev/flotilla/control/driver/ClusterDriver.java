@@ -44,7 +44,7 @@ public final class ClusterDriver implements AutoCloseable {
   private final RouterEnvironment environment;
   private final LongSupplier wallMillis;
   private final PlacementOptions placement;
-  private final GroupLifecycle groups = new GroupLifecycle();
+  private final GroupLifecycle groups;
   private final LeaderMoves leaders = new LeaderMoves();
   private final ReplicaMoves replicas;
   private final HealthMonitor health;
@@ -75,7 +75,8 @@ public final class ClusterDriver implements AutoCloseable {
     this.placement = placement;
     this.replicas = new ReplicaMoves(ports.wrap(nodes));
     this.mover = new Mover(this.store, ports.wrap(groups), this.environment, moves);
-    this.quotas = new QuotaKeeper(ports.wrap(groups), this.environment);
+    this.quotas = new QuotaKeeper(this.store, ports.wrap(groups), this.environment);
+    this.groups = new GroupLifecycle(quotas);
     this.limits = new LimitRaiser(ports.wrap(groups));
     this.health =
         new HealthMonitor(

@@ -1,6 +1,7 @@
 package dev.flotilla.control.driver;
 
 import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.quota.QuotaKeeper;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
@@ -20,6 +21,12 @@ final class GroupLifecycle {
   /** By group: since when it is known to be drained. */
   private final SortedMap<Integer, Long> drainedSince = new TreeMap<>();
 
+  private final QuotaKeeper quotas;
+
+  GroupLifecycle(QuotaKeeper quotas) {
+    this.quotas = quotas;
+  }
+
   /** The changes that are due; each stands alone. */
   List<StateChange> next(ClusterState state, NodeReports reports, long nowNanos) {
     List<StateChange> changes = new ArrayList<>();
@@ -33,7 +40,7 @@ final class GroupLifecycle {
       if (spec.getState() != GroupState.GROUP_STATE_DRAINING || !isDrained(state, id)) {
         drainedSince.remove(id);
       } else if (nowNanos - drainedSince.computeIfAbsent(id, _ -> nowNanos) >= LINGER_NANOS) {
-        changes.add(
+        StateChange removal =
             new StateChange(state)
                 .requireUnchanged(StateKeys.SLOTS)
                 .requireNoWrites(StateKeys.MOVES)
@@ -43,7 +50,9 @@ final class GroupLifecycle {
                         .clearReplicaMove()
                         .clearLeaderMove()
                         .build())
-                .delete(StateKeys.GROUPS + id));
+                .delete(StateKeys.GROUPS + id);
+        quotas.retireCounters(state, id, removal);
+        changes.add(removal);
       }
     }
     return changes;

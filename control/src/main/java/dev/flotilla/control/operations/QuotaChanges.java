@@ -43,19 +43,36 @@ final class QuotaChanges {
             "No quota may lie within another, and there is one on " + nameOf(other) + ".");
       }
     }
-    boolean isSame = quota.equals(quotas.put(quota.getPrefix(), quota));
+    if (quota.getOnlyVolatile() && state.level() < Levels.V0_6) {
+      throw RefusedChange.conflict(
+          "The cluster can still go back to 0.5, which would evict keys without a TTL too. Once all"
+              + " processes are upgraded, run flotilla upgrade finalize.");
+    }
+    // The counters outlive a change of the quota, but an allowance ends with it.
+    Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
+    Quota stored =
+        quota.toBuilder()
+            .setExactSizes(state.level() >= Levels.V0_6)
+            .setRetiredEvictedKeys(old.getRetiredEvictedKeys())
+            .setRetiredRefusedWrites(old.getRetiredRefusedWrites())
+            .build();
+    quotas.put(quota.getPrefix(), stored);
     if (quotas.size() > QuotaLimits.MAX_QUOTAS) {
       throw RefusedChange.conflict("A cluster has at most " + QuotaLimits.MAX_QUOTAS + " quotas.");
     }
     return decision(
-        !isSame,
+        !stored.equals(old),
         "The keys under %s may have %d bytes. Beyond that, %s."
-            .formatted(
-                name,
-                quota.getBytes(),
-                quota.getEvicts()
-                    ? "those that were unused for longest are deleted"
-                    : "writes that add bytes are refused"));
+            .formatted(name, quota.getBytes(), policyOf(quota)));
+  }
+
+  private static String policyOf(Quota quota) {
+    if (quota.getOnlyVolatile()) {
+      return "those with a TTL that were unused for longest are deleted";
+    }
+    return quota.getEvicts()
+        ? "those that were unused for longest are deleted"
+        : "writes that add bytes are refused";
   }
 
   private static void check(Quota quota, String prefix) {

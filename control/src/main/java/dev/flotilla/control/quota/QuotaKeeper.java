@@ -4,14 +4,20 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.kv.v1.EvictionGoal;
 import dev.flotilla.proto.kv.v1.FindVictims;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaList;
+import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.QuotaUse;
 import dev.flotilla.proto.kv.v1.SetQuotas;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.QuotaRules;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -45,6 +51,7 @@ public final class QuotaKeeper {
 
   private static final int URGENT_KEYS = 4_096;
 
+  private final StateStore store;
   private final GroupCalls calls;
   private final RouterEnvironment environment;
   private final QuotaSurvey survey;
@@ -56,11 +63,13 @@ public final class QuotaKeeper {
 
   private @Nullable ClusterState state;
   private boolean running;
+  private boolean finishingRecount;
 
   /** The revision of an empty list of quotas that all groups have; 0 = there never was a list. */
   private long emptyRevision;
 
-  public QuotaKeeper(GroupCalls calls, RouterEnvironment environment) {
+  public QuotaKeeper(StateStore store, GroupCalls calls, RouterEnvironment environment) {
+    this.store = store;
     this.calls = calls;
     this.environment = environment;
     survey = new QuotaSurvey(calls, environment.ticker());
@@ -74,6 +83,24 @@ public final class QuotaKeeper {
     state = next;
     if (!running) {
       nextRound();
+    }
+  }
+
+  /**
+   * Adds a drained group's counters to the change that removes the group, so that the totals of
+   * evicted keys and refused writes do not fall.
+   */
+  public void retireCounters(ClusterState basis, int group, StateChange removal) {
+    QuotaList.Builder next = QuotaList.newBuilder();
+    for (Quota quota : basis.quotas()) {
+      QuotaUse use = survey.lastUse(group, quota.getPrefix());
+      next.addQuotas(
+          quota.toBuilder()
+              .setRetiredEvictedKeys(quota.getRetiredEvictedKeys() + use.getEvictedKeys())
+              .setRetiredRefusedWrites(quota.getRetiredRefusedWrites() + use.getRefusedWrites()));
+    }
+    if (basis.level() >= Levels.V0_6 && !next.getQuotasList().equals(basis.quotas())) {
+      removal.put(StateKeys.QUOTAS, next.build());
     }
   }
 
@@ -104,20 +131,9 @@ public final class QuotaKeeper {
     Map<Integer, QuotaSurvey.Answer> answers = survey.recentAnswers();
     SetQuotas.Builder wanted = SetQuotas.newBuilder().setRevision(basis.revision());
     for (Quota quota : basis.quotas()) {
-      long sum =
-          answers.values().stream()
-              .mapToLong(answer -> answer.use(quota.getPrefix()).getBytes())
-              .sum();
-      if (quota.getEvicts()) {
-        orderEviction(quota, sum, answers);
-      }
-      boolean isFull = quota.getEvicts() ? isBehind(quota, sum, answers) : sum >= quota.getBytes();
-      wanted
-          .addRulesBuilder()
-          .setPrefix(quota.getPrefix())
-          .setEvicts(quota.getEvicts())
-          .setFullMillis(isFull ? FULL_MILLIS : 0);
+      wanted.addRules(enforce(basis, quota, answers));
     }
+    finishRecounts(basis, answers);
     SetQuotas rules = wanted.build();
     List<Integer> outdated =
         answers.keySet().stream()
@@ -130,6 +146,46 @@ public final class QuotaKeeper {
     }
   }
 
+  /** Orders the evictions that a quota needs, and returns the rule that the groups should have. */
+  private QuotaRule enforce(
+      ClusterState basis, Quota quota, Map<Integer, QuotaSurvey.Answer> answers) {
+    ByteString prefix = quota.getPrefix();
+    QuotaRule rule =
+        QuotaRule.newBuilder()
+            .setPrefix(prefix)
+            .setEvicts(quota.getEvicts())
+            .setOnlyVolatile(quota.getOnlyVolatile())
+            .setExactSizes(quota.getExactSizes())
+            .setRecounts(QuotaRecount.isDue(basis, quota))
+            .build();
+    long limit = quota.getBytes() + quota.getAllowanceBytes();
+    long sum = answers.values().stream().mapToLong(answer -> answer.use(prefix).getBytes()).sum();
+    long unevictable = quota.getEvicts() ? 0 : sum;
+    if (quota.getOnlyVolatile()) {
+      unevictable =
+          answers.values().stream().mapToLong(answer -> answer.persistentBytes(prefix)).sum();
+    }
+    if (quota.getEvicts()) {
+      orderEviction(rule, Math.max(0, limit - unevictable), sum - unevictable, answers);
+    }
+    boolean isFull = unevictable >= limit || (sum / 2 > limit && isLosing(prefix, answers));
+    return rule.toBuilder()
+        .setFullMillis(isFull ? FULL_MILLIS : 0)
+        .setOverfull(basis.level() >= Levels.V0_6 && unevictable - limit >= limit / 2)
+        .build();
+  }
+
+  /** If the write fails, a later round repeats it. */
+  private void finishRecounts(ClusterState basis, Map<Integer, QuotaSurvey.Answer> answers) {
+    if (!finishingRecount) {
+      QuotaRecount.finish(basis, answers.values())
+          .ifPresent(change -> {
+            finishingRecount = true;
+            var _ = store.commit(change).whenComplete((_, _) -> finishingRecount = false);
+          });
+    }
+  }
+
   // ---- rules ----
 
   /** A quota that stays full is renewed when half of its time has passed. */
@@ -138,7 +194,7 @@ public final class QuotaKeeper {
       QuotaUse use = answer.use(wanted.getPrefix());
       long leftMillis = use.getRule().getFullMillis();
       if (!use.hasRule()
-          || use.getRule().getEvicts() != wanted.getEvicts()
+          || !use.getRule().equals(wanted.toBuilder().setFullMillis(leftMillis).build())
           || (wanted.getFullMillis() == 0 ? leftMillis > 0 : leftMillis < FULL_MILLIS / 2)) {
         return false;
       }
@@ -159,29 +215,38 @@ public final class QuotaKeeper {
 
   // ---- eviction ----
 
-  private void orderEviction(Quota quota, long sum, Map<Integer, QuotaSurvey.Answer> answers) {
-    ByteString prefix = quota.getPrefix();
-    long goal = quota.getBytes() - quota.getBytes() / 10;
+  /**
+   * @param room the part of the limit that is left for evictable keys
+   * @param sum the bytes of those keys
+   */
+  private void orderEviction(
+      QuotaRule rule, long room, long sum, Map<Integer, QuotaSurvey.Answer> answers) {
+    ByteString prefix = rule.getPrefix();
+    QuotaMeasure measure = QuotaRules.evictableMeasure(rule);
+    long goal = room - room / 10;
     if (sum <= goal) {
       evictions.values().forEach(eviction -> eviction.cancel(prefix));
     }
-    // A group that is still counting cannot evict, so the others would do its share.
-    if (sum <= quota.getBytes()
+    // A group that has not counted by this measure cannot evict, so the others would do its share.
+    if (sum <= room
         || answers.values().stream()
             .map(answer -> answer.use(prefix))
-            .anyMatch(use -> use.getCounting() && use.getKeys() > 0)) {
+            .anyMatch(use ->
+                use.getKeys() > 0
+                    && (use.getCounting()
+                        || QuotaRules.evictableMeasure(use.getRule()) != measure))) {
       return;
     }
     // If every group rounded up, a few large keys in many groups would all go.
     int largest =
         answers.entrySet().stream()
-            .max(Comparator.comparingLong(each -> each.getValue().use(prefix).getBytes()))
+            .max(Comparator.comparingLong(each -> each.getValue().evictableBytes(prefix)))
             .map(Map.Entry::getKey)
             .orElse(0);
-    int maxKeys = sum - quota.getBytes() > quota.getBytes() / 20 ? URGENT_KEYS : CALM_KEYS;
-    divide(prefix, goal, answers)
+    int maxKeys = sum - room > room / 20 ? URGENT_KEYS : CALM_KEYS;
+    divide(prefix, measure, goal, answers)
         .forEach((group, own) -> {
-          long bytes = Objects.requireNonNull(answers.get(group)).use(prefix).getBytes();
+          long bytes = Objects.requireNonNull(answers.get(group)).evictableBytes(prefix);
           FindVictims.Builder search = FindVictims.newBuilder().setGoal(own).setMaxKeys(maxKeys);
           if (bytes > own.getBytes()) {
             evictions
@@ -197,7 +262,10 @@ public final class QuotaKeeper {
    * quick groups, for as long as another is slow or silent.
    */
   private Map<Integer, EvictionGoal> divide(
-      ByteString prefix, long totalBytes, Map<Integer, QuotaSurvey.Answer> answers) {
+      ByteString prefix,
+      QuotaMeasure measure,
+      long totalBytes,
+      Map<Integer, QuotaSurvey.Answer> answers) {
     Map<Integer, EvictionGoal> goals = new TreeMap<>();
     long restBytes = totalBytes;
     long restUsed = 0;
@@ -206,7 +274,7 @@ public final class QuotaKeeper {
       EvictionGoal kept =
           eviction == null ? null : eviction.goalSince(prefix, each.getValue().askedNanos());
       if (kept == null) {
-        restUsed += each.getValue().use(prefix).getBytes();
+        restUsed += each.getValue().evictableBytes(prefix);
       } else {
         goals.put(each.getKey(), kept);
         restBytes -= kept.getBytes();
@@ -219,18 +287,18 @@ public final class QuotaKeeper {
             EvictionGoal.newBuilder()
                 .setPrefix(prefix)
                 .setEpoch(answer.epoch())
-                .setBytes((long) (share * answer.use(prefix).getBytes()))
+                .setMeasure(measure)
+                .setBytes((long) (share * answer.evictableBytes(prefix)))
                 .build()));
     return goals;
   }
 
-  private boolean isBehind(Quota quota, long sum, Map<Integer, QuotaSurvey.Answer> answers) {
-    return sum / 2 > quota.getBytes()
-        && answers.entrySet().stream()
-            .anyMatch(each -> {
-              GroupEviction eviction = evictions.get(each.getKey());
-              long bytes = each.getValue().use(quota.getPrefix()).getBytes();
-              return eviction != null && eviction.isLosing(quota.getPrefix(), bytes, BEHIND_NANOS);
-            });
+  private boolean isLosing(ByteString prefix, Map<Integer, QuotaSurvey.Answer> answers) {
+    return answers.entrySet().stream()
+        .anyMatch(each -> {
+          GroupEviction eviction = evictions.get(each.getKey());
+          long bytes = each.getValue().evictableBytes(prefix);
+          return eviction != null && eviction.isLosing(prefix, bytes, BEHIND_NANOS);
+        });
   }
 }

@@ -14,6 +14,9 @@ import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaQuery;
 import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.QuotaUse;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -41,10 +44,27 @@ public final class QuotaSurvey {
    * A group's answer.
    *
    * @param uses by prefix
+   * @param slots that the uses include; empty from a node of release 0.5
    */
-  record Answer(long epoch, Map<ByteString, QuotaUse> uses, long askedNanos) {
+  record Answer(long epoch, Map<ByteString, QuotaUse> uses, BitSet slots, long askedNanos) {
     QuotaUse use(ByteString prefix) {
       return uses.getOrDefault(prefix, QuotaUse.getDefaultInstance());
+    }
+
+    /** The bytes of the keys that the quota's policy may evict. */
+    long evictableBytes(ByteString prefix) {
+      QuotaUse use = use(prefix);
+      return use.getRule().getOnlyVolatile() ? use.getVolatileBytes() : use.getBytes();
+    }
+
+    /**
+     * The bytes of keys without a TTL, if the quota spares those and they are counted; otherwise 0.
+     */
+    long persistentBytes(ByteString prefix) {
+      QuotaUse use = use(prefix);
+      return use.hasVolatileBytes() && !use.getCounting()
+          ? use.getBytes() - use.getVolatileBytes()
+          : 0;
     }
   }
 
@@ -121,45 +141,91 @@ public final class QuotaSurvey {
     }
     Map<ByteString, QuotaUse> uses = new LinkedHashMap<>();
     result.get().getUsesList().forEach(use -> uses.put(use.getRule().getPrefix(), use));
-    answers.put(group, new Answer(result.get().getEpoch(), uses, askedNanos));
+    BitSet slots = BitSet.valueOf(result.get().getServedSlots().asReadOnlyByteBuffer());
+    answers.put(group, new Answer(result.get().getEpoch(), uses, slots, askedNanos));
     silent.remove(group);
     return true;
   }
 
   /** By group. One that is slow or silent keeps its last answer for ten seconds. */
   synchronized SortedMap<Integer, Answer> recentAnswers() {
-    SortedMap<Integer, Answer> recent = new TreeMap<>(answers);
+    SortedMap<Integer, Answer> recent = disjointAnswers();
     recent.values().removeIf(answer -> ticker.nanoTime() - answer.askedNanos >= TRUSTED_NANOS);
     return recent;
+  }
+
+  /**
+   * The last answers by group, except those that share a slot with a newer one. Such an answer is
+   * from before a move, and adding it would count the moved keys twice.
+   */
+  private SortedMap<Integer, Answer> disjointAnswers() {
+    long nowNanos = ticker.nanoTime();
+    List<Map.Entry<Integer, Answer>> oldestFirst = new ArrayList<>(answers.entrySet());
+    oldestFirst.sort(
+        Map.Entry.comparingByValue(
+            Comparator.comparingLong((Answer answer) -> answer.askedNanos - nowNanos)
+                .thenComparingLong(Answer::epoch)));
+    SortedMap<Integer, Answer> disjoint = new TreeMap<>();
+    BitSet counted = new BitSet();
+    for (Map.Entry<Integer, Answer> each : oldestFirst.reversed()) {
+      if (!counted.intersects(each.getValue().slots)) {
+        counted.or(each.getValue().slots);
+        disjoint.put(each.getKey(), each.getValue());
+      }
+    }
+    return disjoint;
+  }
+
+  /** A group's last report on a quota, however old; all zeros if there is none. */
+  synchronized QuotaUse lastUse(int group, ByteString prefix) {
+    Answer answer = answers.get(group);
+    return answer == null ? QuotaUse.getDefaultInstance() : answer.use(prefix);
   }
 
   /** By the last answers, however old they are. */
   public synchronized List<QuotaStatus> statuses(ClusterState state) {
     List<Integer> all = groupsOf(state);
+    Map<Integer, Answer> disjoint = disjointAnswers();
     List<String> silentNames =
         all.stream()
-            .filter(silent::contains)
+            .filter(group ->
+                silent.contains(group)
+                    || (answers.containsKey(group) && !disjoint.containsKey(group)))
             .map(group -> Objects.requireNonNull(state.groups().get(group)).getName())
             .toList();
-    return state.quotas().stream().map(quota -> status(quota, all, silentNames)).toList();
+    return state.quotas().stream()
+        .map(quota -> status(quota, QuotaRecount.isDue(state, quota), all, disjoint, silentNames))
+        .toList();
   }
 
-  private QuotaStatus status(Quota quota, List<Integer> all, List<String> silentNames) {
+  private QuotaStatus status(
+      Quota quota,
+      boolean recounts,
+      List<Integer> all,
+      Map<Integer, Answer> disjoint,
+      List<String> silentNames) {
     long bytes = 0;
     long keys = 0;
-    long evicted = 0;
-    long refused = 0;
+    long persistent = 0;
+    long evicted = quota.getRetiredEvictedKeys();
+    long refused = quota.getRetiredRefusedWrites();
     boolean full = false;
-    boolean counting = false;
+    boolean counting = recounts;
     for (int group : all) {
-      Answer answer = answers.get(group);
-      QuotaUse use = answer == null ? QuotaUse.getDefaultInstance() : answer.use(quota.getPrefix());
-      bytes += use.getBytes();
-      keys += use.getKeys();
+      QuotaUse use = lastUse(group, quota.getPrefix());
+      Answer counted = disjoint.get(group);
+      if (counted != null) {
+        bytes += use.getBytes();
+        keys += use.getKeys();
+        persistent += counted.persistentBytes(quota.getPrefix());
+      }
       evicted += use.getEvictedKeys();
       refused += use.getRefusedWrites();
       full |= use.getRule().getFullMillis() > 0 && !silent.contains(group);
-      counting |= use.getCounting() || !use.hasRule();
+      counting |=
+          use.getCounting()
+              || !use.hasRule()
+              || use.getRule().getExactSizes() != quota.getExactSizes();
     }
     return new QuotaStatus(
         quota.getPrefix().toStringUtf8(),
@@ -171,6 +237,9 @@ public final class QuotaSurvey {
         refused,
         full,
         counting,
-        silentNames);
+        silentNames,
+        quota.getOnlyVolatile(),
+        persistent,
+        quota.getAllowanceBytes());
   }
 }

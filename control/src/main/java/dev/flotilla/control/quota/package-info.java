@@ -9,15 +9,16 @@
  *   <li>It sends the rules through the log of each group that has others. They say which quotas are
  *       full. The group refuses writes when it applies them, so a refusal is final like any answer,
  *       and no write waits for a sum.
- *   <li>If an evicting quota is exceeded, it gives each group a goal in proportion to its bytes.
- *       The group's leader chooses the keys, and a command deletes those that have not changed
- *       ({@code GroupEviction}).
+ *   <li>If an evicting quota is exceeded, it gives each group a goal in proportion to its evictable
+ *       bytes. The group's leader chooses the keys, and a command deletes those that have not
+ *       changed ({@code GroupEviction}).
  * </ol>
  *
- * <p>The keeper stores nothing. A goal is a number of bytes to keep, so a step that comes twice
- * evicts no more than one does. A quota stays full for ten seconds unless it is said again, so
- * without a keeper writes go on. A group that is silent or still counting can only make the sum too
- * low, once its last answer is ten seconds old.
+ * <p>The keeper stores only the result of a recount ({@code QuotaRecount}) and the counters of
+ * removed groups. A goal is a number of bytes to keep, so a step that comes twice evicts no more
+ * than one does. A quota stays full for ten seconds unless it is said again, so without a keeper
+ * writes go on. A group that is silent or still counting can only make the sum too low, once its
+ * last answer is ten seconds old.
  */
 @NullMarked
 package dev.flotilla.control.quota;

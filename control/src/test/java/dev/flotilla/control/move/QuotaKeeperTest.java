@@ -8,19 +8,28 @@ import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.quota.QuotaSurvey;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
 import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.level.Levels;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The keeper in a real driver, over real state machines. It lies here for the scene. */
 class QuotaKeeperTest {
   private static final int KEY_BYTES = 100;
+  private static final long STREAM_BYTES = 3_000_000;
 
   private final MoveScene scene = new MoveScene(1);
   private final QuotaSurvey survey = new QuotaSurvey(scene, scene.cluster.environment().ticker());
@@ -74,7 +83,8 @@ class QuotaKeeperTest {
     write("other/", 1);
     assertThat(status())
         .isEqualTo(
-            new QuotaStatus("t/", 10_000, false, 10_000, 100, 0, 25, true, false, List.of()));
+            new QuotaStatus(
+                "t/", 10_000, false, 10_000, 100, 0, 25, true, false, List.of(), false, 0, 0));
 
     scene.put("t/1", "");
     pass(1);
@@ -215,5 +225,167 @@ class QuotaKeeperTest {
 
     assertThat(scene.calls).isEqualTo(idle);
     write("t/", 1);
+  }
+
+  private void setLevel(int level) {
+    scene.cluster.apply(
+        new StateChange(scene.cluster.state)
+            .put(ClusterLevel.newBuilder().setLevel(level).setMovesAllowed(true).build()));
+  }
+
+  /** Writes the root of a stream that has a consumer group and {@link #STREAM_BYTES} of entries. */
+  private void writeStream(String key) {
+    String start = "010000020100";
+    String entries =
+        "011b0019"
+            + "000000000001"
+            + "0000000001"
+            + "%012x".formatted(STREAM_BYTES)
+            + "00".repeat(8);
+    String groups = "01" + "0020" + "0167" + "1d" + "00".repeat(29) + "0000".repeat(5);
+    Command.Builder command = Command.newBuilder();
+    Commit.Builder commit = command.getCommitBuilder();
+    commit.getAttemptBuilder().setAnchorSlot(MoveScene.slotOf(key));
+    commit
+        .getPartBuilder()
+        .addOpsBuilder()
+        .getPutBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setType(ValueType.VALUE_TYPE_STREAM)
+        .setValue(ByteString.fromHex(start + entries + groups));
+    assertThat(scene.execute(scene.ownerOf(key), command.build()).getStatus())
+        .isEqualTo(Status.STATUS_OK);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  void aRecountNeitherEvictsNorRefusesAndLeavesTheSameRoom(boolean evicts, boolean isRestored) {
+    writeStream("t/stream");
+    write("t/", 600);
+    // Restored groups get the old quota only at level 7, and have no count yet.
+    setLevel(isRestored ? Levels.V0_6 : Levels.V0_5);
+    setQuotas(quota("t/", 1_000, evicts));
+    if (!isRestored) {
+      pass(3);
+      assertThat(status().keys()).isEqualTo(601);
+      assertThat(status().usedBytes()).isLessThan(STREAM_BYTES);
+      setLevel(Levels.V0_6);
+    }
+
+    for (int i = 0; i < 398; i++) {
+      write("t/", 1);
+      scene.cluster.pass(Duration.ofMillis(10));
+    }
+    assertThat(status().usedBytes()).isGreaterThan(STREAM_BYTES);
+    assertThat(status().allowanceBytes()).isEqualTo(STREAM_BYTES);
+    assertThat(status().counting()).isFalse();
+    assertThat(scene.storedKeys()).isEqualTo(999);
+
+    write("t/", 2);
+    pass(2);
+    assertThat(evicts ? status().evictedKeys() > 0 : status().full()).isTrue();
+  }
+
+  @Test
+  void aQuotaThatHoldsItsExactCountGetsNoAllowance() {
+    writeStream("t/stream");
+    setLevel(Levels.V0_6);
+    setQuotas(quota("t/", 100_000, false));
+    pass(3);
+
+    assertThat(status().usedBytes()).isGreaterThan(STREAM_BYTES);
+    assertThat(status().allowanceBytes()).isZero();
+  }
+
+  @Test
+  void aRecountWaitsForASilentGroup() {
+    writeStream("t/" + tagOf(2));
+    scene.group(2).down = true;
+    setLevel(Levels.V0_6);
+    setQuotas(quota("t/", 10, true));
+    pass(15);
+    scene.group(2).down = false;
+    pass(4);
+
+    assertThat(status().allowanceBytes()).isEqualTo(STREAM_BYTES);
+    assertThat(scene.storedKeys()).isOne();
+  }
+
+  @Test
+  void aVolatileQuotaEvictsWhereTheTtlsAreAndRefusesWhenNoneIsLeft() {
+    setLevel(Levels.V0_6);
+    write("c/" + tagOf(1), 50);
+    for (int i = 100; i < 200; i++) {
+      ByteString key = ByteString.copyFromUtf8("c/" + tagOf(2) + i);
+      Put.Builder put =
+          Put.newBuilder()
+              .setKey(key)
+              .setValue(ByteString.copyFrom(new byte[KEY_BYTES - key.size()]))
+              .setTtlMillis(600_000);
+      scene.execute(2, Command.newBuilder().setPut(put).build());
+    }
+    setQuotas(quota("c/", 100, true).toBuilder().setOnlyVolatile(true).setExactSizes(true).build());
+    pass(3);
+    assertThat(status().keys()).isEqualTo(50 + 45);
+    assertThat(status().persistentBytes()).isEqualTo(50 * KEY_BYTES);
+
+    write("c/", 60);
+    pass(3);
+    assertThat(status().keys()).isEqualTo(110);
+    assertThat(status().evictedKeys()).isEqualTo(100);
+    assertThat(status().remark()).isEqualTo("full");
+    assertThat(write("c/")).isEqualTo(Status.STATUS_INVALID);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"7, 149, false", "7, 150, true", "6, 300, false"})
+  void fromLevel7AQuotaIsOverfullAtOneAndAHalfTimesItsLimit(int level, int keys, boolean overfull) {
+    setLevel(level);
+    write("t/", keys);
+    setQuotas(quota("t/", 100, false));
+    pass(3);
+
+    Command.Builder write = Command.newBuilder().setPassesQuota(true).setReliesOnRemoval(true);
+    write.getPutBuilder().setKey(ByteString.copyFromUtf8("t/new"));
+    assertThat(scene.execute(scene.ownerOf("t/new"), write.build()).getStatus())
+        .isEqualTo(overfull ? Status.STATUS_INVALID : Status.STATUS_OK);
+  }
+
+  @Test
+  void theCountersOutliveARemovedGroup() {
+    setLevel(Levels.V0_6);
+    write("c/" + tagOf(2), 20);
+    setQuotas(quota("c/", 10, false));
+    pass(3);
+    assertThat(write("c/" + tagOf(2))).isEqualTo(Status.STATUS_INVALID);
+    setQuotas(quota("c/", 10, true));
+    pass(3);
+    assertThat(status().evictedKeys()).isEqualTo(11);
+
+    scene.drain(2);
+    scene.runUntil(() -> !scene.cluster.state.groups().containsKey(2));
+
+    assertThat(List.of(status().evictedKeys(), status().refusedWrites())).containsExactly(11L, 1L);
+  }
+
+  @Test
+  void aSlotCountsOnceIfItsSourceFallsSilentAfterTheHandover() {
+    scene.allowMoves(false);
+    scene.setWeight(3, 1);
+    String tag = scene.movingTag();
+    int source = scene.ownerOf(tag);
+    write("c/" + tag, 80);
+    setQuotas(quota("c/", 100, true));
+    pass(2);
+    assertThat(status().keys()).isEqualTo(80);
+
+    scene.afterStep =
+        step -> scene.group(source).down |= step.hasActivate() && scene.ownerOf(tag) == 3;
+    scene.allowMoves(true);
+    scene.runUntil(() -> scene.group(source).down);
+    pass(5);
+
+    assertThat(status().evictedKeys()).isZero();
+    assertThat(status().keys()).isEqualTo(80);
   }
 }

@@ -6,6 +6,7 @@ import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,35 +34,47 @@ public final class QuotaAudit {
     if (ledger.rulesRecord().length == 0) {
       return List.of();
     }
+    return ledger.measures().stream()
+        .flatMap(measure -> wrongCounts(engine, ledger, group, measure).stream())
+        .toList();
+  }
+
+  private static List<String> wrongCounts(
+      KvEngine engine, QuotaLedger ledger, QuotaGroup group, QuotaMeasure measure) {
+    List<CountedQuota> quotas =
+        ledger.all().stream().filter(quota -> quota.tally(measure) != null).toList();
     Map<Place, Count> walked = new LinkedHashMap<>();
     Map<Integer, Count> sums = new LinkedHashMap<>();
     engine.scan(
         KeyCodec.slot(0),
         RecordKeys.allocate(Slots.COUNT, 0),
         (key, value) -> {
-          for (CountedQuota quota : ledger.all()) {
+          for (CountedQuota quota : quotas) {
+            Tally tally = Objects.requireNonNull(quota.tally(measure));
             if (RecordKind.of(key).countedKeys() > 0
                 && KeyCodec.userKey(key).startsWith(quota.prefix)
-                && isPassed(quota, KeyCodec.userKey(key))) {
-              long bytes = KeyCodec.userKeyBytes(key) + DataRecord.parse(value).contentBytes();
+                && isPassed(tally, KeyCodec.userKey(key))
+                && tally.includes(DataRecord.parse(value))) {
+              long bytes = tally.bytesOf(key, DataRecord.parse(value));
               int slot = KeyCodec.slotOf(key);
               walked.merge(new Place(slot, quota.id), new Count(bytes, 1), Count::plus);
               sums.merge(
                   quota.id, group.owns(slot) ? new Count(bytes, 1) : Count.NONE, Count::plus);
             }
           }
-          return true;
+          return !quotas.isEmpty();
         });
     List<String> wrong = new ArrayList<>();
-    for (CountedQuota quota : ledger.all()) {
-      Count counted = new Count(quota.bytes, quota.keys);
+    for (CountedQuota quota : quotas) {
+      Tally tally = Objects.requireNonNull(quota.tally(measure));
+      Count counted = new Count(tally.bytes, tally.keys);
       Count found = sums.getOrDefault(quota.id, Count.NONE);
       if (!counted.equals(found)) {
         wrong.add(quota.prefix.toStringUtf8() + " has " + found + ", not " + counted);
       }
     }
     ledger
-        .counts()
+        .countsBy(measure)
         .forEach(
             _ -> true,
             (slot, quota, bytes, keys) -> {
@@ -75,8 +88,8 @@ public final class QuotaAudit {
     return wrong;
   }
 
-  private static boolean isPassed(CountedQuota quota, ByteString name) {
-    byte[] next = quota.uncounted;
+  private static boolean isPassed(Tally tally, ByteString name) {
+    byte[] next = tally.uncounted;
     return next == null || Arrays.compareUnsigned(name.toByteArray(), next) < 0;
   }
 }

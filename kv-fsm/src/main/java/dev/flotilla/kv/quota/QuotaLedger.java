@@ -8,7 +8,9 @@ import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.SetQuotas;
 import dev.flotilla.proto.operation.QuotaLimits;
@@ -16,7 +18,11 @@ import dev.flotilla.range.RangeOrder;
 import dev.flotilla.slot.KeyHash;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntPredicate;
@@ -30,7 +36,7 @@ public final class QuotaLedger implements KeyListener {
 
   private final ReplicatedState state;
   private final QuotaGroup group;
-  private final SlotCounts counts;
+  private final Map<QuotaMeasure, SlotCounts> counts = new EnumMap<>(QuotaMeasure.class);
   private final LastUses uses;
 
   /** Ascending by prefix. */
@@ -50,7 +56,11 @@ public final class QuotaLedger implements KeyListener {
   public QuotaLedger(ReplicatedState state, QuotaGroup group, int memoryBytes) {
     this.state = state;
     this.group = group;
-    counts = new SlotCounts(state);
+    counts.put(QuotaMeasure.QUOTA_MEASURE_LEGACY, new SlotCounts(state, KeyCodec.QUOTA_COUNTS));
+    counts.put(
+        QuotaMeasure.QUOTA_MEASURE_EXACT, new SlotCounts(state, KeyCodec.QUOTA_EXACT_COUNTS));
+    counts.put(
+        QuotaMeasure.QUOTA_MEASURE_VOLATILE, new SlotCounts(state, KeyCodec.QUOTA_VOLATILE_COUNTS));
     uses = new LastUses(memoryBytes);
   }
 
@@ -66,9 +76,9 @@ public final class QuotaLedger implements KeyListener {
       while (!reader.atEnd()) {
         CountedQuota quota =
             new CountedQuota(reader.readByte(), ByteString.copyFrom(reader.readBytes()));
-        quota.evicts = reader.readByte() != 0;
+        quota.setFlags(reader.readByte());
         quota.fullUntilMillis = reader.readNumber();
-        quota.decodeProgress(Objects.requireNonNull(state.get(progressKey(quota))));
+        quota.loadProgress(state);
         stored.add(quota);
       }
     }
@@ -82,7 +92,7 @@ public final class QuotaLedger implements KeyListener {
     Arrays.fill(byId, null);
     next.forEach(quota -> byId[quota.id] = quota);
     latestFullMillis = next.stream().mapToLong(quota -> quota.fullUntilMillis).max().orElse(0);
-    uses.setActive(next.stream().anyMatch(quota -> quota.evicts));
+    uses.setActive(next.stream().anyMatch(quota -> quota.rule.getEvicts()));
   }
 
   /** For the state hash; empty if the group has never had a quota. */
@@ -105,14 +115,16 @@ public final class QuotaLedger implements KeyListener {
     for (QuotaRule rule : command.getRulesList()) {
       CountedQuota known = named(rule.getPrefix());
       CountedQuota quota = known == null ? create(rule.getPrefix()) : known;
-      if (quota.evicts && !rule.getEvicts()) {
+      if (!rule.getEvicts() || (rule.getOnlyVolatile() && !quota.rule.getOnlyVolatile())) {
         uses.forgetAll(quota.id);
       }
-      quota.evicts = rule.getEvicts();
+      int flags = CountedQuota.flagsOf(rule);
+      quota.setFlags(flags);
+      keepTallies(quota, quota.neededMeasures());
       long fullMillis = Math.clamp(rule.getFullMillis(), 0, RecordFormat.MAX_TTL_MILLIS);
       quota.fullUntilMillis = fullMillis == 0 ? 0 : state.clockMillis() + fullMillis;
       writer.writeByte(quota.id).writeNumber(quota.prefix.size()).writeBytes(quota.prefix);
-      writer.writeByte(quota.evicts ? 1 : 0).writeNumber(quota.fullUntilMillis);
+      writer.writeByte(flags).writeNumber(quota.fullUntilMillis);
       next.add(quota);
     }
     adopt(next, writer.toArray());
@@ -134,25 +146,36 @@ public final class QuotaLedger implements KeyListener {
   private CountedQuota create(ByteString prefix) {
     CountedQuota quota = new CountedQuota(Arrays.asList(byId).indexOf(null), prefix);
     byId[quota.id] = quota;
-    saveProgress(quota);
+    quota.saveProgress(state);
     return quota;
   }
 
   private void remove(CountedQuota quota) {
     byId[quota.id] = null;
-    counts.remove(quota.id);
+    keepTallies(quota, EnumSet.noneOf(QuotaMeasure.class));
     uses.forgetAll(quota.id);
-    state.staged().delete(progressKey(quota));
+    state.staged().delete(quota.progressKey());
   }
 
-  void saveProgress(CountedQuota quota) {
-    state.staged().put(progressKey(quota), quota.encodeProgress());
-  }
-
-  private static byte[] progressKey(CountedQuota quota) {
-    byte[] key = Arrays.copyOf(KeyCodec.QUOTA_PROGRESS, KeyCodec.QUOTA_PROGRESS.length + 1);
-    key[key.length - 1] = (byte) quota.id;
-    return key;
+  /** Deletes the quota's tallies of other measures, and starts a walk for each missing one. */
+  private void keepTallies(CountedQuota quota, Set<QuotaMeasure> measures) {
+    for (Tally tally : List.copyOf(quota.tallies)) {
+      if (!measures.contains(tally.measure)) {
+        quota.tallies.remove(tally);
+        countsBy(tally.measure).remove(quota.id);
+        tally.uncounted = null;
+        quota.saveWalk(state, tally);
+      }
+    }
+    for (QuotaMeasure measure : measures) {
+      if (quota.tally(measure) == null) {
+        Tally tally = new Tally(measure, quota.prefixBytes);
+        quota.tallies.add(tally);
+        quota.saveWalk(state, tally);
+      }
+    }
+    // A replica that has restarted must walk the tallies in the same order as the others.
+    quota.tallies.sort(Comparator.comparing(tally -> tally.measure));
   }
 
   // ---- finding ----
@@ -195,8 +218,12 @@ public final class QuotaLedger implements KeyListener {
     return null;
   }
 
-  SlotCounts counts() {
-    return counts;
+  Set<QuotaMeasure> measures() {
+    return counts.keySet();
+  }
+
+  SlotCounts countsBy(QuotaMeasure measure) {
+    return Objects.requireNonNull(counts.get(measure));
   }
 
   LastUses uses() {
@@ -211,45 +238,58 @@ public final class QuotaLedger implements KeyListener {
     if (quota == null) {
       return;
     }
-    if (quota.counts(key)) {
-      int keys = (after == null ? 0 : 1) - (before == null ? 0 : 1);
-      add(quota, KeyCodec.slotOf(key), bytesOf(key, after) - bytesOf(key, before), keys);
+    for (Tally tally : quota.tallies) {
+      if (tally.hasPassed(key)) {
+        count(quota, tally, key, before, after);
+      }
     }
-    if (quota.evicts && after == null) {
-      uses.forget(KeyHash.of(KeyCodec.userKey(key)));
-    } else if (quota.evicts) {
+    if (after != null && quota.mayEvict(after)) {
       uses.add(KeyHash.of(KeyCodec.userKey(key)), quota.id);
+    } else if (quota.rule.getEvicts()) {
+      uses.forget(KeyHash.of(KeyCodec.userKey(key)));
     }
   }
 
-  static long bytesOf(byte[] key, @Nullable DataRecord record) {
-    return record == null ? 0 : KeyCodec.userKeyBytes(key) + record.contentBytes();
-  }
-
-  void add(CountedQuota quota, int slot, long bytes, int keys) {
+  void count(
+      CountedQuota quota,
+      Tally tally,
+      byte[] key,
+      @Nullable DataRecord before,
+      @Nullable DataRecord after) {
+    long bytes = tally.bytesOf(key, after) - tally.bytesOf(key, before);
+    int keys = tally.keysOf(after) - tally.keysOf(before);
     if (bytes == 0 && keys == 0) {
       return;
     }
-    counts.add(slot, quota.id, bytes, keys);
+    int slot = KeyCodec.slotOf(key);
+    countsBy(tally.measure).add(slot, quota.id, bytes, keys);
     if (group.owns(slot)) {
-      quota.bytes += bytes;
-      quota.keys += keys;
+      tally.bytes += bytes;
+      tally.keys += keys;
     }
   }
 
   /** Follows a change of the slots that the group owns. */
   public void reassign(IntPredicate owned, IntPredicate owns) {
-    if (quotas.length == 0) {
-      return;
+
+    for (QuotaMeasure measure : measuresInUse()) {
+      countsBy(measure)
+          .forEach(
+              slot -> owned.test(slot) != owns.test(slot),
+              (slot, id, bytes, keys) -> {
+                Tally tally =
+                    Objects.requireNonNull(Objects.requireNonNull(byId[id]).tally(measure));
+                int sign = owns.test(slot) ? 1 : -1;
+                tally.bytes += sign * bytes;
+                tally.keys += sign * keys;
+              });
     }
-    counts.forEach(
-        slot -> owned.test(slot) != owns.test(slot),
-        (slot, id, bytes, keys) -> {
-          CountedQuota quota = Objects.requireNonNull(byId[id]);
-          int sign = owns.test(slot) ? 1 : -1;
-          quota.bytes += sign * bytes;
-          quota.keys += sign * keys;
-        });
+  }
+
+  private Set<QuotaMeasure> measuresInUse() {
+    Set<QuotaMeasure> used = EnumSet.noneOf(QuotaMeasure.class);
+    all().forEach(quota -> used.addAll(quota.neededMeasures()));
+    return used;
   }
 
   // ---- reads ----
@@ -260,9 +300,9 @@ public final class QuotaLedger implements KeyListener {
   }
 
   /** Notes that a client has read this key, which exists. */
-  public void noteRead(ByteString name) {
+  public void noteRead(ByteString name, DataRecord record) {
     CountedQuota quota = followsReads() ? over(name.toByteArray(), 0) : null;
-    if (quota != null && quota.evicts) {
+    if (quota != null && quota.mayEvict(record)) {
       uses.add(KeyHash.of(name), quota.id);
     }
   }
@@ -278,10 +318,17 @@ public final class QuotaLedger implements KeyListener {
     return state.clockMillis() < latestFullMillis;
   }
 
-  /** The prefix of the full quota over the record with this key; null if there is none. */
-  public @Nullable ByteString fullOver(byte[] key) {
+  /**
+   * The rule of the full quota that must judge this write. Null if no quota over the record's key
+   * is full, or if the quota accepts the judgement of the write's sender.
+   */
+  public @Nullable QuotaRule judging(Command write, byte[] key) {
     CountedQuota quota = isAnyFull() ? over(key, KeyCodec.HEAD_BYTES) : null;
-    return quota != null && state.clockMillis() < quota.fullUntilMillis ? quota.prefix : null;
+    if (quota == null || state.clockMillis() >= quota.fullUntilMillis) {
+      return null;
+    }
+    boolean overrules = write.getReliesOnRemoval() && quota.rule.getOverfull();
+    return write.getPassesQuota() && !overrules ? null : quota.rule;
   }
 
   /** What a write adds without its parts. Refusals depend on it, so it is a format. */
@@ -301,7 +348,7 @@ public final class QuotaLedger implements KeyListener {
     CountedQuota quota = named(prefix);
     if (quota != null && writes > 0) {
       quota.refusedWrites += writes;
-      saveProgress(quota);
+      quota.saveProgress(state);
     }
   }
 }

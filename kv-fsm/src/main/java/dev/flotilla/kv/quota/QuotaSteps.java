@@ -13,17 +13,19 @@ import dev.flotilla.proto.kv.v1.CountKeys;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Evict;
 import dev.flotilla.proto.kv.v1.EvictionGoal;
+import dev.flotilla.proto.kv.v1.FindVictims;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
+import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaQuery;
 import dev.flotilla.proto.kv.v1.QuotaResult;
-import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.QuotaUse;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Victim;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.BitSet;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -86,30 +88,40 @@ public final class QuotaSteps {
 
   /** The command for the next step of a walk; null if all quotas are counted. */
   public byte @Nullable [] nextWalkStep() {
-    if (uncounted() == null) {
+    if (nextWalk() == null) {
       return null;
     }
     CountKeys.Builder step = CountKeys.newBuilder().setAfterIndex(state.applied().index());
     return QuotaCommand.newBuilder().setCount(step).build().toByteArray();
   }
 
-  private @Nullable CountedQuota uncounted() {
+  private record Walk(CountedQuota quota, Tally tally) {}
+
+  /** Counts that are enforced come before recounts, so a recount delays no other quota. */
+  private @Nullable Walk nextWalk() {
+    Walk recount = null;
     for (int i = 0; i < ledger.size(); i++) {
-      if (ledger.get(i).uncounted != null) {
-        return ledger.get(i);
+      CountedQuota quota = ledger.get(i);
+      for (Tally tally : quota.tallies) {
+        if (tally.isComplete()) {
+          continue;
+        }
+        if (quota.isCounting()) {
+          return new Walk(quota, tally);
+        }
+        recount = recount == null ? new Walk(quota, tally) : recount;
       }
     }
-    return null;
+    return recount;
   }
 
   private void walk() {
-    CountedQuota quota = uncounted();
-    if (quota == null) {
+    if (!(nextWalk() instanceof Walk(CountedQuota quota, Tally tally))) {
       return;
     }
     List<ByteString> names = new ArrayList<>();
     state.scanArea(
-        KeyCodec.ordered(ByteString.copyFrom(Objects.requireNonNull(quota.uncounted))),
+        KeyCodec.ordered(ByteString.copyFrom(Objects.requireNonNull(tally.uncounted))),
         quota.indexEnd(),
         (key, _) -> names.add(KeyCodec.orderedKey(key)) && names.size() <= WALK_KEYS);
     int next = 0;
@@ -117,11 +129,11 @@ public final class QuotaSteps {
     for (long bytes = 0; next < Math.min(names.size(), WALK_KEYS) && bytes < WALK_BYTES; next++) {
       byte[] key = KeyCodec.data(names.get(next));
       DataRecord record = Objects.requireNonNull(records.data(key));
-      ledger.add(quota, KeyCodec.slotOf(key), QuotaLedger.bytesOf(key, record), 1);
+      ledger.count(quota, tally, key, null, record);
       bytes += record.valueBytes();
     }
-    quota.uncounted = next < names.size() ? names.get(next).toByteArray() : null;
-    ledger.saveProgress(quota);
+    tally.uncounted = next < names.size() ? names.get(next).toByteArray() : null;
+    quota.saveWalk(state, tally);
   }
 
   // ---- eviction ----
@@ -130,10 +142,11 @@ public final class QuotaSteps {
   private @Nullable CountedQuota above(EvictionGoal goal) {
     CountedQuota quota = ledger.named(goal.getPrefix());
     return quota != null
-            && quota.evicts
-            && quota.uncounted == null
+            && quota.rule.getEvicts()
+            && !quota.isCounting()
+            && goal.getMeasure() == quota.evictable().measure
             && goal.getEpoch() == group.epoch()
-            && quota.bytes > Math.max(0, goal.getBytes())
+            && quota.evictable().bytes > Math.max(0, goal.getBytes())
         ? quota
         : null;
   }
@@ -144,16 +157,19 @@ public final class QuotaSteps {
       return;
     }
     for (Victim victim : evict.getVictimsList()) {
-      boolean isWanted = quota.bytes > evict.getGoal().getBytes();
+      boolean isWanted = quota.evictable().bytes > evict.getGoal().getBytes();
       long revision = isWanted && victim.getKey().startsWith(quota.prefix) ? delete(victim) : 0;
       quota.evictedKeys += revision == 0 ? 0 : 1;
       result.addDeletes(revision);
     }
-    ledger.saveProgress(quota);
-    result.setMore(quota.bytes > evict.getGoal().getBytes());
+    quota.saveProgress(state);
+    result.setMore(quota.evictable().bytes > evict.getGoal().getBytes());
   }
 
-  /** Returns the revision of the delete; 0 if the key stays. */
+  /**
+   * Returns the revision of the delete; 0 if the key stays. Removing a TTL raises the change
+   * revision too, so a key that has become persistent since the search stays.
+   */
   private long delete(Victim victim) {
     int slot = Slots.of(victim.getKey());
     if (!group.serves(slot) || records.locks().on(slot, victim.getKey()) != null) {
@@ -184,39 +200,53 @@ public final class QuotaSteps {
     if (query.hasUse()) {
       addUses(nowMillis, result);
     } else if (quota != null) {
-      new VictimSearch(engine, group, records, ledger.uses(), quota, query.getFind())
-          .run(nowMillis, result);
+      FindVictims find = query.getFind();
+      long excess =
+          new ServedCounts(ledger, group, quota.evictable().measure).bytes(quota)
+              - find.getGoal().getBytes();
+      if (excess > 0) {
+        new VictimSearch(engine, group, records, ledger.uses(), quota, find, excess)
+            .run(nowMillis, result);
+      }
     }
     return result.build();
   }
 
   private void addUses(long nowMillis, QuotaResult.Builder result) {
-    Map<Integer, QuotaUse.Builder> byId = new HashMap<>();
+    Map<QuotaMeasure, ServedCounts> served = new EnumMap<>(QuotaMeasure.class);
     for (CountedQuota quota : ledger.all()) {
-      QuotaRule.Builder rule =
-          QuotaRule.newBuilder()
-              .setPrefix(quota.prefix)
-              .setEvicts(quota.evicts)
-              .setFullMillis(Math.max(0, quota.fullUntilMillis - nowMillis));
-      byId.put(
-          quota.id,
+      QuotaUse.Builder use =
           result
               .addUsesBuilder()
-              .setRule(rule)
-              .setBytes(quota.bytes)
-              .setKeys(quota.keys)
-              .setCounting(quota.uncounted != null)
+              .setRule(
+                  quota.rule.toBuilder()
+                      .setFullMillis(Math.max(0, quota.fullUntilMillis - nowMillis)))
+              .setCounting(quota.isCounting())
               .setEvictedKeys(quota.evictedKeys)
-              .setRefusedWrites(quota.refusedWrites));
+              .setRefusedWrites(quota.refusedWrites);
+      for (Tally tally : quota.tallies) {
+        ServedCounts counts =
+            served.computeIfAbsent(
+                tally.measure, measure -> new ServedCounts(ledger, group, measure));
+        if (tally.measure == quota.enforced().measure) {
+          use.setBytes(counts.bytes(quota)).setKeys(counts.keys(quota));
+        }
+        if (tally.isComplete() && tally.measure == QuotaMeasure.QUOTA_MEASURE_EXACT) {
+          use.setExactBytes(counts.bytes(quota));
+        }
+        if (tally.isComplete() && tally.measure == QuotaMeasure.QUOTA_MEASURE_VOLATILE) {
+          use.setVolatileBytes(counts.bytes(quota));
+        }
+      }
     }
-    // The target of a move may count the frozen slots already.
-    ledger
-        .counts()
-        .forEach(
-            slot -> group.owns(slot) && !group.serves(slot),
-            (_, id, bytes, keys) -> {
-              QuotaUse.Builder use = Objects.requireNonNull(byId.get(id));
-              use.setBytes(use.getBytes() - bytes).setKeys(use.getKeys() - keys);
-            });
+    if (ledger.size() > 0) {
+      BitSet slots = new BitSet(Slots.COUNT);
+      for (int slot = 0; slot < Slots.COUNT; slot++) {
+        if (group.serves(slot)) {
+          slots.set(slot);
+        }
+      }
+      result.setServedSlots(ByteString.copyFrom(slots.toByteArray()));
+    }
   }
 }

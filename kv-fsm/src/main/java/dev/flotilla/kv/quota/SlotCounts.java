@@ -1,6 +1,5 @@
 package dev.flotilla.kv.quota;
 
-import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
@@ -12,16 +11,17 @@ import java.util.function.IntPredicate;
 
 /** The stored bytes and keys of each quota in each slot. A count of no keys has no record. */
 final class SlotCounts {
-  private static final byte[] HEAD = KeyCodec.QUOTA_COUNTS;
 
   interface Visitor {
     void visit(int slot, int quota, long bytes, long keys);
   }
 
   private final ReplicatedState state;
+  private final byte[] head;
 
-  SlotCounts(ReplicatedState state) {
+  SlotCounts(ReplicatedState state, byte[] head) {
     this.state = state;
+    this.head = head;
   }
 
   void add(int slot, int quota, long moreBytes, long moreKeys) {
@@ -72,18 +72,18 @@ final class SlotCounts {
         });
   }
 
-  private static boolean visit(byte[] key, byte[] value, Visitor visitor) {
+  private boolean visit(byte[] key, byte[] value, Visitor visitor) {
     RecordReader reader = new RecordReader(value, RecordFormat.VERSION);
-    int slot = ByteBuffer.wrap(key).getShort(HEAD.length);
+    int slot = ByteBuffer.wrap(key).getShort(head.length);
     visitor.visit(slot, key[key.length - 1] & 0xFF, reader.readNumber(), reader.readNumber());
     return true;
   }
 
-  private static byte[] key(int slot, int quota) {
-    byte[] key = Arrays.copyOf(HEAD, HEAD.length + 3);
-    key[HEAD.length] = (byte) (slot >>> 8);
-    key[HEAD.length + 1] = (byte) slot;
-    key[HEAD.length + 2] = (byte) quota;
+  private byte[] key(int slot, int quota) {
+    byte[] key = Arrays.copyOf(head, head.length + 3);
+    key[head.length] = (byte) (slot >>> 8);
+    key[head.length + 1] = (byte) slot;
+    key[head.length + 2] = (byte) quota;
     return key;
   }
 }

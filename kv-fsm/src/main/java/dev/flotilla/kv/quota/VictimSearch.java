@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * oldest eighth. The search then goes on through the quota's names in their order, like the hand of
  * a clock, and reads only the records of such keys. Comparing neighbours instead would evict hot
  * keys wherever they share a prefix.
+ *
+ * <p>If only keys with a TTL may go, the table of last uses holds only such keys. A name that it
+ * lacks may then belong to a persistent key, which only its record tells.
  */
 final class VictimSearch {
   static final int MAX_KEYS = 4_096;
@@ -29,6 +32,12 @@ final class VictimSearch {
 
   /** Of the keys without a known use, it reads at most four for each that it takes. */
   private static final double MIN_TAKEN_SHARE = 1.0 / 4;
+
+  /**
+   * Below this share of evictable keys without a known use, they are not worth reading all
+   * persistent keys for.
+   */
+  private static final double NEGLIGIBLE_SHARE = 1.0 / 64;
 
   private static final int SAMPLES = 512;
   private static final int NAMES_PER_KEY = 16;
@@ -48,6 +57,7 @@ final class VictimSearch {
   private final RecordStore records;
   private final LastUses uses;
   private final CountedQuota quota;
+  private final Tally evictable;
   private final FindVictims request;
   private final long excessBytes;
   private final List<ByteString> names = new ArrayList<>();
@@ -56,6 +66,7 @@ final class VictimSearch {
   private final double oldShare;
 
   private long minAge;
+  private long maxAge = LastUses.UNKNOWN;
 
   /** Of the keys with that age, those that are taken. */
   private double takenShare = 1;
@@ -69,32 +80,43 @@ final class VictimSearch {
       RecordStore records,
       LastUses uses,
       CountedQuota quota,
-      FindVictims request) {
+      FindVictims request,
+      long excessBytes) {
     this.engine = engine;
     this.group = group;
     this.records = records;
     this.uses = uses;
     this.quota = quota;
     this.request = request;
-    excessBytes = quota.bytes - request.getGoal().getBytes();
-    double needed = Math.max(OLDEST_SHARE, (double) excessBytes / quota.bytes);
+    this.excessBytes = excessBytes;
+    evictable = quota.evictable();
+    double needed = Math.max(OLDEST_SHARE, (double) excessBytes / evictable.bytes);
     // The oldest keys may be locked, or on their way to another group.
     oldShare = Math.min(1, Math.scalb(needed, quota.failedSearches));
   }
 
   void run(long nowMillis, QuotaResult.Builder result) {
     chooseAge();
-    long neededKeys = Math.ceilDiv(excessBytes, Math.max(1, quota.bytes / Math.max(1, quota.keys)));
+    long neededKeys =
+        Math.ceilDiv(excessBytes, Math.max(1, evictable.bytes / Math.max(1, evictable.keys)));
     int maxKeys = Math.clamp(request.getMaxKeys(), 1, MAX_KEYS);
     int wanted = (int) Math.min(maxKeys, Math.ceil(neededKeys / takenShare));
     namesLeft = (long) NAMES_PER_KEY * maxKeys;
-    boolean sawAll = collectNames(wanted);
-    List<Candidate> candidates = read(nowMillis);
+    boolean hasPersistentKeys = evictable.keys < quota.enforced().keys;
+    boolean sawAll = collectNames(hasPersistentKeys ? maxKeys : wanted);
+    List<Candidate> candidates = read(nowMillis, wanted);
     if (candidates.isEmpty()) {
+      quota.namesWithoutVictim += (long) NAMES_PER_KEY * maxKeys - namesLeft;
+      sawAll |= hasPersistentKeys && quota.namesWithoutVictim >= quota.enforced().keys;
       result.setMore(oldShare < 1 || !sawAll);
-      quota.failedSearches += oldShare < 1 ? 1 : 0;
+      // A stretch of persistent keys is no reason to accept younger victims.
+      if (sawAll || !hasPersistentKeys) {
+        quota.failedSearches += oldShare < 1 ? 1 : 0;
+        quota.namesWithoutVictim = 0;
+      }
       return;
     }
+    quota.namesWithoutVictim = 0;
     quota.failedSearches = 0;
     candidates.sort(OLDEST_FIRST);
     long left = excessBytes;
@@ -108,7 +130,8 @@ final class VictimSearch {
   }
 
   private void chooseAge() {
-    double unknownShare = 1 - Math.min(1, (double) uses.size(quota.id) / Math.max(1, quota.keys));
+    double unknownShare =
+        1 - Math.min(1, (double) uses.size(quota.id) / Math.max(1, evictable.keys));
     if (oldShare >= 1) {
       minAge = 0;
     } else if (unknownShare >= oldShare) {
@@ -117,6 +140,9 @@ final class VictimSearch {
     } else {
       long[] ages = uses.sampleAges(quota.id, SAMPLES);
       minAge = ages[(int) (ages.length * (1 - oldShare) / (1 - unknownShare)) % ages.length];
+      if (quota.rule.getOnlyVolatile() && unknownShare < NEGLIGIBLE_SHARE) {
+        maxAge = LastUses.UNKNOWN - 1;
+      }
     }
   }
 
@@ -137,7 +163,7 @@ final class VictimSearch {
           if (names.size() >= wanted || nameBytes >= MAX_NAME_BYTES || namesLeft-- <= 0) {
             quota.searchFrom = name;
             complete[0] = false;
-          } else if (uses.ageOf(KeyHash.of(name)) >= minAge && isFree(name)) {
+          } else if (isOld(name) && isFree(name)) {
             names.add(name);
             nameBytes += name.size();
           }
@@ -146,27 +172,32 @@ final class VictimSearch {
     return complete[0];
   }
 
+  private boolean isOld(ByteString name) {
+    long age = uses.ageOf(KeyHash.of(name));
+    return age >= minAge && age <= maxAge;
+  }
+
   private boolean isFree(ByteString name) {
     int slot = Slots.of(name);
     return group.serves(slot) && records.locks().on(slot, name) == null;
   }
 
-  private List<Candidate> read(long nowMillis) {
+  private List<Candidate> read(long nowMillis, int wanted) {
     List<Candidate> candidates = new ArrayList<>(names.size());
     long readBytes = 0;
     for (ByteString name : names) {
-      if (readBytes >= MAX_READ_BYTES) {
+      if (readBytes >= MAX_READ_BYTES || candidates.size() >= wanted) {
         quota.searchFrom = name;
         break;
       }
       byte[] key = KeyCodec.data(name);
       DataRecord record = Objects.requireNonNull(records.data(key));
       readBytes += record.isTyped() ? record.valueBytes() : record.start().length;
-      if (record.isLive(nowMillis)) {
+      if (record.isLive(nowMillis) && evictable.includes(record)) {
         candidates.add(
             new Candidate(
                 Victim.newBuilder().setKey(name).setChangeRevision(record.changeRevision()).build(),
-                QuotaLedger.bytesOf(key, record),
+                evictable.bytesOf(key, record),
                 uses.ageOf(KeyHash.of(name)),
                 group.revision(KeyCodec.slotOf(key)) - record.changeRevision()));
       }

@@ -160,7 +160,7 @@ public record DataRecord(
 
   /** The bytes of the value and its parts, by {@link KeyBytes}. Reads only a collection's value. */
   public long contentBytes() {
-    return isTyped() ? KeyBytes.ofCollection(value()) : valueBytes();
+    return isTyped() ? KeyBytes.ofCollection(type, value()) : valueBytes();
   }
 
   /** Call it only before the record is replaced, because it may read it. */

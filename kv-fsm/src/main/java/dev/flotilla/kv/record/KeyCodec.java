@@ -36,9 +36,11 @@ public final class KeyCodec {
 
   public static final byte[] QUOTA_RULES = RecordKeys.group(0x05);
 
-  // Keys begin with these two.
+  // The following are prefixes of keys.
   public static final byte[] QUOTA_PROGRESS = RecordKeys.group(0x06);
   public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
+  public static final byte[] QUOTA_EXACT_COUNTS = RecordKeys.group(0x10);
+  public static final byte[] QUOTA_VOLATILE_COUNTS = RecordKeys.group(0x11);
 
   private KeyCodec() {}
 

@@ -30,9 +30,12 @@ import dev.flotilla.kv.state.StateDigest;
  *                                                                id phase count { slot }* pages digest(8) frozenIndex cursor
  * 0xFFFF  0x03                                   summaries' seal generation digest(8)
  * 0xFFFF  0x04  key of a large data record       summary         generation hash(8) length, the record up to its value
- * 0xFFFF  0x05                                   quotas          revision { id(1) length prefix evicts(1) fullUntil }*
+ * 0xFFFF  0x05                                   quotas          revision { id(1) length prefix flags(1) fullUntil }*
  * 0xFFFF  0x06  id(1)                            quota's progress evicted refused counting(1) [next key]
+ * 0xFFFF  0x06  id(1) measure(1)                 quota's walk    next key
  * 0xFFFF  0x07  slot(2) id(1)                    quota in a slot bytes keys
+ * 0xFFFF  0x10  slot(2) id(1)                    the same, with exact sizes
+ * 0xFFFF  0x11  slot(2) id(1)                    the same, of the keys with a TTL
  * </pre>
  *
  * {@link RecordKeys} describes the expiry index and the header. An answer in a session is {@code
@@ -43,9 +46,11 @@ import dev.flotilla.kv.state.StateDigest;
  * length data count { number(8) edit }*} for a value with edits of its parts. {@code 5 length note}
  * may come before it. An edit is 0 for a delete, {@code 1 length content}, or {@code 2 count {
  * offset remove length bytes }*}. A partsId is {@code revision(8) ordinal(2)}. Locks, decisions,
- * fences, typed keys, parts and garbage records exist from level 5 on, and quotas from level 6.
- * Numbers in keys are big endian, so that keys sort by number. Numbers in values are varints (7
- * bits per byte, low first) unless a width is given. Times are milliseconds of the replicated
+ * fences, typed keys, parts and garbage records exist from level 5 on, and quotas from level 6. A
+ * quota's flags are, from the lowest bit: evicts, only volatile, exact sizes, recounts, overfull.
+ * All but the first exist from level 7 on, as do the records of walks and the counts under 0x10 and
+ * 0x11. Numbers in keys are big endian, so that keys sort by number. Numbers in values are varints
+ * (7 bits per byte, low first) unless a width is given. Times are milliseconds of the replicated
  * clock, 0 = never.
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a

@@ -88,6 +88,9 @@ public final class AnchorSteps {
     if (!answer.hasFailedOp() && commit.getPreparedCount() > 0) {
       answer = merged(commit, answer.getResultsList());
     }
+    if (TxnGrowth.isReported(answer)) {
+      answer = TxnGrowth.judge(answer, draft.removesKey());
+    }
     if (answer.hasFailedOp()) {
       return answer;
     }

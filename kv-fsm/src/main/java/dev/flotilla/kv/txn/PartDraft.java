@@ -16,9 +16,11 @@ import dev.flotilla.kv.record.PendingWrite;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Deletes;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -242,24 +244,55 @@ final class PartDraft {
         return tooLarge(StepChecks.position(part, i), returned.bytes());
       }
     }
-    CommandResult refusal = group.quotas().isAnyFull() ? refusalOfQuota() : null;
+    CommandResult refusal = group.quotas().isAnyFull() ? judgeQuotas(all) : null;
     return refusal == null ? all.build() : failure(refusal.getFailedOp(), refusal);
   }
 
-  private @Nullable CommandResult refusalOfQuota() {
-    PartGrowth growth = new PartGrowth(group.quotas());
+  /**
+   * Returns the refusal of a full quota, if any. Adds to the results what only the Commit can
+   * judge.
+   */
+  private @Nullable CommandResult judgeQuotas(CommandResult.Builder results) {
+    PartGrowth growth = new PartGrowth(keep == Keep.KEEP_RESULTS);
     BitSet judged = new BitSet();
+    for (int i = 0; i < named.size(); i++) {
+      Command command = part.getOps(i);
+      Key key = named.get(i);
+      QuotaRule rule =
+          CommandOperation.of(command).isOnKey()
+              ? group.quotas().judging(command, key.recordKey)
+              : null;
+      if (rule != null && !judged.get(key.ordinal)) {
+        judged.set(key.ordinal);
+        growth.add(i, rule, key.recordKey, liveBefore(key), key.write);
+      }
+    }
+    growth.report(results);
+    return removesKey() ? null : growth.refusal();
+  }
+
+  /**
+   * Whether the evaluated transaction counts as removing a key, which lets it pass a full quota.
+   */
+  boolean removesKey() {
+    if (part.getDeletes() != Deletes.DELETES_HERE) {
+      return part.getDeletes() == Deletes.DELETES_ELSEWHERE;
+    }
     for (int i = 0; i < named.size(); i++) {
       Command command = part.getOps(i);
       Key key = named.get(i);
       if (CommandOperation.of(command).isOnKey()
           && !command.getPassesQuota()
-          && !judged.get(key.ordinal)) {
-        judged.set(key.ordinal);
-        growth.add(i, key.recordKey, new KeyState(key.stored(), 0, nowMillis).live(), key.write);
+          && key.write instanceof PendingWrite.Removal
+          && liveBefore(key) != null) {
+        return true;
       }
     }
-    return growth.refusal(part.getDeletes());
+    return false;
+  }
+
+  private @Nullable DataRecord liveBefore(Key key) {
+    return new KeyState(key.stored(), 0, nowMillis).live();
   }
 
   private static CommandResult evaluate(Command command, Key key, KeyState state) {
@@ -300,9 +333,12 @@ final class PartDraft {
   /** Keeps the keys that exist from being evicted soon. */
   void noteReads() {
     if (group.quotas().followsReads()) {
-      keys.values().stream()
-          .filter(key -> key.stored() != null)
-          .forEach(key -> group.quotas().noteRead(key.name));
+      for (Key key : keys.values()) {
+        DataRecord record = key.stored();
+        if (record != null) {
+          group.quotas().noteRead(key.name, record);
+        }
+      }
     }
   }
 

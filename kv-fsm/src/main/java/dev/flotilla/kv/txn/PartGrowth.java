@@ -3,38 +3,59 @@ package dev.flotilla.kv.txn;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.PendingWrite;
 import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.Deletes;
 import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.QuotaGrowth;
+import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.proto.operation.QuotaRules;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a full quota refuses a transaction's part. It gets each key that is written. */
+/**
+ * Adds up what a transaction's part writes under full quotas. From level 7 on, the parts of a
+ * transaction that keeps its results only report their growth, and {@link TxnGrowth} judges the
+ * sum. Any other part is judged alone.
+ */
 final class PartGrowth {
-  private final QuotaLedger quotas;
+  /** The growth under one quota, and the index of the operation whose result carries it. */
+  private record Report(int op, QuotaGrowth growth) {
+    /** A refusal names the carrying operation, so that should be one that adds bytes. */
+    Report plus(Report next) {
+      return new Report(
+          QuotaRules.addsBytes(growth) ? op : next.op, QuotaRules.sum(growth, next.growth));
+    }
+  }
+
+  private final boolean keepsResults;
+  private final Map<ByteString, Report> reports = new LinkedHashMap<>();
 
   /** By the prefix of each full quota, in the order of their first growing keys. */
   private final Map<ByteString, Integer> firstGrowing = new LinkedHashMap<>();
 
   private final Map<ByteString, Long> addedBytes = new HashMap<>();
-  private boolean removesKey;
 
-  PartGrowth(QuotaLedger quotas) {
-    this.quotas = quotas;
+  PartGrowth(boolean keepsResults) {
+    this.keepsResults = keepsResults;
   }
 
   /**
    * @param op the index of an operation that writes the key
    * @param before null if the key is absent or has expired
    */
-  void add(int op, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
-    removesKey |= write instanceof PendingWrite.Removal && before != null;
-    ByteString prefix = quotas.fullOver(recordKey);
-    if (prefix == null || !(write instanceof PendingWrite.Value(var after, var edits))) {
+  void add(
+      int op, QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
+    ByteString prefix = rule.getPrefix();
+    boolean isLevel7 = rule.getExactSizes() || rule.getRecounts();
+    if (keepsResults && isLevel7) {
+      reports.merge(prefix, new Report(op, growthOf(rule, recordKey, before, write)), Report::plus);
+      return;
+    }
+    if (!(write instanceof PendingWrite.Value(var after, var edits))) {
       return;
     }
     // What edits do to a collection's size is known only to those who understand its root.
@@ -48,11 +69,35 @@ final class PartGrowth {
     }
   }
 
+  private static QuotaGrowth growthOf(
+      QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
+    DataRecord after =
+        switch (write) {
+          case PendingWrite.Value value -> value.record();
+          case PendingWrite.Removal _ -> null;
+          case PendingWrite.None _, PendingWrite.Expiry _ -> before;
+        };
+    long keys = (after == null ? 0 : 1) - (before == null ? 0 : 1);
+    return QuotaGrowth.newBuilder()
+        .setPrefix(rule.getPrefix())
+        .setOverfull(rule.getOverfull())
+        .setKeys(keys)
+        .setNameBytes(keys * KeyCodec.userKeyBytes(recordKey))
+        .setContentBytes(
+            (after == null ? 0 : after.contentBytes())
+                - (before == null ? 0 : before.contentBytes()))
+        .build();
+  }
+
+  /** Attaches the growth to the results of the part's operations. */
+  void report(CommandResult.Builder part) {
+    reports
+        .values()
+        .forEach(report -> part.getResultsBuilder(report.op).setQuotaGrowth(report.growth));
+  }
+
   /** The refusal, with the operation's index in the part; null if the part passes. */
-  @Nullable CommandResult refusal(Deletes deletes) {
-    if (deletes == Deletes.DELETES_ELSEWHERE || (deletes == Deletes.DELETES_HERE && removesKey)) {
-      return null;
-    }
+  @Nullable CommandResult refusal() {
     return firstGrowing.entrySet().stream()
         .filter(quota -> addedBytes.getOrDefault(quota.getKey(), 0L) > 0)
         .findFirst()

@@ -158,6 +158,7 @@ public interface ClusterCommands {
   private static <T> List<T> listIn(JsonNode status, String field, Class<T> type) {
     return Json.MAPPER
         .readerForListOf(type)
+        .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .readValue(status.has(field) ? status.path(field) : Json.MAPPER.createArrayNode());
   }

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.connect.ClusterConnection;
@@ -8,6 +9,7 @@ import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.ClusterUpgrade;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.status.QuotaTable;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -42,6 +44,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class UpgradeCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final String OLD_VERSION = "0.1.0";
 
   @Mixin private ClusterOptions options = new ClusterOptions();
@@ -66,7 +69,12 @@ public final class UpgradeCommand implements Callable<Integer> {
           "As in: flotilla upgrade finalize");
     }
     try (ClusterConnection cluster = options.connect(TIMEOUT, false)) {
-      return action == null ? show(new UpgradeReport(cluster.fetchView())) : finish(cluster);
+      if (action != null) {
+        return finish(cluster);
+      }
+      UpgradeReport report = new UpgradeReport(cluster.fetchView());
+      return show(
+          report, report.level() >= Levels.V0_6 ? quotas(cluster, Duration.ZERO) : List.of());
     }
   }
 
@@ -76,16 +84,44 @@ public final class UpgradeCommand implements Callable<Integer> {
     if (options.cluster().file().isEmpty()) {
       new DataDirectory(options.cluster().directory()).recordFormat();
     }
-    options.print(
-        terminal,
-        Json.object("level", Levels.NEWEST, "changed", changed),
+    List<QuotaStatus> quotas = quotas(cluster, TIMEOUT);
+    List<String> lines = new ArrayList<>();
+    lines.add(
         changed
             ? "Finalized. The cluster has level " + Levels.NEWEST + "."
             : "The cluster has level " + Levels.NEWEST + " already.");
+    lines.addAll(recountLines(quotas));
+    options.print(
+        terminal,
+        Json.object("level", Levels.NEWEST, "changed", changed, "quotas", quotas),
+        lines.toArray(String[]::new));
     return ExitCode.DONE;
   }
 
-  private int show(UpgradeReport report) {
+  /** The quotas, after waiting at most so long for their recount. Empty if meta does not answer. */
+  private static List<QuotaStatus> quotas(ClusterConnection cluster, Duration wait)
+      throws InterruptedException {
+    long deadline = System.nanoTime() + wait.toNanos();
+    try (RecordedViews views = new RecordedViews(cluster, TIMEOUT)) {
+      List<QuotaStatus> quotas = views.fetch().quotas();
+      while (quotas.stream().anyMatch(QuotaStatus::counting) && System.nanoTime() - deadline < 0) {
+        Thread.sleep(POLL_INTERVAL);
+        quotas = views.fetch().quotas();
+      }
+      return quotas;
+    }
+  }
+
+  private static List<String> recountLines(List<QuotaStatus> quotas) {
+    List<String> lines = new ArrayList<>(QuotaTable.allowances(quotas));
+    if (quotas.stream().anyMatch(QuotaStatus::counting)) {
+      lines.add(
+          "Quotas are still being counted. If one gets an allowance, flotilla status will name it.");
+    }
+    return lines;
+  }
+
+  private int show(UpgradeReport report, List<QuotaStatus> quotas) {
     if (report.view().nodes().stream().noneMatch(ClusterView.Node::answers)) {
       throw CommandFailure.noQuorum("No node answers.", "See flotilla status.");
     }
@@ -100,6 +136,7 @@ public final class UpgradeCommand implements Callable<Integer> {
     String level = "The cluster has level " + report.level();
     if (finalized) {
       lines.add(terminal.green(level + ", the newest."));
+      lines.addAll(recountLines(quotas));
     } else if (obstacles.isEmpty()) {
       lines.add(level + ". To end the upgrade, with no way back:");
       lines.add(terminal.bold("  flotilla upgrade finalize" + options.cluster().argument()));
@@ -114,16 +151,22 @@ public final class UpgradeCommand implements Callable<Integer> {
     options.print(
         terminal,
         Json.object(
-            "level", report.level(),
-            "newestLevel", Levels.NEWEST,
-            "nodes", report.view().nodes().stream().map(node -> document(report, node)).toList(),
+            "level",
+            report.level(),
+            "newestLevel",
+            Levels.NEWEST,
+            "nodes",
+            report.view().nodes().stream().map(node -> document(report, node)).toList(),
             "balancers",
-                report.balancers().stream()
-                    .map(
-                        each -> Json.object("address", each.getAddress(), "version", version(each)))
-                    .toList(),
-            "oldClients", report.oldClients(),
-            "obstacles", obstacles),
+            report.balancers().stream()
+                .map(each -> Json.object("address", each.getAddress(), "version", version(each)))
+                .toList(),
+            "oldClients",
+            report.oldClients(),
+            "obstacles",
+            obstacles,
+            "quotas",
+            quotas),
         lines.toArray(String[]::new));
     return ExitCode.DONE;
   }

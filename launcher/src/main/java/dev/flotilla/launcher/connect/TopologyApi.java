@@ -102,8 +102,11 @@ public final class TopologyApi {
     return read(http.send("GET", QUOTAS), QuotaReport.class);
   }
 
-  public QuotaReport setQuota(String prefix, long bytes, boolean evict, boolean dryRun) {
-    Map<String, @Nullable Object> body = Json.object("bytes", bytes, "evict", evict);
+  public QuotaReport setQuota(
+      String prefix, long bytes, boolean evict, boolean onlyVolatile, boolean dryRun) {
+    // A balancer of release 0.5 refuses the field evictVolatile, even if it is false.
+    Map<String, @Nullable Object> body =
+        Json.object("bytes", bytes, onlyVolatile ? "evictVolatile" : "evict", evict);
     return read(http.put(quotaPath(prefix) + "&dry-run=" + dryRun, body), QuotaReport.class);
   }
 
@@ -142,6 +145,8 @@ public final class TopologyApi {
           Json.MAPPER
               .readerFor(type)
               .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+              // A balancer of an earlier release omits the newer fields.
+              .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
               .readValue(response.body());
       case 400 -> throw CommandFailure.usage(detail, "");
       case 401 -> throw CommandFailure.failed(detail, HttpApi.LOG_IN);

@@ -6,6 +6,7 @@ import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -24,13 +25,39 @@ public final class QuotaTable {
           Amounts.bytes(quota.limitBytes()),
           quota.percent(),
           quota.keys(),
-          quota.evicts() ? "evicts" : "refuses",
+          policyOf(quota),
           quota.evictedKeys(),
           quota.refusedWrites(),
           new Cell(
-              OneLine.printable(quota.remark()), quota.full() ? terminal::red : terminal::yellow));
+              OneLine.printable(remarkOn(quota)), quota.full() ? terminal::red : terminal::yellow));
     }
     return table.text(terminal);
+  }
+
+  private static String policyOf(QuotaStatus quota) {
+    if (quota.onlyVolatile()) {
+      return "evicts-volatile";
+    }
+    return quota.evicts() ? "evicts" : "refuses";
+  }
+
+  private static String remarkOn(QuotaStatus quota) {
+    return quota.remark().isEmpty() && quota.allowanceBytes() > 0
+        ? "has an allowance of " + Amounts.bytes(quota.allowanceBytes())
+        : quota.remark();
+  }
+
+  /** A line for each quota whose limit a recount has raised. */
+  public static List<String> allowances(List<QuotaStatus> quotas) {
+    return quotas.stream()
+        .filter(quota -> quota.allowanceBytes() > 0)
+        .map(quota ->
+            "The quota on '%s' has an allowance of %s beyond its %s, because streams with consumer groups now count in full. Setting the quota again ends the allowance."
+                .formatted(
+                    OneLine.printable(quota.prefix()),
+                    Amounts.bytes(quota.allowanceBytes()),
+                    Amounts.bytes(quota.limitBytes())))
+        .toList();
   }
 
   /** For the status, whose findings name the quotas that are full. Empty without a quota. */
@@ -44,6 +71,8 @@ public final class QuotaTable {
             ? "The fullest is '%s', at %d %%".formatted(fullest.prefix(), fullest.percent())
             : "Their use is unknown, so they may be exceeded: no answer from "
                 + String.join(", ", fullest.silentGroups());
-    return List.of(OneLine.printable("Quotas: " + quotas.size() + ". " + use + "."));
+    List<String> lines = new ArrayList<>(allowances(quotas));
+    lines.addFirst(OneLine.printable("Quotas: " + quotas.size() + ". " + use + "."));
+    return lines;
   }
 }

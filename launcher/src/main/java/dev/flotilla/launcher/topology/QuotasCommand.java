@@ -86,20 +86,31 @@ public final class QuotasCommand implements Callable<Integer> {
               names = "--evict",
               description =
                   "Deletes the keys that were unused for longest, instead of refusing writes.")
-          boolean evict,
+          boolean evictAll,
+      @Option(
+              names = "--evict-volatile",
+              description =
+                  "Like --evict, but deletes only keys that have a TTL. Refuses writes if the others fill the quota.")
+          boolean onlyVolatile,
       @Option(names = "--yes", description = "Does not ask before it evicts.") boolean yes,
       @Parameters(paramLabel = "PREFIX", description = "As in redis/1/ for Redis's database 1.")
           String prefix)
       throws IOException {
+    if (evictAll && onlyVolatile) {
+      throw CommandFailure.usage(
+          "--evict and --evict-volatile exclude each other.",
+          "To keep the keys without a TTL, use only --evict-volatile.");
+    }
+    boolean evict = evictAll || onlyVolatile;
     HttpApi http = options.client();
     TopologyApi api = new TopologyApi(http);
     if (evict && !yes) {
-      long used = usedBytes(http, api.setQuota(prefix, bytes, true, true), prefix);
+      long used = usedBytes(http, api.setQuota(prefix, bytes, true, onlyVolatile, true), prefix);
       if (used > bytes) {
-        confirm(options, prefix, used, used - (bytes - bytes / 10));
+        confirm(options, prefix, used, used - (bytes - bytes / 10), onlyVolatile);
       }
     }
-    QuotaReport report = api.setQuota(prefix, bytes, evict, false);
+    QuotaReport report = api.setQuota(prefix, bytes, evict, onlyVolatile, false);
     options.print(terminal, report, OneLine.printable(report.summary()));
     if (prefix.endsWith("*")) {
       terminal.problem("warning: a prefix is no pattern, so its * stands for itself.");
@@ -127,11 +138,16 @@ public final class QuotasCommand implements Callable<Integer> {
     return sizes.path("bytes").asLong();
   }
 
-  private void confirm(ClientOptions options, String prefix, long usedBytes, long evictedBytes)
+  private void confirm(
+      ClientOptions options, String prefix, long usedBytes, long evictedBytes, boolean onlyVolatile)
       throws IOException {
     String effect =
-        "The keys under '%s' have %s, so this quota would delete about %s of them at once."
-            .formatted(prefix, Amounts.bytes(usedBytes), Amounts.bytes(evictedBytes));
+        "The keys under '%s' have %s, so this quota would delete %s %s of them at once."
+            .formatted(
+                prefix,
+                Amounts.bytes(usedBytes),
+                onlyVolatile ? "up to" : "about",
+                Amounts.bytes(evictedBytes));
     if (!terminal.isInteractive() || options.json()) {
       throw CommandFailure.failed(effect, "Nothing was changed. To go on, add --yes.");
     }

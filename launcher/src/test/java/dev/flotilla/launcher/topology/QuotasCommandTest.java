@@ -7,6 +7,7 @@ import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.data.FakeBalancer;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.status.QuotaTable;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import java.io.ByteArrayInputStream;
@@ -31,7 +32,8 @@ class QuotasCommandTest {
   }
 
   private static QuotaStatus cache(long usedBytes, boolean counting) {
-    return new QuotaStatus("c/", 10 * MIB, true, usedBytes, 7, 3, 0, false, counting, List.of());
+    return new QuotaStatus(
+        "c/", 10 * MIB, true, usedBytes, 7, 3, 0, false, counting, List.of(), false, 0, 0);
   }
 
   private void answer(String method, String summary, QuotaStatus... quotas) {
@@ -56,7 +58,7 @@ class QuotasCommandTest {
         "GET",
         "",
         cache(9 * MIB, false),
-        new QuotaStatus("t/", MIB, false, MIB, 2, 0, 5, true, false, List.of()));
+        new QuotaStatus("t/", MIB, false, MIB, 2, 0, 5, true, false, List.of(), false, 0, 0));
 
     assertThat(run.run("quota", "-c", balancer.url())).isEqualTo(ExitCode.DONE);
     assertThat(run.outLines())
@@ -132,5 +134,39 @@ class QuotasCommandTest {
         .isEqualTo(goesOn ? ExitCode.DONE : ExitCode.FAILED);
     assertThat(run.out()).contains("about 21 MiB");
     assertThat(run.out().contains("It is set.")).isEqualTo(goesOn);
+  }
+
+  @Test
+  void theListAndTheStatusNameAnAllowance() {
+    QuotaStatus quota =
+        new QuotaStatus(
+            "t/", MIB, false, 2 * MIB, 2, 0, 0, false, false, List.of(), false, 0, 3 * MIB);
+    answer("GET", "", quota);
+
+    assertThat(run.run("quota", "-c", balancer.url())).isEqualTo(ExitCode.DONE);
+
+    assertThat(run.out()).contains(" 50 ", "has an allowance of 3.0 MiB");
+    assertThat(QuotaTable.summary(List.of(quota)).getLast())
+        .startsWith("The quota on 't/' has an allowance of 3.0 MiB beyond its 1.0 MiB");
+  }
+
+  @Test
+  void theListReadsTheAnswerOfRelease05() {
+    balancer.answerNext(
+        "GET",
+        200,
+        """
+        {"summary":"","dryRun":false,"changed":false,"quotas":[{"prefix":"c/","limitBytes":9,
+        "evicts":true,"usedBytes":3,"keys":1,"evictedKeys":0,"refusedWrites":0,"full":false,
+        "counting":false,"silentGroups":[]}]}
+        """);
+
+    assertThat(run.run("quota", "-c", balancer.url())).isEqualTo(ExitCode.DONE);
+  }
+
+  @Test
+  void theTwoPoliciesExcludeEachOther() {
+    assertThat(runWithoutTerminal(set("--evict-volatile"))).isEqualTo(ExitCode.USAGE);
+    assertThat(run.err()).contains("exclude each other");
   }
 }

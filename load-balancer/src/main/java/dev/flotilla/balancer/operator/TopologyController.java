@@ -166,14 +166,23 @@ public final class TopologyController {
   @PutMapping("/api/quotas")
   QuotaReport setQuota(WebRequest request) {
     Changes.requireJson(request);
-    JsonFields fields = new JsonFields(request.body(), Set.of("bytes", "evict"));
+    JsonFields fields = new JsonFields(request.body(), Set.of("bytes", "evict", "evictVolatile"));
+    boolean evictsAll = fields.flag("evict");
+    boolean evictsVolatile = fields.flag("evictVolatile");
+    if (evictsAll && evictsVolatile) {
+      throw HttpProblem.badRequest("evict and evictVolatile exclude each other");
+    }
     Quota.Builder quota =
         Quota.newBuilder()
             .setBytes(fields.require("bytes").longNumber("bytes", 0))
-            .setEvicts(fields.flag("evict"));
+            .setEvicts(evictsAll || evictsVolatile)
+            .setOnlyVolatile(evictsVolatile);
     return changeQuota(
         request,
-        "set --bytes " + quota.getBytes() + (quota.getEvicts() ? " --evict" : ""),
+        "set --bytes "
+            + quota.getBytes()
+            + (evictsAll ? " --evict" : "")
+            + (evictsVolatile ? " --evict-volatile" : ""),
         (prefix, dryRun) ->
             operations().setQuota(quota.setPrefix(prefix).build(), dryRun, operator.quotas()));
   }

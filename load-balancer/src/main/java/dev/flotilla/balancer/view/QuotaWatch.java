@@ -137,7 +137,8 @@ public final class QuotaWatch implements AutoCloseable {
     }
     if (tick.getRefusedCount() > 0) {
       ByteString command = Command.newBuilder().setTick(tick).build().toByteString();
-      var _ = groups.command(QuotaSurvey.groupsOf(state).getFirst(), command, INTERVAL_NANOS);
+      // A group without slots may be removed before anybody has read its counters again.
+      var _ = groups.command(state.slots().groupOf(0), command, INTERVAL_NANOS);
     }
   }
 

@@ -5,25 +5,31 @@ import { count, list, size } from './format.js';
 
 const NEARLY_FULL = 0.8;
 
-function useText({ usedBytes, limitBytes, keys, full, counting, silentGroups }) {
-  const use = `${size(usedBytes)} of ${size(limitBytes)} in ${count(keys, 'key')}`;
+function effectiveLimit({ limitBytes, allowanceBytes = 0 }) {
+  return limitBytes + allowanceBytes;
+}
+
+function useText({ usedBytes, limitBytes, allowanceBytes, keys, full, counting, silentGroups }) {
+  const allowance = allowanceBytes > 0 ? ` plus an allowance of ${size(allowanceBytes)}` : '';
+  const use = `${size(usedBytes)} of ${size(limitBytes)}${allowance} in ${count(keys, 'key')}`;
   if (silentGroups.length > 0) {
     return `Not known, because ${list(silentGroups)} gave no answer. Last seen: ${use}`;
   }
   return full ? `Full: ${use}` : counting ? `Still counting: ${use} so far` : use;
 }
 
-function beyondText({ evicts, evictedKeys, refusedWrites }) {
+function beyondText({ evicts, onlyVolatile, evictedKeys, refusedWrites }) {
   const refused = `refused ${count(refusedWrites, 'write')}`;
   if (!evicts) {
     return `When it is full, it refuses writes that add bytes. It has ${refused}.`;
   }
-  return `It deletes the keys that were unused for longest. It has evicted ${count(evictedKeys, 'key')}${refusedWrites > 0 ? `, and ${refused}` : ''}.`;
+  return `It deletes the keys${onlyVolatile ? ' with a TTL' : ''} that were unused for longest. It has evicted ${count(evictedKeys, 'key')}${refusedWrites > 0 ? `, and ${refused}` : ''}.`;
 }
 
 /** A cache is meant to be nearly full. */
 function isWarning(quota) {
-  return quota.full || quota.silentGroups.length > 0 || (!quota.evicts && quota.usedBytes >= NEARLY_FULL * quota.limitBytes);
+  const unevictableBytes = quota.evicts ? quota.persistentBytes : quota.usedBytes;
+  return quota.full || quota.silentGroups.length > 0 || unevictableBytes >= NEARLY_FULL * effectiveLimit(quota);
 }
 
 function item({ prefix }) {
@@ -38,7 +44,7 @@ function item({ prefix }) {
     setIcon(mark, isWarning(quota) ? 'warn' : 'ok');
     setAttr(root, 'data-warn', isWarning(quota) ? 'yes' : null);
     setText(use, useText(quota));
-    setAttr(bar, 'value', Math.min(1, quota.usedBytes / quota.limitBytes).toFixed(3));
+    setAttr(bar, 'value', Math.min(1, quota.usedBytes / effectiveLimit(quota)).toFixed(3));
     setText(beyond, beyondText(quota));
   }
 

@@ -1060,7 +1060,7 @@ paths:
         default: {$ref: "#/components/responses/NoLeader"}
     put:
       summary: Add a quota, or change the one with this prefix
-      description: With `evict`, keys beyond the limit are deleted at once, and nobody is asked.
+      description: With `evict` or `evictVolatile`, keys beyond the limit are deleted at once, and nobody is asked.
       operationId: setQuota
       tags: [Cluster]
       parameters:
@@ -1077,6 +1077,7 @@ paths:
               properties:
                 bytes: {type: integer, format: int64, minimum: 1, description: The limit for all groups together.}
                 evict: {type: boolean, default: false, description: "Deletes the keys that were unused for longest, instead of refusing writes."}
+                evictVolatile: {type: boolean, default: false, description: "Like `evict`, but deletes only keys that have a TTL. Not together with `evict`."}
       responses:
         "200": {$ref: "#/components/responses/Quotas"}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1825,6 +1826,9 @@ components:
         full: {type: boolean, description: Whether it refuses writes that add bytes.}
         counting: {type: boolean, description: "Some group has not counted all its keys yet, so the use is too low."}
         silentGroups: {type: array, items: {type: string}, description: Groups whose part of the use is unknown or old.}
+        onlyVolatile: {type: boolean, description: Whether eviction spares the keys without a TTL.}
+        persistentBytes: {type: integer, format: int64, description: The bytes of those spared keys; 0 under any other policy.}
+        allowanceBytes: {type: integer, format: int64, description: "What the recount after an upgrade has added to `limitBytes`, until the quota is set again."}
     PlacementReport:
       type: object
       properties:

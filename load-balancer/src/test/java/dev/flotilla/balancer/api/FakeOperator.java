@@ -73,7 +73,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
     public CompletableFuture<ByteString> query(int group, ByteString query, long nanos) {
       QuotaResult.Builder result = QuotaResult.newBuilder();
       QuotaUse.Builder use = result.addUsesBuilder().setBytes(100).setKeys(2);
-      use.getRuleBuilder().setPrefix(ByteString.copyFromUtf8("cache/"));
+      use.getRuleBuilder().setExactSizes(true).setPrefix(ByteString.copyFromUtf8("cache/"));
       return CompletableFuture.completedFuture(result.build().toByteString());
     }
   }

@@ -73,7 +73,14 @@ final class TopologyApiTest {
     assertThat(json(200, "GET", "/api/quotas", "").at("/quotas/0").toString().replace('"', '\''))
         .isEqualTo(
             "{'prefix':'cache/','limitBytes':5000000000,'evicts':true,'usedBytes':300,'keys':6,"
-                + "'evictedKeys':0,'refusedWrites':0,'full':false,'counting':false,'silentGroups':[]}");
+                + "'evictedKeys':0,'refusedWrites':0,'full':false,'counting':false,'silentGroups':[],"
+                + "'onlyVolatile':false,'persistentBytes':0,'allowanceBytes':0}");
+    json(400, "PUT", path, "{'bytes':1,'evict':true,'evictVolatile':true}");
+    assertThat(
+            json(200, "PUT", path, "{'bytes':1,'evictVolatile':true}")
+                .at("/quotas/0/onlyVolatile")
+                .asBoolean())
+        .isTrue();
     json(409, "PUT", path + "pages/", limit);
     assertThat(json(200, "DELETE", path, "").path("quotas")).isEmpty();
     json(404, "DELETE", path, "");

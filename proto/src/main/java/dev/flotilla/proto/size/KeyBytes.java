@@ -22,19 +22,38 @@ public final class KeyBytes {
   private KeyBytes() {}
 
   public static long of(ByteString name, ValueType type, ByteString value) {
-    return name.size() + (type == ValueType.VALUE_TYPE_STRING ? value.size() : ofCollection(value));
+    return name.size()
+        + (type == ValueType.VALUE_TYPE_STRING ? value.size() : ofCollection(type, value));
   }
 
   /** The bytes of a root and of its leaves. A root of an unknown form counts alone. */
+  public static long ofCollection(ValueType type, ByteString root) {
+    return ofRoot(root, type == ValueType.VALUE_TYPE_ZSET ? 2 : 1);
+  }
+
+  /**
+   * The size that release 0.5 computes. It misreads a root with further trees, and so misses the
+   * entries of a stream that has consumer groups. Stored counts and the evictions in old logs
+   * depend on this result, so it must never change.
+   */
+  public static long ofCollectionLegacy(ByteString root) {
+    return ofRoot(root, Integer.MAX_VALUE);
+  }
+
+  /** The same for a root whose type has one main tree. */
   public static long ofCollection(ByteString root) {
+    return ofCollectionLegacy(root);
+  }
+
+  private static long ofRoot(ByteString root, int mainTrees) {
     try {
-      return root.size() + leavesBelow(root.newCodedInput());
+      return root.size() + leavesBelow(root.newCodedInput(), mainTrees);
     } catch (IOException unknownForm) {
       return root.size();
     }
   }
 
-  private static long leavesBelow(CodedInputStream root) throws IOException {
+  private static long leavesBelow(CodedInputStream root, int mainTrees) throws IOException {
     root.skipRawBytes(1); // the format
     skipField(root); // the header
     skipField(root); // the seed
@@ -44,7 +63,10 @@ public final class KeyBytes {
       root.readUInt64(); // free ranges
     }
     long bytes = 0;
-    while (!root.isAtEnd()) {
+    for (int tree = 0; !root.isAtEnd(); tree++) {
+      if (tree == mainTrees) {
+        root.readUInt64(); // the field "given", which precedes the further trees
+      }
       if (root.readRawByte() == 0) {
         skipField(root); // a leaf, which is counted with the root
       } else {

@@ -82,7 +82,12 @@ public abstract sealed class StoredCollection<T>
   /** The bytes of a collection's root and of its leaves. The pages between them add little. */
   public static long storedBytes(Item item) {
     var _ = RootRecord.decode(item.knownType(), item.value()); // refuses an unknown form
-    return KeyBytes.ofCollection(item.value());
+    return KeyBytes.ofCollection(item.type().stored(), item.value());
+  }
+
+  /** The number of a collection's elements, which its root tells. */
+  public static long sizeOf(Item item) {
+    return RootRecord.decode(item.knownType(), item.value()).tops[0].elements();
   }
 
   /** Gives the place of a member or a field in the tree by hash; null while there is none. */

@@ -191,7 +191,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     setQuota(QuotaRule.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setEvicts(true));
   }
 
-  private void setQuota(QuotaRule.Builder rule) {
+  public void setQuota(QuotaRule.Builder rule) {
     SetQuotas.Builder rules = SetQuotas.newBuilder().addRules(rule);
     byte[] command = QuotaCommand.newBuilder().setSet(rules).build().toByteArray();
     machines.forEach(machine -> apply(machine, command, false));

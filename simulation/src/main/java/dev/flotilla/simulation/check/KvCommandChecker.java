@@ -85,7 +85,8 @@ public final class KvCommandChecker implements CommandChecker {
       if (result.getDeletes(i) == 0) {
         continue;
       }
-      if (!key.toStringUtf8().startsWith(QuotaChecks.CACHE)) {
+      if (!key.toStringUtf8().startsWith(QuotaChecks.CACHE)
+          && !key.toStringUtf8().startsWith(QuotaChecks.VOLATILE)) {
         throw new Violation(
             QuotaChecks.ONLY_THE_CACHE,
             "g%d at %d: %s".formatted(group, index, key.toStringUtf8()));

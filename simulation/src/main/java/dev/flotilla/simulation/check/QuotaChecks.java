@@ -20,8 +20,14 @@ import java.util.List;
 
 /** The rules of quotas. */
 public final class QuotaChecks {
-  /** The prefix of the only quota that ever evicts. */
+  /** The prefix of the only quota that may evict any of its keys. */
   public static final String CACHE = "cache/";
+
+  /** The prefix of a quota that evicts only keys with a TTL. */
+  public static final String MIXED = "mixed/";
+
+  /** The prefix of the keys under {@link #MIXED} that have a TTL. */
+  public static final String VOLATILE = MIXED + "volatile/";
 
   public static final String ONLY_THE_CACHE = "no key outside an evicting quota is evicted";
 
@@ -56,8 +62,12 @@ public final class QuotaChecks {
       int place = i;
       List<QuotaUse> parts = uses.stream().map(group -> group.get(place)).toList();
       long sum = parts.stream().mapToLong(QuotaUse::getBytes).sum();
-      boolean isFull = !quota.getEvicts() && sum >= quota.getBytes();
-      if ((quota.getEvicts() && sum > quota.getBytes())
+      long evictable = quota.getEvicts() ? sum : 0;
+      if (quota.getOnlyVolatile()) {
+        evictable = parts.stream().mapToLong(QuotaUse::getVolatileBytes).sum();
+      }
+      boolean isFull = sum - evictable >= quota.getBytes();
+      if ((evictable > 0 && sum > quota.getBytes())
           || parts.stream().anyMatch(part -> isFull != part.getRule().getFullMillis() > 0)) {
         throw new Violation(
             "a quota that is exceeded evicts or refuses",
@@ -70,7 +80,12 @@ public final class QuotaChecks {
   public static void requireCountedAfterRestore(
       List<Quota> quotas, long revision, Collection<StateMachine> groups) {
     SetQuotas.Builder rules = SetQuotas.newBuilder().setRevision(revision);
-    quotas.forEach(quota -> rules.addRulesBuilder().setPrefix(quota.getPrefix()));
+    quotas.forEach(quota ->
+        rules
+            .addRulesBuilder()
+            .setPrefix(quota.getPrefix())
+            .setExactSizes(quota.getExactSizes())
+            .setOnlyVolatile(quota.getOnlyVolatile()));
     for (StateMachine group : groups) {
       applyOwn(group, QuotaCommand.newBuilder().setSet(rules).build().toByteArray());
       while (usesOf(group).stream().anyMatch(QuotaUse::getCounting)) {

@@ -45,6 +45,7 @@ final class QuotaClient extends SequentialClient {
       List.of(
           quota(QuotaChecks.CACHE, 1_500).setEvicts(true).build(),
           quota(TENANT, 600).build(),
+          quota(QuotaChecks.MIXED, 1_500).setEvicts(true).setOnlyVolatile(true).build(),
           quota("redis/", Long.MAX_VALUE).build(),
           quota(KeyHistory.CHECKED.toStringUtf8(), Long.MAX_VALUE).build(),
           quota("hot", Long.MAX_VALUE).build());
@@ -78,6 +79,7 @@ final class QuotaClient extends SequentialClient {
       int ttlMillis = random.nextInt(4) == 0 ? 1 + random.nextInt(500) : 0;
       var _ = send(KeyWrites.put(key, new byte[random.nextInt(100)], Conditions.NONE, ttlMillis));
     }
+    writeMixedKey();
     String prefix = random.nextBoolean() ? TENANT : NEIGHBOURS.get(random.nextInt(2));
     KvRequest.Write write =
         KeyWrites.put(Operations.bytes(prefix + operations), new byte[50], Conditions.NONE, 0);
@@ -85,10 +87,26 @@ final class QuotaClient extends SequentialClient {
     think();
   }
 
+  private void writeMixedKey() {
+    boolean hasTtl = random.nextInt(4) > 0;
+    String key =
+        hasTtl
+            ? QuotaChecks.VOLATILE + random.nextInt(CACHE_KEYS)
+            : QuotaChecks.MIXED + random.nextInt(15);
+    var _ =
+        send(
+            KeyWrites.put(
+                Operations.bytes(key),
+                new byte[random.nextInt(200)],
+                Conditions.NONE,
+                hasTtl ? 3_600_000 : 0));
+  }
+
   private void changeSomeQuota() {
     ClusterState state = meta.state();
     Quota quota = QUOTAS.get(operations % QUOTAS.size());
-    if (state != null && !state.quotas().contains(quota)) {
+    if (state != null
+        && state.quotas().stream().map(Quota::getPrefix).noneMatch(quota.getPrefix()::equals)) {
       if (random.nextInt(3) > 0) {
         operator.accept(quota);
       }

@@ -18,7 +18,7 @@ final class QuotaMutants {
         of("quota-ignores-moves", "a count stays with the group that a slot has left")
             .edit("KvState", "quotas.reassign(slotTable::owns, table::owns);", ""),
         of("quota-counts-before-the-walk", "a key that is written ahead of the walk counts twice")
-            .edit("QuotaLedger", "if (quota.counts(key)) {", "if (key.length > 0) {"),
+            .edit("QuotaLedger", "if (tally.hasPassed(key)) {", "if (key.length > 0) {"),
         of("quota-lost-in-restore", "a restored cluster has no quotas")
             .in(Focus.CUT_QUOTAS)
             .edit("Rebuild", "keys.put(StateKeys.QUOTAS, quotas)", "quotas.size()"),
@@ -26,15 +26,20 @@ final class QuotaMutants {
             .in(Focus.CUT_QUOTAS)
             .edit(
                 "QuotaLedger",
-                "byId[quota.id] = quota; saveProgress(quota);",
-                "byId[quota.id] = quota; if (revision > 1_000_000) { quota.uncounted = null; } saveProgress(quota);"),
+                "new Tally(measure, quota.prefixBytes);",
+                "new Tally(measure, revision > 1_000_000 ? null : quota.prefixBytes);"),
         of("eviction-passes-its-prefix", "the search goes on into the keys after the quota")
             .edit(
                 "CountedQuota",
                 "return end == null ?",
-                "return end == null || evicts && uncounted == null ?")
+                "return end == null || rule.getEvicts() && !isCounting() ?")
             .edit("QuotaSteps", "&& victim.getKey().startsWith(quota.prefix)", ""),
+        of(
+                "volatile-policy-evicts-any-key",
+                "a key without a TTL is evicted under the volatile policy")
+            .edit("VictimSearch", "&& evictable.includes(record)", ""),
         of("every-quota-evicts", "a quota that is to refuse evicts too")
+            .edit("QuotaKeeper", "quota.getEvicts() ? 0 : sum;", "0;")
             .edit("QuotaKeeper", "if (quota.getEvicts()) {", "if (sum >= 0) {")
             .edit("QuotaKeeper", ".setEvicts(quota.getEvicts())", ".setEvicts(true)"));
   }

@@ -111,6 +111,9 @@ final class StoredDataTest {
       }
       if (name.startsWith("format-6")) {
         assertThat(run("quota", "-c", data)).contains("redis/15/");
+        Awaitility.await("the quota is recounted")
+            .atMost(PATIENCE)
+            .until(() -> !run("upgrade", "-c", data).contains("still being counted"));
       }
       run("groups", "add", "g3", "-c", data);
       assertSameKeys(keys, values);

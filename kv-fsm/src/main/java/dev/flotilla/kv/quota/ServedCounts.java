@@ -1,0 +1,35 @@
+package dev.flotilla.kv.quota;
+
+import dev.flotilla.proto.kv.v1.QuotaMeasure;
+import dev.flotilla.proto.operation.QuotaLimits;
+import java.util.Objects;
+
+/**
+ * A group's counts without the slots that a move has frozen. The move's target may count those
+ * already, so the source must neither report them nor evict other keys for them.
+ */
+final class ServedCounts {
+  private final long[] frozenBytes = new long[QuotaLimits.MAX_QUOTAS];
+  private final long[] frozenKeys = new long[QuotaLimits.MAX_QUOTAS];
+  private final QuotaMeasure measure;
+
+  ServedCounts(QuotaLedger ledger, QuotaGroup group, QuotaMeasure measure) {
+    this.measure = measure;
+    ledger
+        .countsBy(measure)
+        .forEach(
+            slot -> group.owns(slot) && !group.serves(slot),
+            (_, id, bytes, keys) -> {
+              frozenBytes[id] += bytes;
+              frozenKeys[id] += keys;
+            });
+  }
+
+  long bytes(CountedQuota quota) {
+    return Objects.requireNonNull(quota.tally(measure)).bytes - frozenBytes[quota.id];
+  }
+
+  long keys(CountedQuota quota) {
+    return Objects.requireNonNull(quota.tally(measure)).keys - frozenKeys[quota.id];
+  }
+}
