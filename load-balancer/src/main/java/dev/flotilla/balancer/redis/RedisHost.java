@@ -35,9 +35,11 @@ public record RedisHost(
 
   /** Job queues refuse to run, or warn, unless their database says noeviction. */
   String evictionPolicy(int database) {
-    return quotas.over(RedisKeys.prefix(database)).filter(Quota::getEvicts).isPresent()
-        ? "allkeys-lru"
-        : "noeviction";
+    return quotas
+        .over(RedisKeys.prefix(database))
+        .filter(Quota::getEvicts)
+        .map(quota -> quota.getOnlyVolatile() ? "volatile-lru" : "allkeys-lru")
+        .orElse("noeviction");
   }
 
   /** Whether the cluster stores what the commands of this level need. */

@@ -40,11 +40,6 @@ public final class KeyBytes {
     return ofRoot(root, Integer.MAX_VALUE);
   }
 
-  /** The same for a root whose type has one main tree. */
-  public static long ofCollection(ByteString root) {
-    return ofCollectionLegacy(root);
-  }
-
   private static long ofRoot(ByteString root, int mainTrees) {
     try {
       return root.size() + leavesBelow(root.newCodedInput(), mainTrees);

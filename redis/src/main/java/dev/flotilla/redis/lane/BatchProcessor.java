@@ -9,13 +9,14 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.lane.FullQuotas.Fill;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.runtime.Workers;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +50,8 @@ final class BatchProcessor {
   /** Whether the latest attempt has only read, and found its keys changed. */
   private boolean needsSnapshot;
 
-  /** The quotas that have refused this batch. They count as full for all its attempts. */
-  private Set<ByteString> fullQuotas = Set.of();
+  /** The quotas that the last run was judged by. They count as full for all further attempts. */
+  private Map<ByteString, Fill> fullQuotas = Map.of();
 
   private int runs;
 
@@ -161,10 +162,10 @@ final class BatchProcessor {
     runs++;
     batch.noteReadsComplete();
     enter(TimePart.COMPUTING);
-    QuotaJudge quotas = QuotaJudge.of(context.fullQuotas.with(fullQuotas));
+    fullQuotas = context.fullQuotas.with(fullQuotas);
     Workspace workspace =
         new Workspace(context, reader.reads, reader, batch.jobs(), context.random.nextLong());
-    BatchRun run = new BatchRun(workspace, batch.jobs(), quotas);
+    BatchRun run = new BatchRun(workspace, batch.jobs(), QuotaJudge.of(fullQuotas));
     if (workspace.tier == ExecutionTier.LOOP) {
       run.run();
       afterRun(reader, run);
@@ -292,8 +293,9 @@ final class BatchProcessor {
     ByteString fullQuota = FullQuotas.refusing(answer);
     if (batch.wasInDoubt() && !committing) {
       refuse(RetryCause.GROUP_DOWN, "a group did not answer");
-    } else if (fullQuota != null && !fullQuotas.contains(fullQuota)) {
-      context.fullQuotas.add(fullQuota);
+    } else if (fullQuota != null && fullQuotas.get(fullQuota) != Fill.OVERFULL) {
+      context.fullQuotas.add(
+          fullQuota, fullQuotas.containsKey(fullQuota) ? Fill.OVERFULL : Fill.FULL);
       fullQuotas = context.fullQuotas.with(fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.Claimed) {

@@ -108,7 +108,7 @@ final class BatchRun {
         workspace.space.makesRoom() && context.router.layout().level() >= Levels.V0_5;
     CommitPlan plan =
         new CommitPlan(workspace.reads, contended, messages, JobTrace.notes(traces), makesRoom);
-    quotas.mark(plan.ops());
+    quotas.mark(plan.ops(), context.router.layout().level());
     return plan;
   }
 

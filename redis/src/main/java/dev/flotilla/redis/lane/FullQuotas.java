@@ -5,8 +5,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.proto.operation.QuotaLimits;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -14,13 +13,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * The quotas for which groups have lately refused a commit of these lanes. A group cannot tell the
  * commands of a batch apart, so it refuses whatever may add bytes. The lanes then judge each job
- * themselves for a second, and ask again by sending a commit as usual.
+ * themselves for a second, and ask again by sending a commit as usual. A quota that also refuses
+ * the judged commit is overfull.
  */
 final class FullQuotas {
   private static final long TRUSTED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  enum Fill {
+    FULL,
+    OVERFULL
+  }
+
+  private record Refusal(Fill fill, long nanos) {}
+
   /** By prefix, the oldest first. */
-  private final LinkedHashMap<ByteString, Long> refusedNanos = new LinkedHashMap<>();
+  private final LinkedHashMap<ByteString, Refusal> refusals = new LinkedHashMap<>();
 
   private final LongSupplier nanoTime;
 
@@ -36,21 +43,22 @@ final class FullQuotas {
         : null;
   }
 
-  void add(ByteString prefix) {
-    refusedNanos.putLast(prefix, nanoTime.getAsLong());
+  void add(ByteString prefix, Fill fill) {
+    refusals.putLast(prefix, new Refusal(fill, nanoTime.getAsLong()));
   }
 
-  /** Those that are known to be full, and these too. */
-  Set<ByteString> with(Set<ByteString> others) {
-    while (!refusedNanos.isEmpty()
-        && nanoTime.getAsLong() - refusedNanos.firstEntry().getValue() >= TRUSTED_NANOS) {
-      refusedNanos.pollFirstEntry();
+  /** The quotas that are known to be full, merged with the given ones. The higher fill wins. */
+  Map<ByteString, Fill> with(Map<ByteString, Fill> others) {
+    while (!refusals.isEmpty()
+        && nanoTime.getAsLong() - refusals.firstEntry().getValue().nanos >= TRUSTED_NANOS) {
+      refusals.pollFirstEntry();
     }
-    if (refusedNanos.isEmpty()) {
+    if (refusals.isEmpty()) {
       return others;
     }
-    Set<ByteString> all = new LinkedHashSet<>(others);
-    all.addAll(refusedNanos.keySet());
+    Map<ByteString, Fill> all = new LinkedHashMap<>(others);
+    refusals.forEach(
+        (prefix, last) -> all.merge(prefix, last.fill, (a, b) -> a == Fill.OVERFULL ? a : b));
     return all;
   }
 }

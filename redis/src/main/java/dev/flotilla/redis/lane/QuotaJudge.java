@@ -2,47 +2,44 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.QuotaLimits;
-import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.lane.FullQuotas.Fill;
+import dev.flotilla.redis.quota.JobGrowth;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisKeys;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Judges the jobs of one run while quotas are full. A job is refused if it adds bytes under one and
- * removes no key or element, so a worker can still take a job from a queue and store its result.
- */
+/** Judges the jobs of one run while quotas are full, by the rule of {@link JobGrowth}. */
 final class QuotaJudge {
-  static final QuotaJudge NONE = new QuotaJudge(Set.of());
+  static final QuotaJudge NONE = new QuotaJudge(Map.of());
 
-  private final Set<ByteString> full;
+  private final Map<ByteString, Fill> full;
 
   /** How many jobs each quota has refused. */
   private final Map<ByteString, Integer> refused = new LinkedHashMap<>();
 
-  /** The number of the last job that has removed something. */
-  private int removingJob;
+  private final Map<Integer, JobGrowth> growthByJob = new HashMap<>();
 
-  private QuotaJudge(Set<ByteString> full) {
+  private QuotaJudge(Map<ByteString, Fill> full) {
     this.full = full;
   }
 
   /**
-   * @param full the prefixes of the full quotas
+   * @param full the full quotas by prefix
    */
-  static QuotaJudge of(Set<ByteString> full) {
+  static QuotaJudge of(Map<ByteString, Fill> full) {
     return full.isEmpty() ? NONE : new QuotaJudge(full);
   }
 
@@ -52,19 +49,16 @@ final class QuotaJudge {
    */
   void note(CommandSpec command, Workspace workspace, WriteBuffer.Savepoint start) {
     if (!full.isEmpty() && command.has(CommandFlag.MAKES_ROOM)) {
+      JobGrowth growth = growthByJob.computeIfAbsent(workspace.job, _ -> new JobGrowth());
       workspace.writes.forEachChange(
           start,
-          (key, before) -> {
-            if (!Objects.equals(valueOf(key, before), valueOf(key, key.version))) {
-              removingJob = workspace.job;
-            }
-          });
+          (key, before) ->
+              growth.noteRemoval(command, key.name, itemOf(key, before), itemOf(key, key.version)));
     }
   }
 
-  private static @Nullable ByteString valueOf(BatchKey key, BatchKey.@Nullable Version version) {
-    Item item = version == null || !version.valueChanged() ? key.stored : version.item();
-    return item == null ? null : item.value();
+  private static @Nullable Item itemOf(BatchKey key, BatchKey.@Nullable Version version) {
+    return version == null || !version.valueChanged() ? key.stored : version.item();
   }
 
   /**
@@ -73,48 +67,43 @@ final class QuotaJudge {
    * @throws LimitExceeded if the job is refused
    */
   void judge(Workspace workspace, WriteBuffer.Savepoint start) {
-    if (full.isEmpty() || removingJob == workspace.job) {
+    if (full.isEmpty()) {
       return;
     }
-    Map<ByteString, Long> added = new LinkedHashMap<>();
+    JobGrowth growth =
+        Objects.requireNonNullElseGet(growthByJob.remove(workspace.job), JobGrowth::new);
     workspace.writes.forEachChange(
         start,
         (key, before) -> {
           ByteString prefix = fullOver(key.name);
           // Scripts that are stored belong to no caller.
-          if (prefix != null && RedisKeys.ALL_DATABASES.contains(key.name)) {
-            long bytes = bytesOf(workspace, key, key.version) - bytesOf(workspace, key, before);
-            added.merge(prefix, bytes, Long::sum);
+          if (prefix != null
+              && RedisKeys.ALL_DATABASES.contains(key.name)
+              && (!growth.removes() || full.get(prefix) == Fill.OVERFULL)) {
+            long unread =
+                unreadBytes(workspace, key, before) - unreadBytes(workspace, key, key.version);
+            growth.add(prefix, key.name, itemOf(key, before), unread, itemOf(key, key.version));
           }
         });
-    added.forEach((prefix, bytes) -> {
-      if (bytes > 0) {
-        refused.merge(prefix, 1, Integer::sum);
-        throw new LimitExceeded(EngineErrors.outOfMemory(QuotaLimits.reason(prefix)));
-      }
-    });
+    ByteString refusing = growth.refusingQuota();
+    if (refusing != null) {
+      refused.merge(refusing, 1, Integer::sum);
+      throw new LimitExceeded(EngineErrors.outOfMemory(QuotaLimits.reason(refusing)));
+    }
   }
 
-  private static long bytesOf(
+  /** Reads the key if this version is the stored one, and returns what the read has left out. */
+  private static long unreadBytes(
       Workspace workspace, BatchKey key, BatchKey.@Nullable Version version) {
     if (version != null && version.valueChanged()) {
-      return bytesOf(key, version.item());
-    }
-    workspace.need(key);
-    return bytesOf(key, key.stored) + key.leftOutBytes;
-  }
-
-  private static long bytesOf(BatchKey key, @Nullable Item item) {
-    if (item == null) {
       return 0;
     }
-    ByteString value = item.value();
-    return key.name.size()
-        + (item.type() == KeyType.STRING ? value.size() : KeyBytes.ofCollection(value));
+    workspace.need(key);
+    return key.leftOutBytes;
   }
 
   private @Nullable ByteString fullOver(ByteString name) {
-    for (ByteString prefix : full) {
+    for (ByteString prefix : full.keySet()) {
       if (name.startsWith(prefix)) {
         return prefix;
       }
@@ -123,12 +112,15 @@ final class QuotaJudge {
   }
 
   /** Tells the groups which operations of a commit have been judged. */
-  void mark(List<Command> ops) {
+  void mark(List<Command> ops, int level) {
     if (!full.isEmpty()) {
-      ops.replaceAll(op ->
-          fullOver(CommandOperation.of(op).key(op)) == null
-              ? op
-              : op.toBuilder().setPassesQuota(true).build());
+      ops.replaceAll(op -> {
+        ByteString prefix = fullOver(CommandOperation.of(op).key(op));
+        boolean lenient = level >= Levels.V0_6 && prefix != null && full.get(prefix) == Fill.FULL;
+        return prefix == null
+            ? op
+            : op.toBuilder().setPassesQuota(true).setReliesOnRemoval(lenient).build();
+      });
     }
   }
 

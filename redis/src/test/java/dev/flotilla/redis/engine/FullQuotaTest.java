@@ -2,9 +2,12 @@ package dev.flotilla.redis.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +52,13 @@ final class FullQuotaTest {
         "MSET large 1 text 1234",
         "EXPIRE long 10;PERSIST text",
         "RENAME hash a-longer-name",
+        "RENAME long a-longer-name",
+        "RENAME large a-longer-name",
+        "RENAME stream a-longer-name",
+        "MULTI;DEL large;SET new 1;RPUSH long d;EXEC",
+        "MULTI;ZPOPMIN zset 2;COPY large result;EXEC",
+        "XREADGROUP GROUP workers ann STREAMS stream >;MULTI;XACK stream workers 1;COPY large result;EXEC",
+        "EVAL \"for i = 1, 150 do redis.call('rpoplpush', 'long', 'long') end\" 0",
         "XREADGROUP GROUP workers ann STREAMS stream >;XCLAIM stream workers bob 0 1;XACK stream workers 1",
         "MULTI;LPOP list;HSET job result done;EXEC",
         "EVAL \"redis.call('incr', 'id') redis.call('lpop', 'list')\" 0",
@@ -56,6 +66,22 @@ final class FullQuotaTest {
         "SELECT 1;RPUSH list d;SELECT 0"
       })
   void theseWorkAsIfThereWereRoom(String lines) {
+    assertWorks(redis, lines);
+    assertWorks(overfull(), lines);
+  }
+
+  private static RedisFixture overfull() {
+    RedisFixture redis = filled();
+    redis.groups.setQuota(
+        QuotaRule.newBuilder()
+            .setPrefix(ByteString.copyFromUtf8(PREFIX))
+            .setExactSizes(true)
+            .setFullMillis(60_000)
+            .setOverfull(true));
+    return redis;
+  }
+
+  private static void assertWorks(RedisFixture redis, String lines) {
     String[] commands = (lines + CONTENT).split(";");
 
     assertThat(redis.pipeline(commands))
@@ -84,6 +110,41 @@ final class FullQuotaTest {
 
     String[] reads = ("TTL list" + CONTENT + ";SELECT 1;KEYS *").split(";");
     assertThat(redis.pipeline(reads)).isEqualTo(filled().pipeline(reads));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "MULTI;SET upload data;LPUSH list d;LTRIM list 0 2;EXEC",
+        "MULTI;RPOP list;LPUSH list d;SET upload data;EXEC",
+        "MULTI;RPOPLPUSH list list;SET upload data;EXEC",
+        "MULTI;ZADD zset 3 c;ZREMRANGEBYRANK zset 0 0;SET upload data;EXEC",
+        "MULTI;XADD stream 3 a longer;XTRIM stream MAXLEN 2;EXEC",
+        "MULTI;DEL text;SET text longer;EXEC",
+        "MULTI;DEL hash;COPY large upload;EXEC",
+        "MULTI;SET temporary data;RENAME temporary upload;EXEC",
+        "EVAL \"redis.call('set', 'upload', 1) redis.call('sadd', 's', 1) redis.call('spop', 's')\" 0",
+        "SELECT 1;RPUSH other a;MULTI;LPOP other;SELECT 0;SET upload data;EXEC",
+        "SELECT 1;SET upload data;MOVE upload 0"
+      })
+  void anIncidentalRemovalHelpsOnlyUntilTheQuotaIsOverfull(String lines) {
+    assertWorks(redis, lines);
+
+    RedisFixture overfull = overfull();
+    assertThat(overfull.pipeline(lines.split(";")).getLast()).isEqualTo(OOM);
+    String[] reads = ("SELECT 0" + CONTENT).split(";");
+    assertThat(overfull.pipeline(reads)).isEqualTo(filled().pipeline(reads));
+  }
+
+  @Test
+  void aLongStreamWithAGroupCannotGrow() {
+    RedisFixture streams = new RedisFixture();
+    streams.pipeline(
+        Collections.nCopies(300, "XADD jobs * body " + "v".repeat(100)).toArray(String[]::new));
+    streams.run("XGROUP CREATE jobs workers 0");
+    streams.groups.setQuota(PREFIX, 60_000);
+
+    assertThat(streams.run("XADD jobs * a 1")).isEqualTo(OOM);
   }
 
   @Test

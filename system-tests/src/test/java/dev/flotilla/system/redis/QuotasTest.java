@@ -23,6 +23,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.core.ConditionFactory;
@@ -216,5 +217,47 @@ final class QuotasTest {
     assertThat(HostTools.run(RedisLibraries.node(program.toString())).strip())
         .isEqualTo(blocks.group(3).strip());
     flotilla(0, "quota remove redis/0/bull:");
+  }
+
+  @Test
+  void atThreeTimesItsQuotaAQueueDrainsButAnIncidentalRemovalIsRefused() throws IOException {
+    try (RespSocket redis = connect()) {
+      redis.call("SELECT 4");
+      redis.call("SET ballast " + "x".repeat(300 << 10));
+      HostTools.run(RedisLibraries.node("overfull-queue.cjs", port, "fill"));
+      flotilla(0, "quota set redis/4/ --bytes 100KiB");
+      redis.call("SELECT 5");
+      AtomicInteger next = new AtomicInteger();
+      patiently()
+          .until(() -> {
+            redis.call("SET upload:" + next.incrementAndGet() + " data");
+            return redis.call("MOVE upload:" + next.get() + " 4").startsWith("-OOM");
+          });
+
+      assertThat(HostTools.run(RedisLibraries.node("overfull-queue.cjs", port, "drain")).strip())
+          .isEqualTo("completed 50, failed 10");
+    } finally {
+      flotilla(0, "quota remove redis/4/");
+    }
+  }
+
+  @Test
+  void aVolatileCacheKeepsItsKeysWithoutATtl() throws IOException {
+    try (RespSocket redis = connect()) {
+      redis.call("SELECT 6");
+      redis.call("SADD tag page");
+      for (int i = 0; i < 100; i++) {
+        redis.call("SETEX page:" + i + " 600 " + "x".repeat(1_000));
+      }
+      String set = "quota set redis/6/ --bytes 10KiB --evict-volatile";
+      assertThat(flotilla(1, set)).contains("delete up to 90 KiB");
+      flotilla(0, set + " --yes");
+
+      patiently().until(() -> Integer.parseInt(redis.call("DBSIZE").substring(1)) <= 11);
+      assertThat(redis.call("SCARD tag")).isEqualTo(":1");
+      assertThat(redis.call("INFO memory")).contains("maxmemory_policy:volatile-lru");
+      assertThat(flotilla(0, "quota")).contains("evicts-volatile");
+      flotilla(0, "quota remove redis/6/");
+    }
   }
 }
