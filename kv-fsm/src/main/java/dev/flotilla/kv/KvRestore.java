@@ -3,6 +3,7 @@ package dev.flotilla.kv;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.FenceRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockRecord;
@@ -122,6 +123,9 @@ public record KvRestore(
     RecordKind kind = RecordKind.of(key);
     RecordValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
     state.count(kind.countedKeys(), kind.countedBytes(key, value));
+    if (value instanceof DataRecord record) {
+      state.counters().replacing(key, null, record);
+    }
     kind.forEachIndexKey(key, value, writer::index);
     state.summaries().add(key, value, writer::index);
     state.addToDigest(StateDigest.change(key, null, value.bytes()));

@@ -1,5 +1,7 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.count.DatabaseCounters;
+import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.quota.QuotaGroup;
@@ -31,6 +33,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final LockTable locks = new LockTable();
   private final Summaries summaries = new Summaries(this);
   private final Claims claims = new Claims();
+  private final DatabaseCounters counters;
   private final Journal journal;
   private final QuotaLedger quotas;
   private OwnedSlots slotTable = OwnedSlots.NONE;
@@ -44,6 +47,7 @@ final class KvState extends MovableState implements QuotaGroup {
 
   KvState(KvEngine engine, int historyBytes, int journalChanges, LargeValues largeValues) {
     super(engine);
+    counters = new DatabaseCounters(engine, this);
     journal = new Journal(journalChanges);
     history = new ChangeHistory(historyBytes, largeValues);
     quotas = new QuotaLedger(this, this, historyBytes);
@@ -63,6 +67,16 @@ final class KvState extends MovableState implements QuotaGroup {
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
     slotTableRecord = slotTable.encode();
     quotas.load();
+  }
+
+  @Override
+  protected void loadHeaderExtension(RecordReader header) {
+    counters.load(header);
+  }
+
+  @Override
+  protected void writeHeaderExtension(RecordWriter header) {
+    counters.writeTo(header);
   }
 
   @Override
@@ -110,6 +124,10 @@ final class KvState extends MovableState implements QuotaGroup {
     return summaries;
   }
 
+  DatabaseCounters counters() {
+    return counters;
+  }
+
   Claims claims() {
     return claims;
   }
@@ -121,7 +139,7 @@ final class KvState extends MovableState implements QuotaGroup {
   /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
   RecordStore openRecords(ExpiryIndex expiry) {
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
-    return new RecordStore(this, expiry, table, locks, summaries, quotas, history::expire, journal);
+    return new RecordStore(this, expiry, table, locks, summaries, quotas.andThen(counters), history::expire, journal);
   }
 
   Journal journal() {

@@ -203,6 +203,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   protected void changed() {
     state().journal().publish(applied().index());
+    state().counters().afterCommit();
     stats = state().stats();
   }
 
@@ -216,6 +217,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   public StateAudit audit() {
     checkUsable();
     return StateAudit.of(engine(), state());
+  }
+
+  /** Describes each key counter of a database that differs from a scan. Slow. */
+  public List<String> wrongDatabaseCounts() {
+    checkUsable();
+    return state().counters().audit();
   }
 
   /** A sentence for each count of a quota that differs from a walk over all records. Slow. */

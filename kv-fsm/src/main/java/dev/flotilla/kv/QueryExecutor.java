@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.kv.count.CountQueries;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
@@ -34,6 +35,7 @@ final class QueryExecutor {
   private final RecordStore records;
   private final TxnQueries transactions;
   private final QuotaSteps quotas;
+  private final CountQueries counts;
 
   QueryExecutor(
       KvEngine engine,
@@ -46,6 +48,7 @@ final class QueryExecutor {
     this.engine = engine;
     this.state = state;
     this.records = records;
+    this.counts = new CountQueries(state, records, state.counters());
   }
 
   /**
@@ -82,6 +85,7 @@ final class QueryExecutor {
           transactions.unfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
+      case COUNT -> counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       case OP_NOT_SET -> {
         QuotaResult ofQuota = quotas.answer(bytes, isOwn, nowMillis);
         yield ofQuota == null ? invalid(nowMillis, "no query this version knows") : ofQuota;

@@ -31,7 +31,7 @@ import java.util.TreeSet;
  * @param indexed hash of the existing entries of all indexes, and of the table of locks
  * @param expected hash of the entries that the records require. It also differs from {@code
  *     indexed} if parts do not belong to exactly one key or garbage record, or if a summary or the
- *     count of a quota is wrong
+ *     count of a quota or a database is wrong
  */
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
   private static final byte[] EMPTY = new byte[0];
@@ -58,6 +58,7 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         .forEach(
             (key, decision) -> sums.indexed += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
+    sums.expected += state.counters().audit().size();
     sums.expected += state.summaries().countWrong();
     sums.expected += QuotaAudit.wrongCounts(engine, state.quotas(), state).size();
     sums.owners.forEach((parts, owners) -> {

@@ -54,7 +54,9 @@ public record Scenario(
     /** Redis's reads find no cache, which would leave few of them to the ordinary path. */
     ORDINARY_READS,
     /** More of Redis's clients subscribe to channels, and track keys. */
-    LISTENERS
+    LISTENERS,
+    /** One more Redis client counts and flushes keys, and replicas restart without counters. */
+    KEY_COUNTS
   }
 
   public Scenario {

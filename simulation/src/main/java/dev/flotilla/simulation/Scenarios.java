@@ -56,7 +56,8 @@ public final class Scenarios {
       return TxnScenarios.draw(seed, Scenario.Service.TRANSACTIONS);
     }
     if (profile == Profile.REDIS) {
-      Scenario drawn = TxnScenarios.draw(seed, Scenario.Service.REDIS);
+      Scenario drawn =
+          TxnScenarios.draw(seed, Scenario.Service.REDIS).with(Scenario.Service.KEY_COUNTS);
       // Notifications change how all commands are written, so half of the runs have none.
       return new SplittableRandom(~seed).nextBoolean()
           ? drawn.with(Scenario.Service.LISTENERS)

@@ -6,6 +6,7 @@ import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.raft.fsm.StateMachine;
@@ -42,6 +43,7 @@ final class SimulatedStateMachines implements World.MachineFactory {
 
   private final Scenario scenario;
   private final DeterministicRandom random;
+  private int openings;
 
   SimulatedStateMachines(Scenario scenario) {
     this.scenario = scenario;
@@ -55,11 +57,27 @@ final class SimulatedStateMachines implements World.MachineFactory {
           engine(host, directory, MvccStateMachine.SCANNED_PREFIX),
           group == Topology.META ? META_SETTINGS : mvccSettings(scenario.workload()));
     }
-    return new KvStateMachine(
-        engine(host, directory, KvStateMachine.SCANNED_PREFIX),
-        kvOptions(group),
-        Integer.MAX_VALUE,
-        journalChanges());
+    KvEngine engine = engine(host, directory, KvStateMachine.SCANNED_PREFIX);
+    if (scenario.services().contains(Scenario.Service.KEY_COUNTS)
+        && DeterministicRandom.below(random.roll(82, openings++), 2) == 0) {
+      dropCounters(engine);
+    }
+    return new KvStateMachine(engine, kvOptions(group), Integer.MAX_VALUE, journalChanges());
+  }
+
+  /** Simulates an upgrade: writes the header as release 0.5 does, without the key counters. */
+  private static void dropCounters(KvEngine engine) {
+    ReplicatedState earlier =
+        new ReplicatedState(engine) {
+          @Override
+          protected byte[] groupRecord() {
+            return new byte[0];
+          }
+        };
+    earlier.load();
+    if (earlier.keys() > 0) {
+      earlier.commit(earlier.applied());
+    }
   }
 
   /** Few, so that a balancer that pauses may lose its cursor. */

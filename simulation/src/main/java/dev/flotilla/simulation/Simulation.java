@@ -112,7 +112,9 @@ public final class Simulation {
       RedisWorkload redis =
           scenario.services().contains(Scenario.Service.REDIS)
               ? elastic.addRedis(
-                  scenario.workload(), scenario.services().contains(Scenario.Service.LISTENERS))
+                  scenario.workload(),
+                  scenario.services().contains(Scenario.Service.LISTENERS),
+                  scenario.services().contains(Scenario.Service.KEY_COUNTS))
               : null;
       if (redis != null && scenario.services().contains(Scenario.Service.ORDINARY_READS)) {
         redis.readOrdinarily();

@@ -9,4 +9,11 @@ public interface KeyListener {
    * @param before null = absent, and likewise {@code after}
    */
   void replacing(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after);
+
+  default KeyListener andThen(KeyListener next) {
+    return (key, before, after) -> {
+      replacing(key, before, after);
+      next.replacing(key, before, after);
+    };
+  }
 }

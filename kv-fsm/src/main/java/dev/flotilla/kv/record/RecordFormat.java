@@ -25,6 +25,8 @@ import dev.flotilla.kv.state.StateDigest;
  * 0xFFFB  key of locks or of a decision          unfinished      empty
  * 0xFFFC  key of a record                        deferred expiry millis(8)
  * 0xFFFD  key                                    key order      empty
+ * 0xFFFF  0x00, the header's extension           key counters    (version 1) expired length cursor
+ *                                                                { database(1) keys(8) withTtl(8) deadlineSeconds(8) }*
  * 0xFFFF  0x01                                   slot table      epoch settings(5) runs { from length state epoch }*
  * 0xFFFF  0x02                                   moves           outgoing, then incoming:
  *                                                                id phase count { slot }* pages digest(8) frozenIndex cursor

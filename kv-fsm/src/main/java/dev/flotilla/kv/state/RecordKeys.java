@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * 0xFFFE  millis(8) key of a record      expiry index   empty
- * 0xFFFF  0x00                           header         index term clock digest(8) keys keyBytes
+ * 0xFFFF  0x00                           header         index term clock digest(8) keys keyBytes [extension]
  * 0xFFFF  0x01 and up                    the state machine's own
  * </pre>
  */

@@ -38,6 +38,7 @@ public abstract class ReplicatedState {
     if (header == null) {
       applied = AppliedPosition.NONE;
       clockMillis = digest = keys = keyBytes = 0;
+      loadHeaderExtension(new RecordReader(new byte[0]));
       return;
     }
     RecordReader reader = new RecordReader(header, VERSION);
@@ -46,7 +47,17 @@ public abstract class ReplicatedState {
     digest = reader.readFixedLong();
     keys = reader.readNumber();
     keyBytes = reader.readNumber();
+    loadHeaderExtension(reader);
   }
+
+  /** Reads what {@link #writeHeaderExtension} wrote. The reader may be at its end. */
+  protected void loadHeaderExtension(RecordReader header) {}
+
+  /**
+   * Appends derived data to the header of a commit. Releases before 0.6 ignore the extension and
+   * drop it when they commit, so an extension that is present is never outdated.
+   */
+  protected void writeHeaderExtension(RecordWriter header) {}
 
   /** Discards staged changes and reloads the engine's state. */
   public void discardStaged() {
@@ -175,17 +186,17 @@ public abstract class ReplicatedState {
   public final void commit(AppliedPosition position) {
     beforeCommit.forEach(Runnable::run);
     committing();
-    staged.put(
-        RecordKeys.HEADER,
-        new RecordWriter(48)
+    RecordWriter header =
+        new RecordWriter(80)
             .writeByte(VERSION)
             .writeNumber(position.index())
             .writeNumber(position.term())
             .writeNumber(clockMillis)
             .writeFixedLong(digest)
             .writeNumber(keys)
-            .writeNumber(keyBytes)
-            .toArray());
+            .writeNumber(keyBytes);
+    writeHeaderExtension(header);
+    staged.put(RecordKeys.HEADER, header.toArray());
     staged.commit();
     applied = position;
   }

@@ -173,7 +173,12 @@ public final class KvCalls {
       case KvAnswer.OutOfBounds refused -> refused.revision();
       case KvAnswer.ConditionFailed failed -> failed.revision();
       case KvAnswer.Found found -> found.revision();
-      case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.Failed _ -> 0;
+      case KvAnswer.Absent _,
+          KvAnswer.Keys _,
+          KvAnswer.Sums _,
+          KvAnswer.Counted _,
+          KvAnswer.Failed _ ->
+          0;
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
     };
   }
@@ -226,7 +231,11 @@ public final class KvCalls {
           notApplied(412, "OUT_OF_BOUNDS", answer, Refusals.reason(answer));
       case KvAnswer.Absent _, KvAnswer.Written _ ->
           notApplied(404, "NOT_FOUND", answer, "the key is absent");
-      case KvAnswer.Returned _, KvAnswer.Found _, KvAnswer.Keys _, KvAnswer.Sums _ ->
+      case KvAnswer.Returned _,
+          KvAnswer.Found _,
+          KvAnswer.Keys _,
+          KvAnswer.Sums _,
+          KvAnswer.Counted _ ->
           unexpected(answer);
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> unexpected(answer);
     };

@@ -117,7 +117,7 @@ record ExchangeCalls(
       case KvRequest.Write write ->
           permit.execute(write, options).thenApply(answer -> AnswerFormat.ofWrite(write, answer));
       case KvRequest.Txn txn -> answer(permit.execute(txn, options));
-      case KvRequest.Probe _, KvRequest.Sizes _ ->
+      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _ ->
           throw new IllegalArgumentException("an exchange has no " + request.op());
     };
   }

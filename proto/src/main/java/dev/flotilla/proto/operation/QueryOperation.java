@@ -59,6 +59,8 @@ public enum QueryOperation implements Operation<Query> {
     }
   },
 
+  COUNT("count", Levels.V0_6, false),
+
   /** None, or one of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
 
@@ -81,6 +83,7 @@ public enum QueryOperation implements Operation<Query> {
       case SNAPSHOT -> SNAPSHOT;
       case UNFINISHED -> UNFINISHED;
       case SIZES -> SIZES;
+      case COUNT -> COUNT;
       case OP_NOT_SET -> UNKNOWN;
     };
   }

@@ -74,7 +74,7 @@ public final class ListingCommands {
             "DBSIZE",
             1,
             KeyPositions.NONE,
-            "Counts the keys of the database by listing them.",
+            "Counts the keys of the database.",
             ListingCommands::dbsize,
             READONLY,
             FAST,

@@ -1,5 +1,8 @@
 package dev.flotilla.redis.listing;
 
+import dev.flotilla.proto.kv.v1.CountKeyspace;
+import dev.flotilla.proto.kv.v1.DatabaseCount;
+import dev.flotilla.client.routing.scan.EpochRound;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -26,9 +29,10 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Lists, counts and deletes the keys of a database, page by page and not at one instant. */
+/** Lists, counts and deletes the keys of a database, but not at one instant. */
 public final class DatabaseListing {
   private static final int PAGE_KEYS = 1000;
+  private static final ByteString ANY = ByteString.copyFromUtf8("*");
 
   /** Of one answer. */
   private static final long MAX_BYTES = 64 << 20;
@@ -59,6 +63,11 @@ public final class DatabaseListing {
       ByteString start = prefix.concat(Glob.of(pattern).literalPrefix());
       return KeyInterval.ofPrefix(
           start.substring(0, Math.min(start.size(), RedisKeys.MAX_KEY_BYTES)));
+    }
+
+    /** Whether the answer is the size of a whole database, which the groups' counters have. */
+    private boolean isDatabaseSize() {
+      return countOnly && pattern.equals(ANY) && type == null && cursor == 0 && limit == Long.MAX_VALUE && within == null;
     }
 
     public boolean accepts(Glob glob, ByteString name, KeyType found) {
@@ -127,6 +136,7 @@ public final class DatabaseListing {
   }
 
   private final KvService router;
+  private final RouterEnvironment environment;
   private final MergingScan scan;
   private final RangeDelete deletes;
   private final ScanCursors cursors;
@@ -134,6 +144,7 @@ public final class DatabaseListing {
 
   public DatabaseListing(KvService router, RouterEnvironment environment, Executor loop) {
     this.router = router;
+    this.environment = environment;
     this.scan = new MergingScan(router, environment.ticker(), environment.timer());
     this.deletes = new RangeDelete(router, scan);
     this.cursors = new ScanCursors(router, environment);
@@ -145,7 +156,10 @@ public final class DatabaseListing {
    */
   public CompletableFuture<Result> list(Question question, LongPredicate mayHold) {
     Lister lister = new Lister(question, mayHold);
-    if (question.cursor == 0) {
+    if (question.isDatabaseSize() && CounterRound.isSupported(router)) {
+      CountKeyspace query = CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(question.prefix)).build();
+      then(CounterRound.run(router, environment, query), lister.done, lister::onCounters);
+    } else if (question.cursor == 0) {
       lister.readPage(lister.result.covered);
     } else {
       then(cursors.find(question.user, question.cursor), lister.done, lister::resume);
@@ -176,6 +190,17 @@ public final class DatabaseListing {
       this.mayHold = mayHold;
       this.glob = Glob.of(question.pattern);
       this.result = new Result(question.within == null ? question.range() : question.within);
+    }
+
+    void onCounters(EpochRound.Result<KvAnswer> round) {
+      if (round.failure() == null) {
+        result.count = CounterRound.countsOf(round).mapToLong(DatabaseCount::getKeys).sum();
+        done.complete(result);
+      } else if (round.failure() instanceof Failed failed) {
+        fail(failed);
+      } else {
+        readPage(result.covered); // a group's counters cannot be used now
+      }
     }
 
     void resume(KvAnswer cursor) {

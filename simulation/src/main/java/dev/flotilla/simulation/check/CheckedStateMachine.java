@@ -17,6 +17,8 @@ import java.util.function.LongSupplier;
 record CheckedStateMachine(
     int node, StateMachine machine, ApplyChecker checker, LongSupplier latestMillis, World world)
     implements StateMachine {
+  private static final int ENTRIES_PER_COUNTER_AUDIT = 64;
+
   private record State(AppliedPosition applied, long clockMillis, long hash) {}
 
   private State state() {
@@ -56,6 +58,9 @@ record CheckedStateMachine(
       // A walk after every write would take too long, and a wrong count stays wrong.
       if (entries.stream().anyMatch(entry -> !entry.fromClients())) {
         QuotaChecks.requireRightCounts(machine, "n" + node + " at " + machine.applied());
+      }
+      if (entries.stream().anyMatch(entry -> entry.index() % ENTRIES_PER_COUNTER_AUDIT == 0)) {
+        StateAudits.requireRightCounters(machine, "n" + node + " at " + machine.applied());
       }
       checker.checkState(node, machine.applied(), machine.stateHash());
     });
@@ -150,6 +155,7 @@ record CheckedStateMachine(
             "snapshots never move a state back",
             "n" + node + " from " + before.applied + " to " + machine.applied());
       }
+      StateAudits.requireRightCounters(machine, "n" + node + " by a snapshot");
       boolean hasQuota = QuotaChecks.requireRightCounts(machine, "n" + node + " by a snapshot");
       world.marks().hitIf(hasQuota, Mark.QUOTA_IN_SNAPSHOT);
       checker.checkState(node, machine.applied(), machine.stateHash());

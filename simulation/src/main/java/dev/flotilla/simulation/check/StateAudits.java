@@ -4,15 +4,26 @@ import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.StateAudit;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.world.Violation;
+import java.util.List;
 
 /** Looks at all records of a group of the sharded store. */
 public final class StateAudits {
   private StateAudits() {}
 
+  /** Compares the databases' key counters with a scan. Any state machine may be passed. */
+  static void requireRightCounters(StateMachine machine, String where) {
+    List<String> wrong =
+        machine instanceof KvStateMachine kv ? kv.wrongDatabaseCounts() : List.of();
+    if (!wrong.isEmpty()) {
+      throw new Violation("the key counters equal a scan", where + ": " + wrong.getFirst());
+    }
+  }
+
   /** Each part must belong to a key or be due for the sweep, and the indexes must be complete. */
   public static void requireSound(StateMachine machine, String where) {
     StateMachine real =
         machine instanceof CheckedStateMachine checked ? checked.machine() : machine;
+    requireRightCounters(real, where);
     StateAudit audit = ((KvStateMachine) real).audit();
     if (!audit.indexesMatch() || audit.stateHash() != real.stateHash()) {
       throw new Violation("no part outlives its key", where + ": " + audit);

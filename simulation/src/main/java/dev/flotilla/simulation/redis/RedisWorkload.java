@@ -37,6 +37,7 @@ public final class RedisWorkload {
   private final CounterSessions counters;
   private final ListeningSessions listeners;
   private final StalledPipelines stalled;
+  private final DatabaseSizeClient sizes;
   private int connections;
   private boolean readsOrdinarily;
 
@@ -51,6 +52,7 @@ public final class RedisWorkload {
             stale -> ports.get(random.nextInt(ports.size())).connectForLong(stale));
     this.listeners = new ListeningSessions(world, world.randomStream(26_102, 0), ports);
     this.stalled = new StalledPipelines(world, world.randomStream(26_103, 0));
+    this.sizes = new DatabaseSizeClient(world, world.randomStream(26_104, 0), ports);
   }
 
   /** Has all reads go to the leaders. Call it before the first. */
@@ -68,6 +70,12 @@ public final class RedisWorkload {
   public void announce() {
     followRestarts();
     listeners.begin();
+  }
+
+  /** Has the {@link DatabaseSizeClient} change or count its keys. */
+  public void countKeys() {
+    followRestarts();
+    sizes.begin();
   }
 
   /** What subscribers and tracking clients are still to be told. */
@@ -218,6 +226,7 @@ public final class RedisWorkload {
         && counters.isIdle()
         && listeners.isIdle()
         && stalled.isIdle()
+        && sizes.isIdle()
         && ports.stream().allMatch(SimulatedPort::isIdle);
   }
 

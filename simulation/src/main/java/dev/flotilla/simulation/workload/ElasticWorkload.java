@@ -95,7 +95,7 @@ public final class ElasticWorkload extends Workload {
     clients.add(quotas);
   }
 
-  public RedisWorkload addRedis(WorkloadPlan plan, boolean withListeners) {
+  public RedisWorkload addRedis(WorkloadPlan plan, boolean withListeners, boolean withKeyCounts) {
     SplittableRandom random = world.randomStream(25_001, 0);
     RedisWorkload added = new RedisWorkload(world, random.split());
     for (int i = 0; i < plan.clients() + MORE_REDIS_CLIENTS; i++) {
@@ -106,6 +106,9 @@ public final class ElasticWorkload extends Workload {
     }
     if (withListeners) {
       repeat(added::announce, plan, random.split());
+    }
+    if (withKeyCounts) {
+      repeat(added::countKeys, KvWorkload.EAGER, random.split());
     }
     redis = added;
     return added;

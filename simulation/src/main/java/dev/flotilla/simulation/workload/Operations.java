@@ -177,7 +177,12 @@ final class Operations {
           case KvAnswer.ConditionFailed failed -> failed.revision();
           case KvAnswer.OutOfBounds refused -> refused.revision();
           case KvAnswer.Returned returned -> returned.revision();
-          case KvAnswer.Absent _, KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.Failed _ -> 0;
+          case KvAnswer.Absent _,
+              KvAnswer.Keys _,
+              KvAnswer.Sums _,
+              KvAnswer.Counted _,
+              KvAnswer.Failed _ ->
+              0;
           case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
         };
     if (revision > 0) {
@@ -197,7 +202,7 @@ final class Operations {
       case KvAnswer.Absent absent -> new Answer.Absent();
       case KvAnswer.Returned returned ->
           new Answer.Found(name(returned.value()), returned.revision());
-      case KvAnswer.Keys _, KvAnswer.Sums _ ->
+      case KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.Counted _ ->
           throw new IllegalArgumentException("unexpected key list");
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ ->
           throw new IllegalArgumentException("unexpected answer of a transaction");

@@ -162,6 +162,7 @@ final class SimulatedClient extends SequentialClient {
       case KvAnswer.Returned returned -> marks.hit(Mark.VALUE_TAKEN);
       case KvAnswer.Keys _,
           KvAnswer.Sums _,
+          KvAnswer.Counted _,
           KvAnswer.Failed _,
           KvAnswer.Committed _,
           KvAnswer.OpFailed _,

@@ -293,6 +293,15 @@ enum Focus {
   /** Cuts meet Redis's commits. */
   CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed)))),
 
+  /** The key counters meet all faults, and upgrades. */
+  KEY_COUNTS(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.REDIS))),
+
+  /** DBSIZE and FLUSHDB meet moves and locks. */
+  MOVING_KEY_COUNTS(
+      new Script(seed ->
+          ContendedRuns.ofRedis(ContendedRuns.movesOfLocks(seed))
+              .with(Scenario.Service.KEY_COUNTS))),
+
   /** Quotas meet all faults of a cluster whose slots move. */
   QUOTAS(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.QUOTAS))),
 

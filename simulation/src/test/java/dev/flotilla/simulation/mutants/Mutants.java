@@ -25,6 +25,7 @@ final class Mutants {
             TxnMutants.all(),
             RedisMutants.all(),
             QuotaMutants.all(),
+            KeyCountMutants.all(),
             CacheMutants.all(),
             SiteMutants.all())
         .flatMap(List::stream)

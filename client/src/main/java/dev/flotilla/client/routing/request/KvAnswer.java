@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing.request;
 
+import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -199,6 +200,10 @@ public sealed interface KvAnswer extends GroupAnswer {
 
   /** What a {@link KvRequest.Sizes} has counted. */
   record Sums(int group, long term, SizeSums sums) implements KvAnswer {}
+
+  /** A group's key counters. {@code epoch} and {@code frozen} are as in {@link Keys}. */
+  record Counted(int group, long term, KeyspaceCount count, long epoch, boolean frozen)
+      implements KvAnswer {}
 
   /**
    * @param sizeBytes of the value

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SizeStep;
@@ -379,6 +380,23 @@ public sealed interface KvRequest {
     @Override
     public boolean largeAnswer() {
       return true;
+    }
+  }
+
+  /** Reads one group's key counters. The answer is {@link KvAnswer.Counted}. */
+  record Count(int group, CountKeyspace count) implements KvRequest {
+    Query message() {
+      return Query.newBuilder().setCount(count).build();
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(QueryOperation.COUNT);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return QueryOperation.COUNT.uses(message());
     }
   }
 

@@ -30,6 +30,7 @@ public final class LevelCheck {
               .reduce(CommandOperation.COMMIT.level(), Math::max);
       case KvRequest.Scan unused -> Levels.V0_1;
       case KvRequest.Probe unused -> Levels.V0_1;
+      case KvRequest.Count unused -> QueryOperation.COUNT.level();
       case KvRequest.Sizes unused -> QueryOperation.SIZES.level();
     };
   }

@@ -36,6 +36,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.OnKey one -> slots.groupOf(Slots.of(one.key()));
       case KvRequest.Scan scan -> scan.group();
       case KvRequest.Probe probe -> probe.group();
+      case KvRequest.Count count -> count.group();
       case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
       case KvRequest.Txn unused -> throw notOneRequest();
     };
@@ -89,6 +90,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               .setKnowsTypes(true)
               .build()
               .toByteString();
+      case KvRequest.Count count -> count.message().toByteString();
       case KvRequest.Sizes sizes -> sizes.message().toByteString();
       case KvRequest.Probe unused ->
           numbered(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
@@ -220,6 +222,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
+    if (result.hasCount()) {
+      return new KvAnswer.Counted(group, term, result.getCount(), result.getEpoch(), result.getFrozen());
+    }
     return switch (result.getStatus()) {
       case STATUS_OK ->
           // found() has already read the answer to a successful read of a key.

@@ -1,0 +1,101 @@
+package dev.flotilla.kv.count;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.move.MovableState;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.proto.kv.v1.CountKeyspace;
+import dev.flotilla.proto.kv.v1.DatabaseCount;
+import dev.flotilla.proto.kv.v1.KeyspaceCount;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Status;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+
+/** Answers {@link CountKeyspace} from a replica's counters. */
+public final class CountQueries {
+  /** Limits how many entries of the expiry index one query reads. */
+  private static final int MAX_DUE_RECORDS = 10_000;
+
+  private final MovableState state;
+  private final RecordStore records;
+  private final DatabaseCounters counters;
+
+  public CountQueries(MovableState state, RecordStore records, DatabaseCounters counters) {
+    this.state = state;
+    this.records = records;
+    this.counters = counters;
+  }
+
+  public QueryResult answer(CountKeyspace query, long nowMillis, QueryResult.Builder result) {
+    if (Integer.compareUnsigned(query.getDatabase(), Databases.COUNT) >= 0) {
+      return result
+          .setStatus(Status.STATUS_INVALID)
+          .setMessage("there is no such database")
+          .build();
+    }
+    return result.setFrozen(state.transfers().frozen()).setCount(count(query, nowMillis)).build();
+  }
+
+  private KeyspaceCount.Builder count(CountKeyspace query, long nowMillis) {
+    KeyspaceCount.Builder count = KeyspaceCount.newBuilder().setAppliedMillis(state.clockMillis());
+    DatabaseTotals totals = counters.countServed();
+    if (totals == null) {
+      return count.setState(KeyspaceCount.State.STATE_SCANNING);
+    }
+    if (query.hasDatabase()) {
+      if (!subtractExpired(totals, nowMillis)) {
+        return count.setState(KeyspaceCount.State.STATE_EXPIRY_BACKLOG);
+      }
+      oldestLockMillis(query.getDatabase(), nowMillis).ifPresent(count::setOldestLockMillis);
+    }
+    for (int database = 0; database < Databases.COUNT; database++) {
+      DatabaseCount own = totals.toProto(database, nowMillis);
+      if (own.getKeys() != 0 && (!query.hasDatabase() || database == query.getDatabase())) {
+        count.addDatabases(own);
+      }
+    }
+    return count.setState(KeyspaceCount.State.STATE_COUNTED).setExpiredKeys(counters.expiredKeys());
+  }
+
+  /** Subtracts the expired keys that are still stored. Returns false if it cannot find them all. */
+  private boolean subtractExpired(DatabaseTotals totals, long nowMillis) {
+    List<ExpiryIndex.Due> entries = records.expiry().due(nowMillis, MAX_DUE_RECORDS + 1);
+    // Entries that came due during a move are outside the index until they are resumed.
+    if (entries.size() > MAX_DUE_RECORDS || state.deferred().canResume()) {
+      return false;
+    }
+    for (ExpiryIndex.Due due : entries) {
+      byte[] key = due.recordKey();
+      int database = RecordKind.of(key).countedKeys() > 0 ? Databases.of(key) : Databases.NONE;
+      if (database != Databases.NONE && !state.transfers().holds(KeyCodec.slotOf(key))) {
+        totals.add(-1, database, due.atMillis());
+      }
+    }
+    return true;
+  }
+
+  /**
+   * A write lock may belong to a transaction that has been acknowledged, so the caller must wait
+   * for it. A locked key that is past its deadline is neither present nor absent until its lock
+   * ends, so every caller must wait for that one.
+   */
+  private OptionalLong oldestLockMillis(int database, long nowMillis) {
+    ByteString prefix = Databases.prefix(database);
+    return records.locks().from(prefix).stream()
+        .takeWhile(lock -> lock.key().startsWith(prefix))
+        .filter(lock -> lock.writes() || lock.isDue(nowMillis))
+        .filter(lock -> !state.transfers().holds(lock.lock().getSlot()))
+        .mapToLong(lock -> lock.isDue(nowMillis) ? 0 : preparedAtMillis(lock))
+        .min();
+  }
+
+  private long preparedAtMillis(KeyLock lock) {
+    byte[] recordKey = KeyCodec.locks(lock.lock().getSlot(), lock.attempt());
+    return Objects.requireNonNull(records.locks().locks().get(recordKey)).preparedAtMillis();
+  }
+}

@@ -1,0 +1,73 @@
+package dev.flotilla.kv.count;
+
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.kv.v1.DatabaseCount;
+
+/** For each database: its keys, those with a TTL, and the sum of their deadlines. */
+final class DatabaseTotals {
+  private final long[] keys = new long[Databases.COUNT];
+  private final long[] keysWithTtl = new long[Databases.COUNT];
+
+  /** A sum of milliseconds would overflow at five million keys. */
+  private final long[] deadlineSeconds = new long[Databases.COUNT];
+
+  /**
+   * @param sign 1 to add a key, -1 to subtract it
+   * @param expiresAtMillis 0 for a key without a TTL
+   */
+  void add(int sign, int database, long expiresAtMillis) {
+    keys[database] += sign;
+    if (expiresAtMillis != 0) {
+      keysWithTtl[database] += sign;
+      deadlineSeconds[database] += sign * (expiresAtMillis / 1_000);
+    }
+  }
+
+  void addAll(int sign, DatabaseTotals other) {
+    for (int database = 0; database < Databases.COUNT; database++) {
+      keys[database] += sign * other.keys[database];
+      keysWithTtl[database] += sign * other.keysWithTtl[database];
+      deadlineSeconds[database] += sign * other.deadlineSeconds[database];
+    }
+  }
+
+  boolean isEmpty() {
+    for (long count : keys) {
+      if (count != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  DatabaseCount toProto(int database, long nowMillis) {
+    long ttlSeconds = deadlineSeconds[database] - keysWithTtl[database] * (nowMillis / 1_000);
+    return DatabaseCount.newBuilder()
+        .setDatabase(database)
+        .setKeys(keys[database])
+        .setKeysWithTtl(keysWithTtl[database])
+        .setTtlSeconds(Math.max(0, ttlSeconds))
+        .build();
+  }
+
+  /** Fixed widths accept any value, so even a wrong count cannot stop a replica. */
+  void writeTo(RecordWriter writer) {
+    for (int database = 0; database < Databases.COUNT; database++) {
+      if (keys[database] != 0) {
+        writer.writeByte(database).writeFixedLong(keys[database]);
+        writer.writeFixedLong(keysWithTtl[database]).writeFixedLong(deadlineSeconds[database]);
+      }
+    }
+  }
+
+  /** Reads to the end of the record. */
+  void readFrom(RecordReader reader) {
+    while (!reader.atEnd()) {
+      int database = reader.readByte();
+      keys[database] = reader.readFixedLong();
+      keysWithTtl[database] = reader.readFixedLong();
+      deadlineSeconds[database] = reader.readFixedLong();
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package dev.flotilla.kv.count;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.KeyCodec;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** Recognizes the keys of the Redis port's databases, {@code redis/0/} to {@code redis/15/}. */
+final class Databases {
+  static final int COUNT = 16;
+  static final int NONE = -1;
+
+  /** The keys of all databases lie from this key up to {@link #END}. */
+  static final ByteString START = ByteString.copyFromUtf8("redis/0");
+
+  static final ByteString END = ByteString.copyFromUtf8("redis/:");
+
+  private static final byte[] ROOT = "redis/".getBytes(StandardCharsets.US_ASCII);
+
+  private Databases() {}
+
+  static ByteString prefix(int database) {
+    return ByteString.copyFromUtf8("redis/" + database + "/");
+  }
+
+  /** Returns the database of a data record, or {@link #NONE}. Every write calls this method. */
+  static int of(byte[] recordKey) {
+    int at = KeyCodec.HEAD_BYTES + ROOT.length;
+    if (recordKey.length < at + 2
+        || !Arrays.equals(recordKey, KeyCodec.HEAD_BYTES, at, ROOT, 0, ROOT.length)) {
+      return NONE;
+    }
+    int first = recordKey[at] - '0';
+    if (recordKey[at + 1] == '/') {
+      return first >= 0 && first < 10 ? first : NONE;
+    }
+    int second = recordKey[at + 1] - '0';
+    boolean hasTwoDigits = recordKey.length > at + 2 && recordKey[at + 2] == '/';
+    return hasTwoDigits && first == 1 && second >= 0 && 10 + second < COUNT ? 10 + second : NONE;
+  }
+}

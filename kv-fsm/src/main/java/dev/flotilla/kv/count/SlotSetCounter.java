@@ -1,0 +1,126 @@
+package dev.flotilla.kv.count;
+
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import java.util.Arrays;
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the keys in a set of slots while they are being written, like an online index build: a
+ * scan counts the existing keys in steps, and a write counts only if the scan has passed its key.
+ */
+final class SlotSetCounter {
+  // A step's budget is in units of one small record.
+  private static final int SEEK_COST = 8;
+  private static final int BYTES_PER_UNIT = 1 << 10;
+
+  private final BitSet slots;
+  private final DatabaseTotals totals = new DatabaseTotals();
+
+  /** The first record key that the scan has not passed; null once the scan is complete. */
+  private byte @Nullable [] cursor;
+
+  private int budget;
+
+  /**
+   * @param slots must not change afterwards
+   */
+  SlotSetCounter(BitSet slots) {
+    this.slots = slots;
+    cursor = firstKeyFrom(0);
+  }
+
+  boolean hasSlots(BitSet others) {
+    return slots.equals(others);
+  }
+
+  boolean isComplete() {
+    return cursor == null;
+  }
+
+  /** Completes the scan of slots that are known to be empty. */
+  void skipScan() {
+    cursor = null;
+  }
+
+  DatabaseTotals totals() {
+    return totals;
+  }
+
+  /** Whether the totals include the record with this key. */
+  boolean covers(byte[] key) {
+    return slots.get(KeyCodec.slotOf(key))
+        && (cursor == null || Arrays.compareUnsigned(key, cursor) < 0);
+  }
+
+  void replace(int database, byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
+    if (!covers(key)) {
+      return;
+    }
+    if (before != null) {
+      totals.add(-1, database, before.expiresAtMillis());
+    }
+    if (after != null) {
+      totals.add(1, database, after.expiresAtMillis());
+    }
+  }
+
+  /**
+   * Scans about so many further records. The engine must have all writes that were counted.
+   *
+   * @return whether the scan is complete
+   */
+  boolean advance(KvEngine engine, int records) {
+    if (!isComplete()) {
+      budget = records;
+      engine.scanSeries(() -> scan(engine));
+    }
+    return isComplete();
+  }
+
+  private void scan(KvEngine engine) {
+    for (byte[] from = cursor; from != null && budget > 0; from = cursor) {
+      int slot = KeyCodec.slotOf(from);
+      cursor = firstKeyFrom(slot + 1); // unless the budget ends within the slot
+      engine.scan(from, KeyCodec.data(slot, Databases.END), this::visit);
+      budget -= SEEK_COST;
+    }
+  }
+
+  private boolean visit(byte[] key, byte[] value) {
+    if (budget <= 0) {
+      cursor = key;
+      return false;
+    }
+    budget -= 1 + value.length / BYTES_PER_UNIT;
+    int database = Databases.of(key);
+    if (database != Databases.NONE) {
+      totals.add(1, database, DataRecord.parse(value).expiresAtMillis());
+    }
+    return true;
+  }
+
+  private byte @Nullable [] firstKeyFrom(int fromSlot) {
+    int slot = slots.nextSetBit(fromSlot);
+    return slot < 0 ? null : KeyCodec.data(slot, Databases.START);
+  }
+
+  void writeTo(RecordWriter writer) {
+    if (cursor == null) {
+      writer.writeNumber(0);
+    } else {
+      writer.writeNumber(cursor.length).writeBytes(cursor);
+    }
+    totals.writeTo(writer);
+  }
+
+  void readFrom(RecordReader reader) {
+    byte[] stored = reader.readBytes();
+    cursor = stored.length == 0 ? null : stored;
+    totals.readFrom(reader);
+  }
+}

@@ -1,0 +1,163 @@
+package dev.flotilla.redis.listing;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.request.RetryReason;
+import dev.flotilla.client.routing.scan.EpochRound;
+import dev.flotilla.proto.kv.v1.CountKeyspace;
+import dev.flotilla.proto.kv.v1.DatabaseCount;
+import dev.flotilla.proto.kv.v1.KeyspaceCount;
+import dev.flotilla.proto.operation.QueryOperation;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Reads the key counters of all groups under one slot table, so that a moving slot counts once.
+ * Each group answers at its own instant. Thread-safe.
+ */
+final class CounterRound implements EpochRound.Question<KvAnswer> {
+  /** Leaves a group time for its clients between the steps of a scan. */
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private final KvService router;
+  private final RouterEnvironment environment;
+  private final CountKeyspace query;
+  private final CallOptions options;
+  private final long startNanos;
+
+  private CounterRound(KvService router, RouterEnvironment environment, CountKeyspace query) {
+    this.router = router;
+    this.environment = environment;
+    this.query = query;
+    this.options = ClusterTimeouts.call(router);
+    this.startNanos = environment.ticker().nanoTime();
+  }
+
+  static boolean isSupported(KvService router) {
+    return router.layout().level() >= QueryOperation.COUNT.level();
+  }
+
+  /**
+   * The result's answers are {@link KvAnswer.Counted}. Its failure is a {@link KvAnswer.Failed}, or
+   * the answer of a group whose counters cannot be used now.
+   */
+  static CompletableFuture<EpochRound.Result<KvAnswer>> run(
+      KvService router, RouterEnvironment environment, CountKeyspace query) {
+    CounterRound round = new CounterRound(router, environment, query);
+    return EpochRound.start(router::layout, environment.timer(), round).result();
+  }
+
+  /** The counts of all groups, with one element for each database of each group. */
+  static Stream<DatabaseCount> countsOf(EpochRound.Result<KvAnswer> result) {
+    return result.answers().values().stream()
+        .flatMap(answer -> ((KvAnswer.Counted) answer).count().getDatabasesList().stream());
+  }
+
+  @Override
+  public List<Integer> groups(Layout layout) {
+    return layout.slots().groups();
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> ask(int group) {
+    if (elapsedNanos() >= options.timeoutNanos()) {
+      return CompletableFuture.completedFuture(timedOut(group, RetryReason.SLOT_MOVING));
+    }
+    GroupPoll poll = new GroupPoll(group);
+    poll.send();
+    return poll.result;
+  }
+
+  @Override
+  public boolean counts(KvAnswer answer, long epoch) {
+    return !isFailure(answer)
+        && answer instanceof KvAnswer.Counted counted
+        && counted.epoch() == epoch
+        && !counted.frozen();
+  }
+
+  @Override
+  public boolean isFailure(KvAnswer answer) {
+    return !(answer instanceof KvAnswer.Counted counted
+        && (counted.frozen() || counted.count().getState() == KeyspaceCount.State.STATE_COUNTED));
+  }
+
+  private long elapsedNanos() {
+    return environment.ticker().nanoTime() - startNanos;
+  }
+
+  private static KvAnswer timedOut(int group, RetryReason reason) {
+    return KvAnswer.Failed.notApplied(group, 0, reason.code(), reason.message());
+  }
+
+  /** Asks one group until its scan is complete and the locks of its first answer have ended. */
+  private final class GroupPoll {
+    final CompletableFuture<KvAnswer> result = new CompletableFuture<>();
+    private final int group;
+    private long epoch = -1;
+
+    /**
+     * The transactions of later locks had not committed when the round began. Waiting for them too
+     * would starve the round under constant writes.
+     */
+    private long awaitsLocksUntilMillis;
+
+    GroupPoll(int group) {
+      this.group = group;
+    }
+
+    void send() {
+      var _ =
+          router
+              .execute(new KvRequest.Count(group, query), options.after(elapsedNanos()))
+              .thenAccept(this::onAnswer)
+              .exceptionally(bug -> {
+                result.completeExceptionally(bug);
+                return null;
+              });
+    }
+
+    private void onAnswer(KvAnswer answer) {
+      if (!(answer instanceof KvAnswer.Counted counted) || counted.frozen()) {
+        result.complete(answer);
+        return;
+      }
+      KeyspaceCount count = counted.count();
+      if (counted.epoch() != epoch) {
+        // A move may have brought older locks, with the times of another group's clock.
+        epoch = counted.epoch();
+        awaitsLocksUntilMillis = count.getAppliedMillis();
+      }
+      if (count.hasOldestLockMillis() && count.getOldestLockMillis() <= awaitsLocksUntilMillis) {
+        awaitLocks();
+      } else if (count.getState() == KeyspaceCount.State.STATE_SCANNING && hasTimeToScan()) {
+        environment.timer().after(MIN_PAUSE_NANOS, this::send);
+      } else {
+        result.complete(answer);
+      }
+    }
+
+    /** A long scan must end the round with an answer, not a timeout, so that the caller lists. */
+    private boolean hasTimeToScan() {
+      return elapsedNanos() < options.timeoutNanos() / 2;
+    }
+
+    private void awaitLocks() {
+      long pauseNanos = Math.clamp(elapsedNanos() / 4, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
+      if (elapsedNanos() + 2 * pauseNanos < options.timeoutNanos()) {
+        environment.timer().after(pauseNanos, this::send);
+      } else {
+        result.complete(timedOut(group, RetryReason.KEY_LOCKED));
+      }
+    }
+  }
+}

@@ -1,0 +1,121 @@
+package dev.flotilla.simulation.redis;
+
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/**
+ * The only client of one database. It creates keys and flushes them, one command at a time, so it
+ * knows what DBSIZE must answer. Only a command with an unknown outcome widens that to a range.
+ */
+final class DatabaseSizeClient {
+  private static final String SELECT = "SELECT 12";
+  private static final int KEYS_PER_WRITE = 6;
+
+  private final World world;
+  private final SplittableRandom random;
+  private final List<SimulatedPort> ports;
+  private boolean idle = true;
+  private int nextKey;
+
+  /** Acknowledged since the last flush began. */
+  private int certainKeys;
+
+  /** Left to a flush that has failed. The next successful flush deletes them. */
+  private int unflushedKeys;
+
+  /** Of writes with an unknown outcome, which may take effect at any later time. */
+  private int uncertainKeys;
+
+  DatabaseSizeClient(World world, SplittableRandom random, List<SimulatedPort> ports) {
+    this.world = world;
+    this.random = random;
+    this.ports = ports;
+  }
+
+  boolean isIdle() {
+    return idle;
+  }
+
+  void begin() {
+    if (!idle) {
+      return;
+    }
+    int choice = random.nextInt(30);
+    if (choice == 0) {
+      flush();
+    } else if (choice < 8) {
+      write();
+    } else {
+      count();
+    }
+  }
+
+  private void write() {
+    StringBuilder command = new StringBuilder("MSET");
+    for (int i = 0; i < KEYS_PER_WRITE; i++) {
+      command.append(" k").append(nextKey++).append(" v");
+    }
+    send(
+        command.toString(),
+        reply -> {
+          if (reply.equals("OK")) {
+            certainKeys += KEYS_PER_WRITE;
+          } else if (!reply.startsWith("-TRYAGAIN") && !reply.startsWith("-LOADING")) {
+            uncertainKeys += KEYS_PER_WRITE;
+          }
+          count();
+        });
+  }
+
+  private void flush() {
+    send(
+        "FLUSHDB",
+        reply -> {
+          unflushedKeys = reply.equals("OK") ? 0 : unflushedKeys + certainKeys;
+          certainKeys = 0;
+          count();
+        });
+  }
+
+  private void count() {
+    send(
+        "DBSIZE",
+        reply -> {
+          if (!reply.matches("\\d+")) {
+            return;
+          }
+          long size = Long.parseLong(reply);
+          int most = certainKeys + unflushedKeys + uncertainKeys;
+          if (size < certainKeys || size > most) {
+            throw new Violation(
+                "DBSIZE is exact for a database's only client",
+                "expected " + certainKeys + " to " + most + ", got " + size);
+          }
+        });
+  }
+
+  /** The reply is empty if the connection broke. */
+  private void send(String command, Consumer<String> onReply) {
+    idle = false;
+    SimulatedPort.Link link = ports.get(random.nextInt(ports.size())).connectForLong(false);
+    link.send(
+        List.of(SELECT),
+        selected -> {
+          if (selected.isEmpty() || !RedisText.of(selected.getFirst()).equals("OK")) {
+            idle = true;
+            return;
+          }
+          link.send(
+              List.of(command),
+              replies -> {
+                String reply = replies.isEmpty() ? "" : RedisText.of(replies.getFirst());
+                world.trace().event(0, "dbsize", certainKeys, uncertainKeys, reply.hashCode());
+                idle = true;
+                onReply.accept(reply);
+              });
+        });
+  }
+}
