@@ -89,6 +89,10 @@ final class KeyListing {
         (key, _) -> collect(key));
     int count = truncated ? names.size() - 1 : names.size();
     KeyLock lock = firstLock(truncated ? names.getLast() : end);
+    if (list.getNamesOnly() && count > 0) {
+      KeyInterval page = new KeyInterval(names.getFirst(), KeyInterval.after(names.get(count - 1)));
+      result.setMessagesPerDelete(state.watches().messagesPerDelete(page, nowMillis));
+    }
     due = list.getNamesOnly() && query.getKnowsTypes() ? dueRecords(count) : null;
     for (int i = 0; i < count; i++) {
       if (lock != null && RangeOrder.BYTES.compare(names.get(i), lock.key()) >= 0) {

@@ -1,7 +1,6 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.count.DatabaseCounters;
-import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.quota.QuotaGroup;
@@ -12,6 +11,7 @@ import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.record.Summaries;
 import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.kv.txn.Claims;
@@ -32,6 +32,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final SessionFilter sessions = new SessionFilter(this);
   private final LockTable locks = new LockTable();
   private final Summaries summaries = new Summaries(this);
+  private final RecentWatches watches = new RecentWatches();
   private final Claims claims = new Claims();
   private final DatabaseCounters counters;
   private final Journal journal;
@@ -139,7 +140,12 @@ final class KvState extends MovableState implements QuotaGroup {
   /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
   RecordStore openRecords(ExpiryIndex expiry) {
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
-    return new RecordStore(this, expiry, table, locks, summaries, quotas.andThen(counters), history::expire, journal);
+    return new RecordStore(
+        this, expiry, table, locks, summaries, quotas.andThen(counters), history::expire, journal);
+  }
+
+  RecentWatches watches() {
+    return watches;
   }
 
   Journal journal() {

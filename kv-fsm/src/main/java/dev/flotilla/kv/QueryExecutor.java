@@ -1,9 +1,9 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.count.CountQueries;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import dev.flotilla.kv.count.CountQueries;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.quota.QuotaSteps;
 import dev.flotilla.kv.record.DataRecord;
@@ -16,6 +16,7 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.StoreState;
 import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.slot.Slots;
@@ -67,8 +68,7 @@ final class QueryExecutor {
       case GET -> get(query, nowMillis);
       case LIST -> list(query, nowMillis);
       case EVENTS ->
-          history(
-              query.getEvents().getFollowsMoves(), () -> state.history().read(query.getEvents()));
+          history(query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), nowMillis));
       case STATE ->
           history(
               query.getState().getFollowsMoves(),
@@ -85,7 +85,8 @@ final class QueryExecutor {
           transactions.unfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
-      case COUNT -> counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      case COUNT ->
+          counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       case OP_NOT_SET -> {
         QuotaResult ofQuota = quotas.answer(bytes, isOwn, nowMillis);
         yield ofQuota == null ? invalid(nowMillis, "no query this version knows") : ofQuota;
@@ -98,6 +99,12 @@ final class QueryExecutor {
     return state.transfers().any() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, UPDATE_CLIENT)
         : new KeyListing(engine, state, records, query, nowMillis).run();
+  }
+
+  private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, long nowMillis) {
+    var result = state.history().read(query);
+    state.watches().record(query, result.getEvents(), nowMillis);
+    return result;
   }
 
   private MessageLite history(

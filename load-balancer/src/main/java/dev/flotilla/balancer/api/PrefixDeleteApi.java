@@ -38,7 +38,7 @@ final class PrefixDeleteApi {
 
   PrefixDeleteApi(KvCalls calls) {
     this.calls = calls;
-    this.deletes = new RangeDelete(calls.service(), calls.lists());
+    this.deletes = RangeDelete.batched(calls.service(), System::nanoTime, KvCalls::after);
   }
 
   Route route() {

@@ -1,16 +1,16 @@
 package dev.flotilla.redis.listing;
 
-import dev.flotilla.proto.kv.v1.CountKeyspace;
-import dev.flotilla.proto.kv.v1.DatabaseCount;
-import dev.flotilla.client.routing.scan.EpochRound;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.scan.EpochRound;
 import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.client.routing.scan.RangeDelete;
+import dev.flotilla.proto.kv.v1.CountKeyspace;
+import dev.flotilla.proto.kv.v1.DatabaseCount;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.resp.Reply;
@@ -67,7 +67,12 @@ public final class DatabaseListing {
 
     /** Whether the answer is the size of a whole database, which the groups' counters have. */
     private boolean isDatabaseSize() {
-      return countOnly && pattern.equals(ANY) && type == null && cursor == 0 && limit == Long.MAX_VALUE && within == null;
+      return countOnly
+          && pattern.equals(ANY)
+          && type == null
+          && cursor == 0
+          && limit == Long.MAX_VALUE
+          && within == null;
     }
 
     public boolean accepts(Glob glob, ByteString name, KeyType found) {
@@ -146,7 +151,7 @@ public final class DatabaseListing {
     this.router = router;
     this.environment = environment;
     this.scan = new MergingScan(router, environment.ticker(), environment.timer());
-    this.deletes = new RangeDelete(router, scan);
+    this.deletes = RangeDelete.batched(router, environment.ticker(), environment.timer());
     this.cursors = new ScanCursors(router, environment);
     this.loop = loop;
   }
@@ -157,7 +162,8 @@ public final class DatabaseListing {
   public CompletableFuture<Result> list(Question question, LongPredicate mayHold) {
     Lister lister = new Lister(question, mayHold);
     if (question.isDatabaseSize() && CounterRound.isSupported(router)) {
-      CountKeyspace query = CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(question.prefix)).build();
+      CountKeyspace query =
+          CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(question.prefix)).build();
       then(CounterRound.run(router, environment, query), lister.done, lister::onCounters);
     } else if (question.cursor == 0) {
       lister.readPage(lister.result.covered);

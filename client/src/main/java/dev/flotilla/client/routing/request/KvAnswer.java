@@ -1,9 +1,9 @@
 package dev.flotilla.client.routing.request;
 
-import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.SizeSums;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.ValueType;
@@ -188,13 +188,21 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param next where the next page begins; null = this is the last one
    * @param epoch of the group's last move; 1 before the first
    * @param frozen whether keys are left out because a move is handing their slots over
+   * @param messagesPerDelete of a page of names: how many messages the delete of one of its keys is
+   *     likely to send to a watcher
    */
   record Keys(
-      int group, long term, List<Key> keys, @Nullable ByteString next, long epoch, boolean frozen)
+      int group,
+      long term,
+      List<Key> keys,
+      @Nullable ByteString next,
+      long epoch,
+      boolean frozen,
+      int messagesPerDelete)
       implements KvAnswer {
     /** A page that no move affects. */
     public Keys(int group, long term, List<Key> keys, @Nullable ByteString next) {
-      this(group, term, keys, next, 1, false);
+      this(group, term, keys, next, 1, false, 0);
     }
   }
 

@@ -223,7 +223,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
 
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
     if (result.hasCount()) {
-      return new KvAnswer.Counted(group, term, result.getCount(), result.getEpoch(), result.getFrozen());
+      return new KvAnswer.Counted(
+          group, term, result.getCount(), result.getEpoch(), result.getFrozen());
     }
     return switch (result.getStatus()) {
       case STATUS_OK ->
@@ -258,7 +259,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
         keys,
         result.getNextKey().isEmpty() ? null : result.getNextKey(),
         Math.max(1, result.getEpoch()), // release 0.1 may report none
-        result.getFrozen());
+        result.getFrozen(),
+        result.getMessagesPerDelete());
   }
 
   static Failed sessionExpired(int group, long term) {

@@ -101,6 +101,7 @@ public final class MergingScan implements PagedScan {
     private final long startNanos = ticker.nanoTime();
     private final List<Key> keys = new ArrayList<>();
     private long bytes;
+    private int messagesPerDelete;
 
     Page(KvRequest.Scan scan, CallOptions options, int groups) {
       this.scan = scan;
@@ -122,13 +123,17 @@ public final class MergingScan implements PagedScan {
                 merge(result.answers().values().stream().map(KvAnswer.Keys.class::cast).toList());
             boolean full = keys.size() == scan.limit() || bytes >= scan.maxBytes() / 2;
             return next == null || full || roundsLeft == 1
-                ? CompletableFuture.completedFuture(
-                    new KvAnswer.Keys(0, 0, keys, next == null ? null : shortened(next)))
+                ? CompletableFuture.completedFuture(endingBefore(next))
                 : round(
                     range.startingAt(next),
                     keysEachAfter(keysEach, keys.size() - before),
                     roundsLeft - 1);
           });
+    }
+
+    private KvAnswer endingBefore(@Nullable ByteString next) {
+      return new KvAnswer.Keys(
+          0, 0, keys, next == null ? null : shortened(next), 1, false, messagesPerDelete);
     }
 
     /** Goes by what the last round has brought, because one group may have most of the keys. */
@@ -143,7 +148,7 @@ public final class MergingScan implements PagedScan {
       return failure instanceof KvAnswer.Failed failed
               && failed.code() == FailureCode.KEY_LOCKED
               && !keys.isEmpty()
-          ? new KvAnswer.Keys(0, 0, keys, shortened(unread.start()))
+          ? endingBefore(unread.start())
           : failure;
     }
 
@@ -191,6 +196,9 @@ public final class MergingScan implements PagedScan {
 
     /** Adds the keys up to which all groups were read. Returns the next start key; null = done. */
     private @Nullable ByteString merge(List<KvAnswer.Keys> lists) {
+      for (KvAnswer.Keys list : lists) {
+        messagesPerDelete = Math.max(messagesPerDelete, list.messagesPerDelete());
+      }
       ByteString reached =
           lists.stream()
               .flatMap(list -> Stream.ofNullable(list.next()))
