@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -142,6 +143,11 @@ final class ClientIdentity {
     AccessRules rules = rules();
     Caller caller = caller().as(principal(rules));
     return new GrantedKeys(caller, caller.permissions(rules), gate.audit());
+  }
+
+  /** The key ranges whose sizes this user may learn. Any thread may use the result. */
+  Predicate<KeyInterval> visibleSizes() {
+    return has(Level.OBSERVE) ? _ -> true : rights()::mayRead;
   }
 
   static String auditName(String command) {

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
@@ -43,8 +44,9 @@ final class CommandService {
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
-    new ServerSettings(host, clients, slowLog, this::engine, port).register(local);
-    new ServerInfo(host, clients, commands.values(), this::engine, port).register(local);
+    MemoryInfo memory = new MemoryInfo(clients.hasLegacyInfo() ? List::of : host.quotas()::last);
+    new ServerSettings(host, clients, slowLog, this::engine, memory, port).register(local);
+    new ServerInfo(host, clients, commands.values(), this::engine, memory, port).register(local);
     table = local.table().build();
     for (CommandSpec spec : table.all()) {
       commands.put(spec, new PortCommand(spec, local.find(spec)));

@@ -83,6 +83,10 @@ final class RedisClients {
     return options.maxConnections();
   }
 
+  boolean hasLegacyInfo() {
+    return options.legacyInfo();
+  }
+
   long uptimeNanos() {
     return host.nanoTime() - startNanos;
   }

@@ -12,9 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param stale the options of the port for stale reads; null = none
  * @param maxConnections the limit for both ports together; one address may have a quarter, unless
  *     it is a trusted proxy
+ * @param legacyInfo whether INFO reports memory and keys as release 0.5 did
  */
 public record RedisOptions(
-    @Nullable HttpOptions listen, @Nullable HttpOptions stale, int maxConnections) {
+    @Nullable HttpOptions listen,
+    @Nullable HttpOptions stale,
+    int maxConnections,
+    boolean legacyInfo) {
   public static final int DEFAULT_CONNECTIONS = 10_000;
 
   /** The maximum age of a stale read within a data centre. */

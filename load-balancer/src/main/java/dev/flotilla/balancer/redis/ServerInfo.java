@@ -6,19 +6,22 @@ import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
-import com.sun.management.OperatingSystemMXBean;
 import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.info.KeyspaceInfo;
+import dev.flotilla.balancer.info.MemoryInfo;
+import dev.flotilla.balancer.info.ProcessUsage;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.control.quota.QuotaStatus;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.engine.RedisEngine;
+import dev.flotilla.redis.listing.KeyspaceStatistics;
 import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -31,19 +34,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/**
- * INFO and LATENCY. They answer from memory, because some libraries wait for INFO at each
- * connection. The figures are this balancer's, except for the numbers of keys and evicted keys.
- */
+/** INFO and LATENCY. The figures are this balancer's, except for those of keys and quotas. */
 final class ServerInfo {
 
-  private static final String UNITS = "BKMGT";
+  private static final Set<String> SECTIONS_WITH_KEY_COUNTS = Set.of("Stats", "Keyspace");
 
   /** What INFO needs to know of its client, because it runs on the engine loop. */
-  private record Viewer(int database, boolean readsStale, boolean mayObserve) {}
+  private record Viewer(int database, boolean readsStale, Predicate<KeyInterval> visibleSizes) {}
 
   private record Section(String title, boolean isDefault, BiConsumer<Viewer, Lines> fields) {}
 
@@ -63,8 +64,8 @@ final class ServerInfo {
   private final Collection<PortCommand> commands;
   private final int port;
   private final String runId;
-  private final long systemBytes =
-      ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+  private final MemoryInfo memory;
+  private final KeyspaceInfo keyspace;
   private final List<Section> sections =
       List.of(
           new Section("Server", true, this::server),
@@ -73,7 +74,7 @@ final class ServerInfo {
           new Section("Persistence", true, (_, out) -> persistence(out)),
           new Section("Stats", true, (_, out) -> stats(out)),
           new Section("Replication", true, (_, out) -> replication(out)),
-          new Section("CPU", true, (_, _) -> {}),
+          new Section("CPU", true, (_, out) -> new ProcessUsage().addCpuTimes(out::add)),
           new Section("Modules", true, (_, _) -> {}),
           new Section("Commandstats", false, (_, out) -> commandStats(out)),
           new Section("Errorstats", true, (_, out) -> errorStats(out)),
@@ -83,15 +84,16 @@ final class ServerInfo {
   /** The counts at the last CONFIG RESETSTAT. Metrics share them, and never go back. */
   private Map<String, Long> countsAtReset = Map.of();
 
-  /** The most that INFO has seen. */
-  private long peakBytes;
-
   ServerInfo(
       RedisHost host,
       RedisClients clients,
       Collection<PortCommand> commands,
       Supplier<RedisEngine> engine,
+      MemoryInfo memory,
       int port) {
+    this.memory = memory;
+    KeyspaceStatistics statistics = new KeyspaceStatistics(host.router(), host.environment());
+    this.keyspace = new KeyspaceInfo(statistics, host.keys(), clients.hasLegacyInfo());
     this.engine = engine;
     this.host = host;
     this.clients = clients;
@@ -107,7 +109,7 @@ final class ServerInfo {
     local.table().group(CommandGroup.SERVER);
     local.addWaiting(
         "INFO [section [section ...]]", -1, "Describes this balancer.", this::info, LOADING, STALE);
-    local.add(
+    local.addWaiting(
         "CONFIG|RESETSTAT",
         2,
         "Starts the counts of this balancer's INFO and LATENCY anew. It needs the privilege `operate`.",
@@ -155,13 +157,17 @@ final class ServerInfo {
         STALE);
   }
 
-  private synchronized Reply reset(RedisClient client) {
+  private CompletableFuture<Reply> reset(RedisClient client) {
     if (!client.identity.has(Level.OPERATE)) {
-      return Reply.error(
-          "NOPERM this user has no permissions to run the 'config|resetstat' command");
+      return CompletableFuture.completedFuture(
+          Reply.error("NOPERM this user has no permissions to run the 'config|resetstat' command"));
     }
+    return keyspace.refresh().thenApply(_ -> resetCounts());
+  }
+
+  private synchronized Reply resetCounts() {
     countsAtReset = counts();
-    peakBytes = 0;
+    memory.resetPeaks();
     metrics.errors.clear();
     commands.forEach(PortCommand::forgetCalls);
     return Reply.OK;
@@ -188,23 +194,33 @@ final class ServerInfo {
   }
 
   private CompletableFuture<Reply> info(RedisClient client, List<ByteString> words) {
-    boolean mayObserve = client.identity.has(Level.OBSERVE);
-    Viewer viewer = new Viewer(client.session.database(), client.readsStale, mayObserve);
-    return CompletableFuture.supplyAsync(() -> render(viewer, words), clients.engineLoop());
+    Viewer viewer =
+        new Viewer(client.session.database(), client.readsStale, client.identity.visibleSizes());
+    List<Section> selected = select(words);
+    CompletableFuture<Void> counted =
+        selected.stream().map(Section::title).anyMatch(SECTIONS_WITH_KEY_COUNTS::contains)
+            ? keyspace.refresh()
+            : CompletableFuture.allOf();
+    return counted.thenApplyAsync(_ -> render(viewer, selected), clients.engineLoop());
   }
 
-  private synchronized Reply render(Viewer client, List<ByteString> words) {
+  private List<Section> select(List<ByteString> words) {
     Set<String> asked = words.stream().skip(1).map(Arguments::keyword).collect(Collectors.toSet());
     boolean all = asked.contains("ALL") || asked.contains("EVERYTHING");
     boolean defaults = asked.isEmpty() || asked.contains("DEFAULT");
+    return sections.stream()
+        .filter(section ->
+            all
+                || (defaults && section.isDefault)
+                || asked.contains(section.title.toUpperCase(Locale.ROOT)))
+        .toList();
+  }
+
+  private synchronized Reply render(Viewer client, List<Section> selected) {
     Lines out = new Lines();
-    for (Section section : sections) {
-      if (all
-          || (defaults && section.isDefault)
-          || asked.contains(section.title.toUpperCase(Locale.ROOT))) {
-        out.text.append(out.text.isEmpty() ? "# " : "\r\n# ").append(section.title).append("\r\n");
-        section.fields.accept(client, out);
-      }
+    for (Section section : selected) {
+      out.text.append(out.text.isEmpty() ? "# " : "\r\n# ").append(section.title).append("\r\n");
+      section.fields.accept(client, out);
     }
     return Reply.text(out.text.toString());
   }
@@ -237,28 +253,8 @@ final class ServerInfo {
   }
 
   private void memory(Viewer client, Lines out) {
-    long heap = Runtime.getRuntime().totalMemory();
-    long used = Math.max(1, heap - Runtime.getRuntime().freeMemory());
-    peakBytes = Math.max(peakBytes, used);
-    out.add("used_memory", used)
-        .add("used_memory_human", human(used))
-        .add("used_memory_peak", peakBytes)
-        .add("used_memory_peak_human", human(peakBytes))
-        .add("total_system_memory", systemBytes)
-        .add("total_system_memory_human", human(systemBytes))
-        .add("mem_fragmentation_ratio", String.format(Locale.ROOT, "%.2f", heap / (double) used))
-        .add("maxmemory", 0)
-        .add("maxmemory_human", human(0))
-        .add("maxmemory_policy", host.evictionPolicy(client.database));
-  }
-
-  /** As in {@code 1.50M}. */
-  private static String human(long bytes) {
-    int unit = Math.min(UNITS.length() - 1, (63 - Long.numberOfLeadingZeros(bytes | 1)) / 10);
-    return unit == 0
-        ? bytes + "B"
-        : String.format(
-            Locale.ROOT, "%.2f%c", bytes / (double) (1L << (10 * unit)), UNITS.charAt(unit));
+    memory.addFields(client.database, client.visibleSizes, out::add);
+    out.add("maxmemory_policy", host.evictionPolicy(client.database));
   }
 
   /** Each answered write is on disk, so nothing is unsaved, as LASTSAVE says too. */
@@ -296,6 +292,7 @@ final class ServerInfo {
     counts.put("total_net_output_bytes", metrics.sentBytes.sum());
     counts.put(
         "rejected_connections", (long) metrics.dropped(RedisMetrics.Dropped.TOO_MANY).count());
+    keyspace.expiredKeys().ifPresent(keys -> counts.put("expired_keys", keys));
     counts.put("evicted_keys", evictedKeys());
     counts.put("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count());
     counts.put("keyspace_hits", (long) metrics.hits.count());
@@ -336,11 +333,7 @@ final class ServerInfo {
     metrics.errors.forEach((code, count) -> out.add("errorstat_" + code, "count=" + count));
   }
 
-  /** The number includes the keys of other users, so it takes the level of the cluster's status. */
   private void keyspace(Viewer client, Lines out) {
-    long keys = client.mayObserve ? host.keys().getAsLong() : 0;
-    if (keys > 0) {
-      out.add("db0", "keys=" + keys + ",expires=0,avg_ttl=0");
-    }
+    keyspace.addFields(client.visibleSizes, out::add);
   }
 }

@@ -8,6 +8,7 @@ import static dev.flotilla.redis.command.CommandFlag.STALE;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.redis.command.Arguments;
@@ -38,12 +39,14 @@ import java.util.function.Supplier;
  * CONFIG, WAIT and their relatives, which describe in Redis's terms how the cluster keeps its data.
  */
 final class ServerSettings {
+  private static final String MAX_MEMORY = "maxmemory";
   private static final String POLICY = "maxmemory-policy";
   private static final String TRACKED_KEYS = "tracking-table-max-keys";
 
   private final RedisHost host;
   private final RedisClients clients;
   private final Supplier<RedisEngine> engine;
+  private final MemoryInfo memory;
   private final SlowLogCommands slowLog;
   private final SortedMap<String, String> settings = new TreeMap<>();
 
@@ -52,7 +55,9 @@ final class ServerSettings {
       RedisClients clients,
       SlowLogCommands slowLog,
       Supplier<RedisEngine> engine,
+      MemoryInfo memory,
       int port) {
+    this.memory = memory;
     this.engine = engine;
     this.slowLog = slowLog;
     this.host = host;
@@ -63,7 +68,7 @@ final class ServerSettings {
     settings.put("databases", Integer.toString(CommandContext.DATABASES));
     settings.put("hll-sparse-max-bytes", "3000");
     settings.put("maxclients", Integer.toString(clients.maxConnections()));
-    settings.put("maxmemory", "0");
+    settings.put(MAX_MEMORY, "0");
     settings.put(POLICY, "noeviction");
     settings.put(NotificationConfig.NAME, EventFlags.WHILE_UNSET);
     settings.put("port", Integer.toString(port));
@@ -151,11 +156,17 @@ final class ServerSettings {
         }
       });
     }
+    found.replace(MAX_MEMORY, maxMemory(client));
     found.replace(POLICY, host.evictionPolicy(client.session.database()));
     found.replace(NotificationConfig.NAME, engine.get().notifications().text());
     List<Reply> items = new ArrayList<>();
     found.forEach((name, value) -> items.addAll(List.of(Reply.bulk(name), Reply.bulk(value))));
     return Reply.map(items);
+  }
+
+  private String maxMemory(RedisClient client) {
+    return Long.toString(
+        memory.maxMemory(client.session.database(), client.identity.visibleSizes()));
   }
 
   /** Applications set what they need when they start, and give up if that is refused. */
@@ -189,8 +200,10 @@ final class ServerSettings {
       String wanted = pairs.get(i + 1).toStringUtf8();
       if (name.equals(NotificationConfig.NAME)) {
         events = pairs.get(i + 1);
-      } else if (!fixed.equalsIgnoreCase(wanted)) {
-        throw new CommandError(failure(name, "it is fixed at '" + fixed + "' in Flotilla"));
+      } else if (!fixed.equalsIgnoreCase(wanted)
+          && !(name.equals(MAX_MEMORY) && wanted.equals(maxMemory(client)))) {
+        String value = name.equals(MAX_MEMORY) ? maxMemory(client) : fixed;
+        throw new CommandError(failure(name, "it is fixed at '" + value + "' in Flotilla"));
       }
     }
     limitTrackedKeys(client, trackedKeys);

@@ -32,6 +32,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.CommandTable;
@@ -105,6 +106,13 @@ final class TestRedisPort implements AutoCloseable {
     public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
       if (request instanceof KvRequest.Read read && read.key().equals(NotificationSetting.KEY)) {
         return CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));
+      }
+      if (request instanceof KvRequest.Count) {
+        KeyspaceCount.Builder count =
+            KeyspaceCount.newBuilder().setState(KeyspaceCount.State.STATE_COUNTED);
+        count.addDatabasesBuilder().setKeys(42);
+        return CompletableFuture.completedFuture(
+            new KvAnswer.Counted(1, 1, count.build(), 1, false));
       }
       requests.add(request);
       if (request instanceof KvRequest.Read read) {
@@ -204,7 +212,8 @@ final class TestRedisPort implements AutoCloseable {
                     CacheEvents.NONE)));
       }
       port =
-          RedisPort.start(new RedisOptions(listen, listen, maxConnections), host, loops, registry);
+          RedisPort.start(
+              new RedisOptions(listen, listen, maxConnections, false), host, loops, registry);
       open.push(port);
       // Connections take the loops in turn. With several, the first three avoid the engine's.
       assertThat(network.nextLoop()).isSameAs(loops.getFirst().loop());

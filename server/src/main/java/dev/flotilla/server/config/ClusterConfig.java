@@ -143,6 +143,7 @@ public record ClusterConfig(
    * @param namespaces additional etcd API ports, for other groups
    * @param redis the port for Redis's clients; null = none
    * @param redisStale a second such port, whose reads may be a moment old; null = none
+   * @param redisLegacyInfo whether INFO reports memory and keys as release 0.5 did
    * @param eventLoops the threads that serve connections; null = by the cores
    * @param hostNames the balancer's public host names; private names are always accepted
    * @param proxies IP addresses of reverse proxies that are trusted to report the client's address
@@ -157,6 +158,7 @@ public record ClusterConfig(
       @Setting List<Namespace> namespaces,
       @Nullable Endpoint redis,
       @Nullable Endpoint redisStale,
+      @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean redisLegacyInfo,
       @Setting(min = "1", max = "64") @Nullable Integer eventLoops,
       @Setting List<String> hostNames,
       @Setting List<String> proxies,
@@ -170,7 +172,8 @@ public record ClusterConfig(
 
     public static Balancer of(Endpoint http) {
       return new Balancer(
-          http, null, List.of(), null, null, null, List.of(), List.of(), null, null, null, false);
+          http, null, List.of(), null, null, false, null, List.of(), List.of(), null, null, null,
+          false);
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {
@@ -193,6 +196,7 @@ public record ClusterConfig(
           namespaces,
           newRedis,
           redisStale,
+          redisLegacyInfo,
           eventLoops,
           hostNames,
           proxies,

@@ -148,7 +148,8 @@ public final class BalancerInstance implements AutoCloseable {
         : new RedisOptions(
             address == null ? null : http(config, address.listen(), credentials),
             stale == null ? null : http(config, stale.listen(), credentials),
-            connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections);
+            connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections,
+            config.balancer().redisLegacyInfo());
   }
 
   @Override

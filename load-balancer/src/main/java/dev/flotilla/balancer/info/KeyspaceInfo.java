@@ -1,0 +1,71 @@
+package dev.flotilla.balancer.info;
+
+import dev.flotilla.proto.kv.v1.DatabaseCount;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.listing.KeyspaceStatistics;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/** INFO's section Keyspace, and its field {@code expired_keys}. Thread-safe. */
+public final class KeyspaceInfo {
+  private final KeyspaceStatistics statistics;
+  private final LongSupplier shardedKeys;
+  private final boolean legacy;
+
+  /**
+   * @param shardedKeys the last known number of all sharded keys; it must not block
+   * @param legacy whether to report that number as {@code db0}, like release 0.5, even if the
+   *     groups have counters
+   */
+  public KeyspaceInfo(KeyspaceStatistics statistics, LongSupplier shardedKeys, boolean legacy) {
+    this.statistics = statistics;
+    this.shardedKeys = shardedKeys;
+    this.legacy = legacy;
+  }
+
+  private boolean usesCounters() {
+    return !legacy && statistics.isSupported();
+  }
+
+  /** See {@link KeyspaceStatistics#refresh}. */
+  public CompletableFuture<Void> refresh() {
+    return usesCounters() ? statistics.refresh() : CompletableFuture.allOf();
+  }
+
+  public OptionalLong expiredKeys() {
+    return statistics.expiredKeys();
+  }
+
+  /**
+   * @param isVisible whether the caller may learn the size of a range of keys
+   */
+  public void addFields(Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {
+    for (DatabaseCount count : visibleCounts(isVisible)) {
+      long averageMillis = count.getTtlSeconds() / Math.max(1, count.getKeysWithTtl()) * 1_000;
+      out.accept(
+          "db" + count.getDatabase(),
+          "keys="
+              + count.getKeys()
+              + ",expires="
+              + count.getKeysWithTtl()
+              + ",avg_ttl="
+              + averageMillis);
+    }
+  }
+
+  private List<DatabaseCount> visibleCounts(Predicate<KeyInterval> isVisible) {
+    if (usesCounters()) {
+      return statistics.databases().stream()
+          .filter(
+              count -> isVisible.test(KeyInterval.ofPrefix(RedisKeys.prefix(count.getDatabase()))))
+          .toList();
+    }
+    long keys = isVisible.test(KeyInterval.ALL) ? shardedKeys.getAsLong() : 0;
+    return keys > 0 ? List.of(DatabaseCount.newBuilder().setKeys(keys).build()) : List.of();
+  }
+}

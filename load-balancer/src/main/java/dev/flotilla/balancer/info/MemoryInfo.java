@@ -1,0 +1,101 @@
+package dev.flotilla.balancer.info;
+
+import com.google.protobuf.ByteString;
+import com.sun.management.OperatingSystemMXBean;
+import dev.flotilla.control.quota.QuotaStatus;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.view.RedisKeys;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * INFO's section Memory. Alerts divide {@code used_memory} by {@code maxmemory} to foresee OOM
+ * errors and evictions. Here quotas cause those, so both fields describe the quota that covers the
+ * caller's database. Without one, they describe the heap. Thread-safe.
+ */
+public final class MemoryInfo {
+  private static final String UNITS = "BKMGT";
+
+  private final long systemBytes =
+      ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+  private final ProcessUsage process = new ProcessUsage();
+  private final Supplier<List<QuotaStatus>> quotas;
+
+  /**
+   * The highest use that INFO has seen, by the quota's prefix; an empty key stands for the heap.
+   */
+  private final Map<Optional<String>, Long> peakBytes = new ConcurrentHashMap<>();
+
+  /**
+   * @param quotas their last known use; it must not block
+   */
+  public MemoryInfo(Supplier<List<QuotaStatus>> quotas) {
+    this.quotas = quotas;
+  }
+
+  /**
+   * @param isVisible whether the caller may learn the size of a range of keys
+   */
+  public void addFields(
+      int database, Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {
+    long committedHeap = Runtime.getRuntime().totalMemory();
+    long usedHeap = Math.max(1, committedHeap - Runtime.getRuntime().freeMemory());
+    Optional<QuotaStatus> quota = quotaOver(database, isVisible);
+    long used = quota.map(QuotaStatus::usedBytes).orElse(usedHeap);
+    long limit = limitOf(quota);
+    addBytes("used_memory", used, out);
+    process.residentBytes().ifPresent(bytes -> addBytes("used_memory_rss", bytes, out));
+    addBytes(
+        "used_memory_peak", peakBytes.merge(quota.map(QuotaStatus::prefix), used, Math::max), out);
+    // Alerts also divide by this field, and a quota on disk may exceed the machine's memory.
+    addBytes("total_system_memory", Math.max(systemBytes, limit), out);
+    out.accept(
+        "mem_fragmentation_ratio",
+        String.format(Locale.ROOT, "%.2f", committedHeap / (double) usedHeap));
+    addBytes("flotilla_used_heap", usedHeap, out);
+    addBytes("maxmemory", limit, out);
+  }
+
+  /** The field {@code maxmemory} alone, which CONFIG GET reports too. */
+  public long maxMemory(int database, Predicate<KeyInterval> isVisible) {
+    return limitOf(quotaOver(database, isVisible));
+  }
+
+  public void resetPeaks() {
+    peakBytes.clear();
+  }
+
+  private static long limitOf(Optional<QuotaStatus> quota) {
+    return quota.map(QuotaStatus::limitBytes).orElse(0L);
+  }
+
+  private Optional<QuotaStatus> quotaOver(int database, Predicate<KeyInterval> isVisible) {
+    String prefix = RedisKeys.prefix(database).toStringUtf8();
+    return quotas.get().stream()
+        .filter(quota -> prefix.startsWith(quota.prefix()))
+        .filter(
+            quota -> isVisible.test(KeyInterval.ofPrefix(ByteString.copyFromUtf8(quota.prefix()))))
+        .findFirst();
+  }
+
+  private static void addBytes(String field, long bytes, BiConsumer<String, Object> out) {
+    out.accept(field, bytes);
+    out.accept(field + "_human", human(bytes));
+  }
+
+  /** Formats a size as Redis does, as in {@code 1.50M}. */
+  private static String human(long bytes) {
+    int unit = Math.min(UNITS.length() - 1, (63 - Long.numberOfLeadingZeros(bytes | 1)) / 10);
+    return unit == 0
+        ? bytes + "B"
+        : String.format(
+            Locale.ROOT, "%.2f%c", bytes / (double) (1L << (10 * unit)), UNITS.charAt(unit));
+  }
+}

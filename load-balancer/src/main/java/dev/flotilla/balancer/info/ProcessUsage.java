@@ -1,0 +1,63 @@
+package dev.flotilla.balancer.info;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** This process's CPU times and resident memory, from Linux's {@code /proc}. */
+public final class ProcessUsage {
+  private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s*(\\d+) kB");
+
+  /** Skips the program's name, which may contain any character, and the eleven fields after it. */
+  private static final Pattern TIMES =
+      Pattern.compile("(?s).*\\)(?: \\S+){11} (\\d+) (\\d+) (\\d+) (\\d+)");
+
+  private static final List<String> TIME_FIELDS =
+      List.of("used_cpu_user", "used_cpu_sys", "used_cpu_user_children", "used_cpu_sys_children");
+
+  /** USER_HZ, which is independent of the kernel's tick rate. */
+  private static final double TICKS_PER_SECOND = 100;
+
+  private final Path directory;
+
+  public ProcessUsage() {
+    this(Path.of("/proc/self"));
+  }
+
+  ProcessUsage(Path directory) {
+    this.directory = directory;
+  }
+
+  /** Adds the fields of the section CPU. Other systems than Linux have none. */
+  public void addCpuTimes(BiConsumer<String, Object> out) {
+    Matcher times = TIMES.matcher(read("stat"));
+    if (times.lookingAt()) {
+      for (int i = 0; i < TIME_FIELDS.size(); i++) {
+        double seconds = Long.parseLong(times.group(i + 1)) / TICKS_PER_SECOND;
+        out.accept(TIME_FIELDS.get(i), String.format(Locale.ROOT, "%.6f", seconds));
+      }
+    }
+  }
+
+  OptionalLong residentBytes() {
+    Matcher resident = RESIDENT.matcher(read("status"));
+    return resident.find()
+        ? OptionalLong.of(Long.parseLong(resident.group(1)) << 10)
+        : OptionalLong.empty();
+  }
+
+  private String read(String file) {
+    try {
+      return Files.readString(directory.resolve(file), StandardCharsets.ISO_8859_1);
+    } catch (IOException _) {
+      return ""; // INFO omits what it does not know
+    }
+  }
+}

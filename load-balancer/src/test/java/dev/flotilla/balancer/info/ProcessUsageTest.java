@@ -1,0 +1,42 @@
+package dev.flotilla.balancer.info;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ProcessUsageTest {
+  @TempDir Path directory;
+  private final List<String> fields = new ArrayList<>();
+
+  @Test
+  void timesAndResidentMemoryAreParsed() throws IOException {
+    Files.writeString(
+        directory.resolve("stat"), "7 (a) b) S 1 7 7 0 -1 4194560 90 0 3 0 1234 56 7 0 20 0 1\n");
+    Files.writeString(directory.resolve("status"), "VmHWM:\t 9 kB\nVmRSS:\t    8 kB\n");
+    ProcessUsage usage = new ProcessUsage(directory);
+    usage.addCpuTimes((name, value) -> fields.add(name + ":" + value));
+
+    assertThat(fields)
+        .containsExactly(
+            "used_cpu_user:12.340000",
+            "used_cpu_sys:0.560000",
+            "used_cpu_user_children:0.070000",
+            "used_cpu_sys_children:0.000000");
+    assertThat(usage.residentBytes()).hasValue(8_192);
+  }
+
+  @Test
+  void aSystemWithoutTheFilesHasNoFields() {
+    ProcessUsage usage = new ProcessUsage(directory);
+    usage.addCpuTimes((name, _) -> fields.add(name));
+
+    assertThat(fields).isEmpty();
+    assertThat(usage.residentBytes()).isEmpty();
+  }
+}

@@ -1,0 +1,107 @@
+package dev.flotilla.redis.listing;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.scan.EpochRound;
+import dev.flotilla.proto.kv.v1.CountKeyspace;
+import dev.flotilla.proto.kv.v1.DatabaseCount;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last known key counts of all databases, for INFO. They are read on demand, so that idle
+ * groups stay idle. Thread-safe.
+ */
+public final class KeyspaceStatistics {
+  /** Some libraries wait for INFO at each connection, so an outage must not delay it for long. */
+  private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private final KvService router;
+  private final RouterEnvironment environment;
+
+  /**
+   * The highest count that each group has reported. The sum never falls, although groups are
+   * removed and their replicas may have begun to count at different times.
+   */
+  private final Map<Integer, Long> expiredByGroup = new TreeMap<>();
+
+  private List<DatabaseCount> databases = List.of();
+
+  /** What callers wait for while a round runs; otherwise null. */
+  private @Nullable CompletableFuture<Void> refreshing;
+
+  public KeyspaceStatistics(KvService router, RouterEnvironment environment) {
+    this.router = router;
+    this.environment = environment;
+  }
+
+  /** Whether the cluster's level has key counters. */
+  public boolean isSupported() {
+    return CounterRound.isSupported(router);
+  }
+
+  /**
+   * Reads the groups' counters, or joins the round that is running. The future completes normally,
+   * on any thread, when that round has ended or has taken too long.
+   */
+  public CompletableFuture<Void> refresh() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    synchronized (this) {
+      if (refreshing != null) {
+        return refreshing;
+      }
+      refreshing = done;
+    }
+    long waitNanos = MAX_WAIT_NANOS + 2 * router.distanceNanos();
+    RouterEnvironment.Cancellable timeout =
+        environment.timer().after(waitNanos, () -> done.complete(null));
+    var _ =
+        CounterRound.run(router, environment, CountKeyspace.getDefaultInstance())
+            .whenComplete((round, _) -> {
+              end(round);
+              timeout.cancel();
+              done.complete(null);
+            });
+    return done;
+  }
+
+  /** A failed round changes nothing, because a partial sum would look like a loss of data. */
+  private synchronized void end(EpochRound.@Nullable Result<KvAnswer> round) {
+    refreshing = null;
+    if (round == null || round.failure() != null) {
+      return;
+    }
+    Map<Integer, DatabaseCount> sums = new TreeMap<>();
+    CounterRound.countsOf(round)
+        .forEach(count -> sums.merge(count.getDatabase(), count, KeyspaceStatistics::sum));
+    databases = List.copyOf(sums.values());
+    for (KvAnswer answer : round.answers().values()) {
+      long expired = ((KvAnswer.Counted) answer).count().getExpiredKeys();
+      expiredByGroup.merge(answer.group(), expired, Math::max);
+    }
+  }
+
+  private static DatabaseCount sum(DatabaseCount one, DatabaseCount other) {
+    return one.toBuilder()
+        .setKeys(one.getKeys() + other.getKeys())
+        .setKeysWithTtl(one.getKeysWithTtl() + other.getKeysWithTtl())
+        .setTtlSeconds(one.getTtlSeconds() + other.getTtlSeconds())
+        .build();
+  }
+
+  /** The databases that have keys, in ascending order. Empty before the first successful round. */
+  public synchronized List<DatabaseCount> databases() {
+    return databases;
+  }
+
+  /** Empty before the first successful round. */
+  public synchronized OptionalLong expiredKeys() {
+    return expiredByGroup.values().stream().mapToLong(Long::longValue).reduce(Long::sum);
+  }
+}
