@@ -1,6 +1,5 @@
 package dev.flotilla.kv.count;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.move.Transfer;
@@ -14,6 +13,7 @@ import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A replica's key counters. The package's description explains how they stay correct. */
@@ -58,7 +58,7 @@ public final class DatabaseCounters implements KeyListener {
     if (!header.atEnd() && header.readByte() == VERSION) {
       expiredKeys = header.readNumber();
       stored.readFrom(header);
-    } else if (state.keys() == 0 || names(1).isEmpty()) {
+    } else if (state.keys() == 0 || !scanIndex(_ -> false)) {
       stored.skipScan();
     }
   }
@@ -116,18 +116,19 @@ public final class DatabaseCounters implements KeyListener {
     return last.hasSlots(move.slots()) ? last : new SlotSetCounter(move.slots());
   }
 
-  /** Describes each count that differs from the keys in the ordered index. Slow; for tests. */
+  /** Describes each count that differs from the keys in the ordered index. It reads them all. */
   public List<String> audit() {
     List<String> wrong = new ArrayList<>();
-    List<byte[]> keys = names(Integer.MAX_VALUE).stream().map(KeyCodec::data).toList();
+
     for (SlotSetCounter counter : List.of(stored, outgoing, incoming)) {
       DatabaseTotals found = new DatabaseTotals();
-      for (byte[] key : keys) {
+      scanIndex(key -> {
         byte[] value = counter.covers(key) ? engine.get(key) : null;
         if (value != null && Databases.of(key) != Databases.NONE) {
           found.add(1, Databases.of(key), DataRecord.parse(value).expiresAtMillis());
         }
-      }
+        return true;
+      });
       for (int database = 0; database < Databases.COUNT; database++) {
         DatabaseCount counted = counter.totals().toProto(database, 0);
         if (!counted.equals(found.toProto(database, 0))) {
@@ -138,12 +139,16 @@ public final class DatabaseCounters implements KeyListener {
     return wrong;
   }
 
-  private List<ByteString> names(int limit) {
-    List<ByteString> names = new ArrayList<>();
+  /** Visits the databases' record keys while the visitor agrees. Returns false if there is none. */
+  private boolean scanIndex(Predicate<byte[]> visitor) {
+    boolean[] found = {false};
     engine.scan(
         KeyCodec.ordered(Databases.START),
         KeyCodec.ordered(Databases.END),
-        (key, _) -> names.add(KeyCodec.orderedKey(key)) && names.size() < limit);
-    return names;
+        (key, _) -> {
+          found[0] = true;
+          return visitor.test(KeyCodec.data(KeyCodec.orderedKey(key)));
+        });
+    return found[0];
   }
 }
