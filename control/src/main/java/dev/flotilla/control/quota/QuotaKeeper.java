@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -166,7 +167,8 @@ public final class QuotaKeeper {
           answers.values().stream().mapToLong(answer -> answer.persistentBytes(prefix)).sum();
     }
     if (quota.getEvicts()) {
-      orderEviction(rule, Math.max(0, limit - unevictable), sum - unevictable, answers);
+      long room = Math.max(0, limit - unevictable);
+      orderEviction(rule, room, quota.getAllowanceBytes(), sum - unevictable, answers);
     }
     boolean isFull = unevictable >= limit || (sum / 2 > limit && isLosing(prefix, answers));
     return rule.toBuilder()
@@ -217,13 +219,18 @@ public final class QuotaKeeper {
 
   /**
    * @param room the part of the limit that is left for evictable keys
+   * @param allowance stands for a few large streams, which must not be evicted for their size
    * @param sum the bytes of those keys
    */
   private void orderEviction(
-      QuotaRule rule, long room, long sum, Map<Integer, QuotaSurvey.Answer> answers) {
+      QuotaRule rule,
+      long room,
+      long allowance,
+      long sum,
+      Map<Integer, QuotaSurvey.Answer> answers) {
     ByteString prefix = rule.getPrefix();
     QuotaMeasure measure = QuotaRules.evictableMeasure(rule);
-    long goal = room - room / 10;
+    long goal = room - Math.max(0, room - allowance) / 10;
     if (sum <= goal) {
       evictions.values().forEach(eviction -> eviction.cancel(prefix));
     }
@@ -244,43 +251,54 @@ public final class QuotaKeeper {
             .map(Map.Entry::getKey)
             .orElse(0);
     int maxKeys = sum - room > room / 20 ? URGENT_KEYS : CALM_KEYS;
-    divide(prefix, measure, goal, answers)
+    divide(prefix, measure, goal, allowance > 0, answers)
         .forEach((group, own) -> {
           long bytes = Objects.requireNonNull(answers.get(group)).evictableBytes(prefix);
           FindVictims.Builder search = FindVictims.newBuilder().setGoal(own).setMaxKeys(maxKeys);
           if (bytes > own.getBytes()) {
             evictions
                 .computeIfAbsent(group, _ -> new GroupEviction(group, calls, environment.ticker()))
-                .order(search.setRoundsUp(group == largest).build(), bytes);
+                .order(search.setRoundsUp(group == largest && allowance == 0).build(), bytes);
           }
         });
   }
 
   /**
    * A group keeps its goal until an answer shows what has come of it, and the others share the rest
-   * in proportion to their bytes. Dividing all of it anew each round would take ever more from the
-   * quick groups, for as long as another is slow or silent.
+   * in proportion to their bytes, or else give up the excess in proportion to their keys. Dividing
+   * all of it anew each round would take ever more from the quick groups, for as long as another is
+   * slow or silent.
    */
   private Map<Integer, EvictionGoal> divide(
       ByteString prefix,
       QuotaMeasure measure,
       long totalBytes,
+      boolean byKeys,
       Map<Integer, QuotaSurvey.Answer> answers) {
     Map<Integer, EvictionGoal> goals = new TreeMap<>();
     long restBytes = totalBytes;
     long restUsed = 0;
+    long restKeys = 0;
     for (Map.Entry<Integer, QuotaSurvey.Answer> each : answers.entrySet()) {
       GroupEviction eviction = evictions.get(each.getKey());
       EvictionGoal kept =
           eviction == null ? null : eviction.goalSince(prefix, each.getValue().askedNanos());
       if (kept == null) {
         restUsed += each.getValue().evictableBytes(prefix);
+        restKeys += each.getValue().use(prefix).getKeys();
       } else {
         goals.put(each.getKey(), kept);
         restBytes -= kept.getBytes();
       }
     }
     double share = Math.clamp((double) restBytes / Math.max(1, restUsed), 0, 1);
+    double excessPerKey = Math.max(0.0, restUsed - restBytes) / Math.max(1, restKeys);
+    ToDoubleFunction<QuotaSurvey.Answer> target =
+        answer ->
+            byKeys
+                ? Math.max(
+                    0, answer.evictableBytes(prefix) - excessPerKey * answer.use(prefix).getKeys())
+                : share * answer.evictableBytes(prefix);
     answers.forEach((group, answer) ->
         goals.putIfAbsent(
             group,
@@ -288,7 +306,7 @@ public final class QuotaKeeper {
                 .setPrefix(prefix)
                 .setEpoch(answer.epoch())
                 .setMeasure(measure)
-                .setBytes((long) (share * answer.evictableBytes(prefix)))
+                .setBytes((long) target.applyAsDouble(answer))
                 .build()));
     return goals;
   }

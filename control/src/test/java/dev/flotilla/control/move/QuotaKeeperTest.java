@@ -287,6 +287,20 @@ class QuotaKeeperTest {
   }
 
   @Test
+  void laterEvictionsSpareTheStreamThatAnAllowanceStandsFor() {
+    write("t/", 90);
+    writeStream("t/stream");
+    setLevel(Levels.V0_6);
+    setQuotas(quota("t/", 100, true));
+    pass(3);
+    write("t/", 20);
+    pass(5);
+
+    assertThat(status().usedBytes()).isBetween((long) STREAM_BYTES, status().effectiveLimitBytes());
+    assertThat(status().keys()).isGreaterThan(80);
+  }
+
+  @Test
   void aQuotaThatHoldsItsExactCountGetsNoAllowance() {
     writeStream("t/stream");
     setLevel(Levels.V0_6);

@@ -73,7 +73,7 @@ public final class MemoryInfo {
   }
 
   private static long limitOf(Optional<QuotaStatus> quota) {
-    return quota.map(QuotaStatus::limitBytes).orElse(0L);
+    return quota.map(QuotaStatus::effectiveLimitBytes).orElse(0L);
   }
 
   private Optional<QuotaStatus> quotaOver(int database, Predicate<KeyInterval> isVisible) {
