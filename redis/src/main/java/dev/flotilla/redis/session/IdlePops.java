@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -37,7 +38,7 @@ public final class IdlePops {
      * Null for a read of streams, which depends on its position, and for a caller without rights.
      */
     static @Nullable Signature of(Invocation pop) {
-      if (pop.spec().awaitedType() == KeyType.STREAM
+      if (Objects.requireNonNull(pop.spec().awaitedType()).wakes() == KeyType.Wakes.READERS
           || !pop.keys().stream().allMatch(pop.rights()::mayRead)) {
         return null;
       }
