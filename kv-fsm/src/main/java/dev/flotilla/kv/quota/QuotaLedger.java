@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntPredicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A group's quotas, with the bytes and keys under each. Without a quota it does nothing. */
@@ -106,8 +105,7 @@ public final class QuotaLedger implements KeyListener {
       return;
     }
     revision = command.getRevision();
-    Set<ByteString> wanted =
-        command.getRulesList().stream().map(QuotaRule::getPrefix).collect(Collectors.toSet());
+    List<ByteString> wanted = command.getRulesList().stream().map(QuotaRule::getPrefix).toList();
     Arrays.stream(quotas).filter(quota -> !wanted.contains(quota.prefix)).forEach(this::remove);
     RecordWriter writer = new RecordWriter(64).writeByte(RecordFormat.VERSION);
     writer.writeNumber(revision);

@@ -11,9 +11,8 @@ import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import java.util.EnumSet;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -35,17 +34,17 @@ public final class JobGrowth {
   private boolean removes;
 
   /** The collections out of which a command has taken elements. */
-  private final Set<ByteString> shortened = new HashSet<>();
+  private final Set<ByteString> shortened = new LinkedHashSet<>();
 
   /** The streams whose consumer groups have changed. */
-  private final Set<ByteString> consumedStreams = new HashSet<>();
+  private final Set<ByteString> consumedStreams = new LinkedHashSet<>();
 
   /** By key, the overhead that reordering has added, as when rotating a list splits a page. */
-  private final Map<ByteString, Long> reorderedBytes = new HashMap<>();
+  private final Map<ByteString, Long> reorderedBytes = new LinkedHashMap<>();
 
   // By the prefix of the quota.
   private final Map<ByteString, QuotaGrowth> growth = new LinkedHashMap<>();
-  private final Set<ByteString> draining = new HashSet<>();
+  private final Set<ByteString> draining = new LinkedHashSet<>();
 
   /** Records what a command that makes room has done to a key. Null stands for an absent key. */
   public void noteRemoval(
