@@ -25,7 +25,7 @@ public final class MemoryInfo {
 
   private final long systemBytes =
       ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
-  private final ProcessUsage process = new ProcessUsage();
+  private final ProcessInfo process = new ProcessInfo();
   private final Supplier<List<QuotaStatus>> quotas;
 
   /**

@@ -9,7 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.info.KeyspaceInfo;
 import dev.flotilla.balancer.info.MemoryInfo;
-import dev.flotilla.balancer.info.ProcessUsage;
+import dev.flotilla.balancer.info.ProcessInfo;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.range.KeyInterval;
@@ -74,7 +74,7 @@ final class ServerInfo {
           new Section("Persistence", true, (_, out) -> persistence(out)),
           new Section("Stats", true, (_, out) -> stats(out)),
           new Section("Replication", true, (_, out) -> replication(out)),
-          new Section("CPU", true, (_, out) -> new ProcessUsage().addCpuTimes(out::add)),
+          new Section("CPU", true, (_, out) -> new ProcessInfo().addCpuTimes(out::add)),
           new Section("Modules", true, (_, _) -> {}),
           new Section("Commandstats", false, (_, out) -> commandStats(out)),
           new Section("Errorstats", true, (_, out) -> errorStats(out)),

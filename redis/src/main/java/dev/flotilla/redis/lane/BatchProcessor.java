@@ -35,8 +35,8 @@ final class BatchProcessor {
 
   private final LaneContext context;
   private final Committer committer;
-  private final Batch batch;
-  private final Consumer<Batch> startPiece;
+  private final LaneBatch batch;
+  private final Consumer<LaneBatch> startPiece;
 
   /** Whether writes have been sent, and may take effect. */
   private boolean committing;
@@ -59,7 +59,7 @@ final class BatchProcessor {
    * @param startPiece starts a batch that is split off this one
    */
   BatchProcessor(
-      LaneContext context, Committer committer, Batch batch, Consumer<Batch> startPiece) {
+      LaneContext context, Committer committer, LaneBatch batch, Consumer<LaneBatch> startPiece) {
     this.context = context;
     this.committer = committer;
     this.batch = batch;
@@ -163,9 +163,9 @@ final class BatchProcessor {
     batch.noteReadsComplete();
     enter(TimePart.COMPUTING);
     fullQuotas = context.fullQuotas.with(fullQuotas);
-    Workspace workspace =
-        new Workspace(context, reader.reads, reader, batch.jobs(), context.random.nextLong());
-    BatchRun run = new BatchRun(workspace, batch.jobs(), QuotaJudge.of(fullQuotas));
+    BatchWorkspace workspace =
+        new BatchWorkspace(context, reader.reads, reader, batch.jobs(), context.random.nextLong());
+    LaneRun run = new LaneRun(workspace, batch.jobs(), QuotaJudge.of(fullQuotas));
     if (workspace.tier == ExecutionTier.LOOP) {
       run.run();
       afterRun(reader, run);
@@ -189,8 +189,8 @@ final class BatchProcessor {
     }
   }
 
-  private void afterRun(BatchReader reader, BatchRun run) {
-    Workspace workspace = run.workspace;
+  private void afterRun(BatchReader reader, LaneRun run) {
+    BatchWorkspace workspace = run.workspace;
     if (workspace.interruption != null) {
       onRead(reader, workspace.interruption);
     } else if (run.sawStalePage) {
@@ -246,7 +246,7 @@ final class BatchProcessor {
 
   // ---- committing ----
 
-  private void commit(BatchRun run) {
+  private void commit(LaneRun run) {
     CommitPlan plan = run.plan(contended);
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
       return;
@@ -279,7 +279,7 @@ final class BatchProcessor {
     return true;
   }
 
-  private void onCommit(BatchRun run, CommitPlan plan, KvAnswer answer) {
+  private void onCommit(LaneRun run, CommitPlan plan, KvAnswer answer) {
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         batch.reservations.committed(plan.ops());
@@ -390,7 +390,7 @@ final class BatchProcessor {
   }
 
   /** Ends this batch and starts its pieces. Returns false if there are none. */
-  private boolean continueIn(List<Batch> pieces) {
+  private boolean continueIn(List<LaneBatch> pieces) {
     if (!pieces.isEmpty()) {
       context.events.batchSplit();
       finish();
@@ -401,7 +401,7 @@ final class BatchProcessor {
 
   // ---- ending ----
 
-  private void succeed(BatchRun run) {
+  private void succeed(LaneRun run) {
     run.succeeded();
     finish();
   }

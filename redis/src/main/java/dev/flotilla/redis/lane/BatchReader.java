@@ -72,7 +72,7 @@ final class BatchReader {
   final boolean orderedReads;
 
   private final LaneContext context;
-  private final Batch batch;
+  private final LaneBatch batch;
   private final Executor steps;
   private final boolean speculates;
   private long deadlineNanos;
@@ -90,7 +90,7 @@ final class BatchReader {
    *     validates
    */
   BatchReader(
-      LaneContext context, Batch batch, Executor steps, boolean snapshot, boolean speculates) {
+      LaneContext context, LaneBatch batch, Executor steps, boolean snapshot, boolean speculates) {
     this.steps = steps;
     this.speculates = speculates;
     this.context = context;

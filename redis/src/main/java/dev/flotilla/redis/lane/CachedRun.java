@@ -32,11 +32,11 @@ public final class CachedRun {
       command.keys().forEach(key -> keys.add(reads.key(key)));
     }
     reads.accept(keys, lookup, true);
-    Workspace workspace = new Workspace(context, reads, null, jobs, random.nextLong());
+    BatchWorkspace workspace = new BatchWorkspace(context, reads, null, jobs, random.nextLong());
     if (workspace.tier != ExecutionTier.LOOP) {
       return null;
     }
-    BatchRun run = new BatchRun(workspace, jobs, QuotaJudge.NONE);
+    LaneRun run = new LaneRun(workspace, jobs, QuotaJudge.NONE);
     run.run();
     if (run.jobsRun < jobs.size() || run.hasStopped() || workspace.isDiscarded()) {
       return null;

@@ -35,7 +35,7 @@ final class Committer {
 
   /** The commits that travel together, and the retry policy of their request. */
   private static final class Combined implements Persistence {
-    final List<Batch> batches = new ArrayList<>();
+    final List<LaneBatch> batches = new ArrayList<>();
     final List<Command> ops = new ArrayList<>();
     final CompletableFuture<List<CompletableFuture<KvAnswer>>> sent = new CompletableFuture<>();
     long bytes;
@@ -56,7 +56,7 @@ final class Committer {
 
     @Override
     public void beganAgain() {
-      batches.forEach(Batch::beganAgain);
+      batches.forEach(LaneBatch::beganAgain);
     }
   }
 
@@ -72,7 +72,7 @@ final class Committer {
     this.context = context;
   }
 
-  CompletableFuture<KvAnswer> commit(Batch batch, CommitPlan plan, boolean isFirstRun) {
+  CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
     // Only a transaction of its own releases a batch's reservations, or waits for its outcome.
     if (!batch.reservesKeys() && !batch.anyJob(Job::awaitsOutcome)) {
       Command write = plan.asSingleKeyWrite();
@@ -100,7 +100,7 @@ final class Committer {
     return isHot || !context.records.isUnclaimed(key);
   }
 
-  private CompletableFuture<KvAnswer> addSingleKeyWrite(Batch batch, Command write) {
+  private CompletableFuture<KvAnswer> addSingleKeyWrite(LaneBatch batch, Command write) {
     int index = singleKeyWrites.ops.size();
     if (index == 0) {
       context.environment.loop().afterPendingInput(this::sendSingleKeyWrites);
@@ -127,7 +127,7 @@ final class Committer {
     };
   }
 
-  private CompletableFuture<KvAnswer> addToTransaction(Batch batch, CommitPlan plan) {
+  private CompletableFuture<KvAnswer> addToTransaction(LaneBatch batch, CommitPlan plan) {
     BitSet groups = new BitSet();
     plan.ops().forEach(op -> groups.set(context.groupOf(op.getPut().getKey())));
     Combined shared = transactionWithRoom(groups, plan);

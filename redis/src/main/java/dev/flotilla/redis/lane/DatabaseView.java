@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The keys with one prefix, as one job sees them. */
 class DatabaseView implements KeyView {
-  final Workspace workspace;
+  final BatchWorkspace workspace;
   ByteString prefix;
 
   /** Null for internal keys, such as stored scripts, whose accesses are not checked here. */
   private final @Nullable JobAccess access;
 
-  DatabaseView(Workspace workspace, ByteString prefix, @Nullable JobAccess access) {
+  DatabaseView(BatchWorkspace workspace, ByteString prefix, @Nullable JobAccess access) {
     this.workspace = workspace;
     this.prefix = prefix;
     this.access = access;

@@ -20,7 +20,7 @@ final class JobAccess {
   boolean countsLookups;
   long bytesTouched;
 
-  private final Workspace workspace;
+  private final BatchWorkspace workspace;
   private final JobResult result;
 
   /** The command as the client has sent it, also while a script calls others. */
@@ -28,7 +28,7 @@ final class JobAccess {
 
   private @Nullable Set<ByteString> declaredKeys;
 
-  JobAccess(Workspace workspace, Job job) {
+  JobAccess(BatchWorkspace workspace, Job job) {
     this.workspace = workspace;
     this.result = job.result;
     boolean notifies = workspace.context.notifications.wantsNotes() && job.mayWrite();

@@ -48,7 +48,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   private boolean inScript;
   private long startNanos;
 
-  JobContext(Workspace workspace, Job job, JobAccess access, QuotaJudge quotas) {
+  JobContext(BatchWorkspace workspace, Job job, JobAccess access, QuotaJudge quotas) {
     super(workspace, RedisKeys.prefix(job.database), access);
     this.job = job;
     this.result = job.result;

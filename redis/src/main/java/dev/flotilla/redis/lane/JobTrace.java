@@ -31,7 +31,7 @@ final class JobTrace {
   private record Before(
       BatchKey.@Nullable Version version, boolean existed, List<KeyEvent> reported) {}
 
-  private final Workspace workspace;
+  private final BatchWorkspace workspace;
   private final Job job;
   private final Set<BatchKey> opened = new LinkedHashSet<>();
 
@@ -42,7 +42,7 @@ final class JobTrace {
   private final Map<BatchKey, Before> ofCommand = new LinkedHashMap<>();
   private boolean onlyReads;
 
-  JobTrace(Workspace workspace, Job job) {
+  JobTrace(BatchWorkspace workspace, Job job) {
     this.job = job;
     this.workspace = workspace;
   }

@@ -15,7 +15,7 @@ public final class LaneScheduler {
   private final LaneContext context;
   private final Lanes lanes;
   private final Committer committer;
-  private final List<Batch> started = new ArrayList<>();
+  private final List<LaneBatch> started = new ArrayList<>();
   private List<Lane> ready = new ArrayList<>();
 
   public LaneScheduler(LaneContext context) {
@@ -47,7 +47,8 @@ public final class LaneScheduler {
 
   /** Takes over a job whose first attempt, outside the lanes, has failed. */
   void addFailed(Job job, Failed failure, BatchDeadline deadline) {
-    processor(new Batch(context, lanes, lanes.assign(job), List.of(job), deadline)).resume(failure);
+    processor(new LaneBatch(context, lanes, lanes.assign(job), List.of(job), deadline))
+        .resume(failure);
   }
 
   /** Batches start in a later task, so that jobs which arrive together share one. */
@@ -65,16 +66,16 @@ public final class LaneScheduler {
       List<Job> jobs = lane.current().isReady() ? lane.current().take() : List.of();
       if (!jobs.isEmpty()) {
         BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
-        start(new Batch(context, lanes, lane, jobs, deadline));
+        start(new LaneBatch(context, lanes, lane, jobs, deadline));
       }
     }
   }
 
-  private void start(Batch batch) {
+  private void start(LaneBatch batch) {
     processor(batch).start();
   }
 
-  private BatchProcessor processor(Batch batch) {
+  private BatchProcessor processor(LaneBatch batch) {
     if (started.isEmpty()) {
       context.after(STALL_CHECK_NANOS, this::checkForStalls);
     }
@@ -84,10 +85,10 @@ public final class LaneScheduler {
 
   /** One timer checks all batches, because few of them live long enough to need their own. */
   private void checkForStalls() {
-    started.removeIf(Batch::hasEnded);
+    started.removeIf(LaneBatch::hasEnded);
     if (!started.isEmpty()) {
       context.after(STALL_CHECK_NANOS, this::checkForStalls);
-      started.forEach(Batch::checkForStall);
+      started.forEach(LaneBatch::checkForStall);
     }
   }
 

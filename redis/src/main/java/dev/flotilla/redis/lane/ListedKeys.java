@@ -23,10 +23,10 @@ final class ListedKeys implements DatabaseKeys {
   private static final ByteString ANY = ByteString.copyFromUtf8("*");
 
   private final JobAccess access;
-  private final Workspace workspace;
+  private final BatchWorkspace workspace;
   private final int database;
 
-  ListedKeys(JobAccess access, Workspace workspace, int database) {
+  ListedKeys(JobAccess access, BatchWorkspace workspace, int database) {
     this.access = access;
     this.workspace = workspace;
     this.database = database;

@@ -47,7 +47,7 @@ final class QuotaJudge {
    * Call it after each command. One that may add does not count as removing, so that a stream which
    * XADD trims opens no way around a quota.
    */
-  void note(CommandSpec command, Workspace workspace, WriteBuffer.Savepoint start) {
+  void note(CommandSpec command, BatchWorkspace workspace, WriteBuffer.Savepoint start) {
     if (!full.isEmpty() && command.has(CommandFlag.MAKES_ROOM)) {
       JobGrowth growth = growthByJob.computeIfAbsent(workspace.job, _ -> new JobGrowth());
       workspace.writes.forEachChange(
@@ -66,7 +66,7 @@ final class QuotaJudge {
    *
    * @throws LimitExceeded if the job is refused
    */
-  void judge(Workspace workspace, WriteBuffer.Savepoint start) {
+  void judge(BatchWorkspace workspace, WriteBuffer.Savepoint start) {
     if (full.isEmpty()) {
       return;
     }
@@ -94,7 +94,7 @@ final class QuotaJudge {
 
   /** Reads the key if this version is the stored one, and returns what the read has left out. */
   private static long unreadBytes(
-      Workspace workspace, BatchKey key, BatchKey.@Nullable Version version) {
+      BatchWorkspace workspace, BatchKey key, BatchKey.@Nullable Version version) {
     if (version != null && version.valueChanged()) {
       return 0;
     }

@@ -4,14 +4,14 @@
  *
  * <p>A {@code Job} is one command or one MULTI. {@code Lanes} queues jobs that share a key or a
  * connection in one {@code Lane}, so they do not conflict, and a pipeline keeps its order. {@code
- * LaneScheduler} takes a {@code Batch} from each free lane, and a {@code BatchProcessor} makes
+ * LaneScheduler} takes a {@code LaneBatch} from each free lane, and a {@code BatchProcessor} makes
  * attempts to commit it:
  *
  * <ol>
  *   <li>{@code BatchReader} fills the {@code ReadSet}, from the groups or from {@code
  *       SpeculativeReads}.
- *   <li>{@code BatchRun} runs the jobs in a {@code Workspace}, which buffers their writes. If a job
- *       needed a record that was not read, the record is read, and the jobs run again.
+ *   <li>{@code LaneRun} runs the jobs in a {@code BatchWorkspace}, which buffers their writes. If a
+ *       job needed a record that was not read, the record is read, and the jobs run again.
  *   <li>{@code CommitPlan} lists the writes and the checks, and {@code Committer} sends them.
  *       Replies leave only after the commit.
  * </ol>
@@ -23,7 +23,7 @@
  * <p>A batch that takes long <i>stalls</i>: its lane goes on without it, except for the jobs that
  * depend on it. A single plain SET needs no lane at all ({@code DirectSets}).
  *
- * <p>A {@code BatchRun} and the classes that it uses may run on any thread, one at a time. The
+ * <p>A {@code LaneRun} and the classes that it uses may run on any thread, one at a time. The
  * others are confined to the engine loop, unless they say otherwise.
  */
 @NullMarked

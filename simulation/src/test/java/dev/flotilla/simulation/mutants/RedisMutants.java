@@ -39,7 +39,7 @@ final class RedisMutants {
         of("redis-stalled-batch-overtaken", Focus.BUSY_REDIS, "a pipeline passes its stalled batch")
             .edit("Lane", "connection.holds > 0", "false"),
         of("redis-probe-answers", Focus.BUSY_REDIS, "a pop answers from its discarded probe")
-            .edit("BatchRun", "result.needsWriteLane = true;", ""),
+            .edit("LaneRun", "result.needsWriteLane = true;", ""),
         of("redis-reply-on-engine-loop", Focus.BUSY_REDIS, "the engine loop calls a connection")
             .edit(
                 "LoopLink",

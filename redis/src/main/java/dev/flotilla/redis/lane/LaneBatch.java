@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch is also the retry policy of its requests. The router consults that on its own threads,
  * so the list of jobs is replaced and never changed.
  */
-final class Batch implements Persistence {
+final class LaneBatch implements Persistence {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long MAX_IN_DOUBT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -52,7 +52,7 @@ final class Batch implements Persistence {
   private int heldForGroup;
   private long memoryBytes;
 
-  Batch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
+  LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
     this.context = context;
     this.lanes = lanes;
     this.lane = lane;
@@ -199,7 +199,7 @@ final class Batch implements Persistence {
   }
 
   /** Moves the jobs into one new batch per classifier value. Empty if all values are equal. */
-  List<Batch> splitBy(Function<JobSource, Object> classifier) {
+  List<LaneBatch> splitBy(Function<JobSource, Object> classifier) {
     Map<Object, List<Job>> pieces = new LinkedHashMap<>();
     for (Job job : jobs) {
       pieces.computeIfAbsent(classifier.apply(job.source), _ -> new ArrayList<>()).add(job);
@@ -210,12 +210,12 @@ final class Batch implements Persistence {
     setJobs(List.of());
     long now = context.nanoTime();
     return pieces.values().stream()
-        .map(piece -> new Batch(context, lanes, lane, piece, deadline.forPiece(now)))
+        .map(piece -> new LaneBatch(context, lanes, lane, piece, deadline.forPiece(now)))
         .toList();
   }
 
   /** Separates the connections that do not need the awaited group, if there are any. */
-  List<Batch> splitIfStalled() {
+  List<LaneBatch> splitIfStalled() {
     Set<JobSource> free = unaffected;
     unaffected = Set.of();
     return free.isEmpty() ? List.of() : splitBy(free::contains);

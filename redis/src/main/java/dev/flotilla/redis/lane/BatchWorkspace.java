@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The private copy of the data that one run of a batch works on. It records which keys the replies
  * depend on, so that the commit can validate them. One thread uses it at a time.
  */
-final class Workspace {
+final class BatchWorkspace {
   /** The records that store a script do not count among its keys. */
   private static final int FREE_INTERNAL_KEYS = 8;
 
@@ -61,7 +61,7 @@ final class Workspace {
   /**
    * @param reader null if the jobs may use only what is read already
    */
-  Workspace(
+  BatchWorkspace(
       LaneContext context, ReadSet reads, @Nullable BatchReader reader, List<Job> jobs, long seed) {
     this.context = context;
     this.reader = reader;

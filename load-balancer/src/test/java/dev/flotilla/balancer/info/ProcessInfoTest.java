@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ProcessUsageTest {
+class ProcessInfoTest {
   @TempDir Path directory;
   private final List<String> fields = new ArrayList<>();
 
@@ -19,7 +19,7 @@ class ProcessUsageTest {
     Files.writeString(
         directory.resolve("stat"), "7 (a) b) S 1 7 7 0 -1 4194560 90 0 3 0 1234 56 7 0 20 0 1\n");
     Files.writeString(directory.resolve("status"), "VmHWM:\t 9 kB\nVmRSS:\t    8 kB\n");
-    ProcessUsage usage = new ProcessUsage(directory);
+    ProcessInfo usage = new ProcessInfo(directory);
     usage.addCpuTimes((name, value) -> fields.add(name + ":" + value));
 
     assertThat(fields)
@@ -33,7 +33,7 @@ class ProcessUsageTest {
 
   @Test
   void aSystemWithoutTheFilesHasNoFields() {
-    ProcessUsage usage = new ProcessUsage(directory);
+    ProcessInfo usage = new ProcessInfo(directory);
     usage.addCpuTimes((name, _) -> fields.add(name));
 
     assertThat(fields).isEmpty();

@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** This process's CPU times and resident memory, from Linux's {@code /proc}. */
-public final class ProcessUsage {
+public final class ProcessInfo {
   private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s*(\\d+) kB");
 
   /** Skips the program's name, which may contain any character, and the eleven fields after it. */
@@ -27,11 +27,11 @@ public final class ProcessUsage {
 
   private final Path directory;
 
-  public ProcessUsage() {
+  public ProcessInfo() {
     this(Path.of("/proc/self"));
   }
 
-  ProcessUsage(Path directory) {
+  ProcessInfo(Path directory) {
     this.directory = directory;
   }
 

@@ -17,13 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs the jobs of a batch once, in order, on an event loop or a worker thread. */
-final class BatchRun {
+final class LaneRun {
   /** A run's time slice. Later jobs move to the next batch, so other lanes get the thread. */
   private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private static final Logger LOG = LoggerFactory.getLogger(BatchRun.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LaneRun.class);
 
-  final Workspace workspace;
+  final BatchWorkspace workspace;
   int jobsRun;
 
   /** Whether a page did not match its collection's root, because the key changed between reads. */
@@ -37,7 +37,7 @@ final class BatchRun {
   private final QuotaJudge quotas;
   private final List<JobTrace> traces = new ArrayList<>();
 
-  BatchRun(Workspace workspace, List<Job> jobs, QuotaJudge quotas) {
+  LaneRun(BatchWorkspace workspace, List<Job> jobs, QuotaJudge quotas) {
     this.workspace = workspace;
     this.context = workspace.context;
     this.jobs = jobs;
