@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.redis.RedisCommands;
@@ -63,6 +64,7 @@ final class CommandService {
                 workers,
                 host.watches()),
             host.gate()::certainValueBytes,
+            LargeJobOptions.forHeap(Runtime.getRuntime().maxMemory()),
             clients.metrics());
     clients.loops().forEach(loop -> sessions.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
@@ -51,6 +52,7 @@ public final class RedisEngine {
       CommandTable table,
       EngineEnvironment environment,
       IntSupplier maxValueBytes,
+      LargeJobOptions largeJobs,
       EngineEvents events) {
     this.table = table;
     this.environment = environment;

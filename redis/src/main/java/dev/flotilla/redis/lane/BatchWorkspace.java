@@ -1,5 +1,7 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.proto.size.KeyBytes;
+import dev.flotilla.redis.view.Item;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -195,5 +197,18 @@ final class BatchWorkspace {
     reads.wantClock();
     miss();
     return context.wallMillis();
+  }
+
+  /** The size of what was read and written, and of the collections that were opened. */
+  long dataBytes() {
+    long bytes = reads.bytes() + writes.savepoint().bytes();
+    for (BatchKey key : reads.keys()) {
+      Item item = key.stored;
+      bytes +=
+          item == null
+              ? key.name.size()
+              : KeyBytes.of(key.name, item.type().stored(), item.value());
+    }
+    return bytes;
   }
 }

@@ -406,4 +406,9 @@ final class JobContext extends DatabaseView implements CommandContext {
   public long roughNow() {
     return workspace.reads.roughMillis() != 0 ? workspace.reads.roughMillis() : now();
   }
+
+  @Override
+  public long dataBytes() {
+    return job.bytes + workspace.dataBytes();
+  }
 }

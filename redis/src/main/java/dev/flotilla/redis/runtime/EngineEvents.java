@@ -1,5 +1,6 @@
 package dev.flotilla.redis.runtime;
 
+import dev.flotilla.redis.view.RedisLimit;
 import com.google.protobuf.ByteString;
 
 /** Receives the engine's events, for metrics. Called from any thread; must be fast. */
@@ -23,4 +24,15 @@ public interface EngineEvents {
 
   /** Counts the keyspace hits and misses of read-only commands. */
   default void lookedUp(int hits, int misses) {}
+
+  /**
+   * A command has been refused, because it exceeds a limit.
+   *
+   * @param command in lower case; {@code exec} for a MULTI
+   * @param key the stored name of its first key; empty if it names none
+   */
+  default void limitExceeded(RedisLimit limit, String command, ByteString key, String error) {}
+
+  /** An attempt of a large transaction has ended, after holding its locks for so long. */
+  default void largeTransactionEnded(boolean succeeded, long nanos) {}
 }

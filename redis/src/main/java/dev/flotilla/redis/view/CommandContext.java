@@ -142,4 +142,10 @@ public interface CommandContext extends KeyView {
 
   /** Whether the caller has the right to read a channel. */
   boolean maySubscribe(ByteString channel);
+
+  /**
+   * The size of the data that the job works on: its arguments, the keys that it has listed or used,
+   * and its writes. A loop over the same keys does not raise it. It takes linear time to compute.
+   */
+  long dataBytes();
 }

@@ -97,4 +97,8 @@ public interface KeyView {
 
   /** The groups' time in milliseconds since 1970. It stands still during a run. */
   long now();
+
+  default JobLimits limits() {
+    return JobLimits.ORDINARY;
+  }
 }

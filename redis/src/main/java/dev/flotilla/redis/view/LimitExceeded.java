@@ -6,14 +6,24 @@ import dev.flotilla.redis.resp.Reply;
 public final class LimitExceeded extends RunAborted {
   private static final long serialVersionUID = 1;
 
+  private final RedisLimit limit;
   private final String text;
 
   /**
    * @param text with its code, such as {@code ERR}; it names the limit
    */
-  public LimitExceeded(String text) {
+  public LimitExceeded(RedisLimit limit, String text) {
     super(text);
+    this.limit = limit;
     this.text = text;
+  }
+
+  public LimitExceeded(String text) {
+    this(RedisLimit.OTHER, text);
+  }
+
+  public RedisLimit limit() {
+    return limit;
   }
 
   public Reply reply() {

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.history.DirectFeeds;
@@ -56,6 +57,10 @@ public final class RedisFixture {
 
   public final TestLoop loop = new TestLoop();
   public final MemoryGroups groups = new MemoryGroups(loop);
+
+  
+  /** Applies to the balancers that are added afterwards. */
+  public LargeJobOptions largeJobs = LargeJobOptions.forHeap(384 << 20);
 
   private int maxValueBytes = MAX_VALUE_BYTES;
   private final CommandTable table;
@@ -222,6 +227,7 @@ public final class RedisFixture {
               table,
               new EngineEnvironment(environment, loop::millis, loop, new Threads(), watches::watch),
               () -> maxValueBytes,
+              largeJobs,
               new Counts());
       sessions = engine.attach(loop, cache);
       router.warmUp();

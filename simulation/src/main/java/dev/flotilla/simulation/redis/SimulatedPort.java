@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.redis;
 
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
@@ -94,6 +95,7 @@ final class SimulatedPort {
             RedisCommands.builder().build(),
             environment,
             () -> maxValueBytes,
+            LargeJobOptions.forHeap(384 << 20),
             new Hits());
     for (SimulatedLoops.Loop each : loops.all) {
       RollCalls own = sessions.isEmpty() ? cache : process.newCache(each::after);
