@@ -3,6 +3,8 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.intent.IntentResolution;
+import dev.flotilla.kv.intent.IntentSteps;
 import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.operation.BatchResult;
 import dev.flotilla.kv.operation.CommandFingerprint;
@@ -28,6 +30,7 @@ import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.QuotaCommand;
 import dev.flotilla.proto.kv.v1.RaiseValueLimit;
 import dev.flotilla.proto.kv.v1.RefusedWrites;
+import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.slot.SlotRange;
@@ -57,6 +60,8 @@ final class CommandExecutor {
   private final KeyValues keyValues;
   private final ParticipantSteps participantSteps;
   private final AnchorSteps anchorSteps;
+  private final IntentSteps intentSteps;
+  private final RecordStore records;
   private final MoveExecutor moves;
   private final QuotaSteps quotas;
 
@@ -80,6 +85,8 @@ final class CommandExecutor {
     this.keyValues = keyValues;
     participantSteps = new ParticipantSteps(keyValues, records);
     anchorSteps = new AnchorSteps(keyValues, records);
+    intentSteps = new IntentSteps(keyValues, records);
+    this.records = records;
   }
 
   /**
@@ -122,7 +129,8 @@ final class CommandExecutor {
       case COMMIT ->
           anchorSteps.commit(
               command.getCommit(), hasSession(command) ? new AnchorSession(command) : null);
-      case RESOLVE -> participantSteps.resolve(command.getResolve());
+      case LARGE_STEP -> intentSteps.execute(command.getLargeStep());
+      case RESOLVE -> resolve(command.getResolve());
       case FORGET -> anchorSteps.forget(command.getForget());
       case ABORT -> anchorSteps.abort(command.getAbort().getAttempt());
       case CHECK, READ -> invalid("this operation exists only in a transaction");
@@ -144,6 +152,17 @@ final class CommandExecutor {
       }
       default -> invalid("no operation this version knows");
     };
+  }
+
+  private CommandResult resolve(Resolve resolve) {
+    CommandResult ofLocks = participantSteps.resolve(resolve);
+    if (ofLocks.getStatus() != Status.STATUS_OK) {
+      return ofLocks;
+    }
+    int done = IntentResolution.run(keyValues, records, resolve);
+    return done == resolve.getLocksCount()
+        ? ofLocks
+        : CommandResult.newBuilder().setStatus(Status.STATUS_IN_PROGRESS).setNumber(done).build();
   }
 
   private CommandResult write(KeyOperation operation, Command command) {

@@ -47,7 +47,7 @@ final class FullDisk {
   }
 
   private static boolean isStepOf(Command step, Predicate<Command> allOperations) {
-    return (step.hasPrepare() || step.hasCommit())
+    return (step.hasPrepare() || step.hasCommit() || step.hasLargeStep())
         && CommandOperation.of(step).inner(step).stream().allMatch(allOperations);
   }
 

@@ -89,6 +89,20 @@ final class KeyListing {
         (key, _) -> collect(key));
     int count = truncated ? names.size() - 1 : names.size();
     KeyLock lock = firstLock(truncated ? names.getLast() : end);
+    KeyLock intent =
+        query.getIgnoresLocks()
+            ? null
+            : records
+                .intents()
+                .firstWrite(
+                    range.start(),
+                    truncated ? names.getLast() : end,
+                    names.subList(0, count),
+                    state::serves);
+    if (intent != null
+        && (lock == null || RangeOrder.BYTES.compare(intent.key(), lock.key()) < 0)) {
+      lock = intent;
+    }
     if (list.getNamesOnly() && count > 0) {
       KeyInterval page = new KeyInterval(names.getFirst(), KeyInterval.after(names.get(count - 1)));
       result.setMessagesPerDelete(state.watches().messagesPerDelete(page, nowMillis));
@@ -201,7 +215,7 @@ final class KeyListing {
       throw new IllegalStateException("the index names a key that is not there");
     }
     readBytes += record.start().length;
-    if (!record.isLive(nowMillis)) {
+    if (!record.isLive(nowMillis) && !records.intents().suspendsExpiry(slot, name)) {
       return true;
     }
     boolean withValue =

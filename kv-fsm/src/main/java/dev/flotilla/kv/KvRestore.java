@@ -1,6 +1,7 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.intent.IntentResolution;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.move.Transfers;
 import dev.flotilla.kv.record.DataRecord;
@@ -14,6 +15,7 @@ import dev.flotilla.kv.record.RecordValue;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.StateDigest;
 import dev.flotilla.kv.txn.ParticipantSteps;
+import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.slot.SlotRange;
 import java.util.BitSet;
@@ -102,10 +104,16 @@ public record KvRestore(
     int all = state.locks().lockedKeys();
     int applied = 0;
     for (LockTable.Locks held : List.copyOf(state.locks().locks().values())) {
-      LockRecord locks = Objects.requireNonNull(records.lockRecord(held.recordKey()));
+
       boolean commits = cut.commits(KeyCodec.attemptOf(held.recordKey()), held.lock());
-      steps.end(held.recordKey(), locks, commits);
-      applied += commits ? locks.entries().size() : 0;
+      int before = state.locks().lockedKeys();
+      if (RecordKind.of(held.recordKey()) == RecordKind.LOCKS) {
+        LockRecord locks = Objects.requireNonNull(records.lockRecord(held.recordKey()));
+        steps.end(held.recordKey(), locks, commits);
+      } else {
+        endIntents(state, records, held, commits);
+      }
+      applied += commits ? before - state.locks().lockedKeys() : 0;
       state.commit(origin);
     }
     new TreeMap<>(state.locks().decisions())
@@ -116,6 +124,18 @@ public record KvRestore(
             records.setFence(slot, new FenceRecord(records.fence(slot).ballot(), origin.index())));
     state.commit(origin);
     return new Ended(applied, all - applied);
+  }
+
+  private void endIntents(
+      KvState state, RecordStore records, LockTable.Locks header, boolean commits) {
+    Resolve resolve =
+        Resolve.newBuilder()
+            .setAttempt(KeyCodec.attemptOf(header.recordKey()))
+            .addLocks(commits ? header.lock() : header.lock().toBuilder().setNumber(0).build())
+            .build();
+    while (IntentResolution.run(new KeyValues(state, records), records, resolve) == 0) {
+      state.commit(origin);
+    }
   }
 
   private void copy(

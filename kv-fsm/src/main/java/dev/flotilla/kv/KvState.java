@@ -30,7 +30,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final long[] slotRevisions = new long[Slots.COUNT];
   private final ChangeHistory history;
   private final SessionFilter sessions = new SessionFilter(this);
-  private final LockTable locks = new LockTable();
+  private final LockTable locks = new LockTable(this);
   private final Summaries summaries = new Summaries(this);
   private final RecentWatches watches = new RecentWatches();
   private final Claims claims = new Claims();
@@ -62,7 +62,7 @@ final class KvState extends MovableState implements QuotaGroup {
     journal.stop();
     summaries.load();
     sessions.reset();
-    locks.load(this);
+    locks.load();
     history.reset(applied().index());
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);

@@ -151,7 +151,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     }
     if (isCommand) {
       Command command = Messages.parse(Command.parser(), request);
-      return command != null && (command.hasPrepare() || command.hasCommit());
+      return command != null
+          && (command.hasPrepare() || command.hasCommit() || command.hasLargeStep());
     }
     Query query = Messages.parse(Query.parser(), request);
     return query != null && query.hasSnapshot();

@@ -6,6 +6,8 @@ import dev.flotilla.kv.quota.QuotaAudit;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.DecisionRecord;
 import dev.flotilla.kv.record.GarbageRecord;
+import dev.flotilla.kv.record.IntentHeader;
+import dev.flotilla.kv.record.IntentRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.LockRecord;
@@ -30,8 +32,8 @@ import java.util.TreeSet;
  *
  * @param indexed hash of the existing entries of all indexes, and of the table of locks
  * @param expected hash of the entries that the records require. It also differs from {@code
- *     indexed} if parts do not belong to exactly one key or garbage record, or if a summary or the
- *     count of a quota or a database is wrong
+ *     indexed} if parts do not belong to exactly one key, intent or garbage record, or if a summary
+ *     or the count of a quota or a database is wrong
  */
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
   private static final byte[] EMPTY = new byte[0];
@@ -42,6 +44,7 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
 
   static StateAudit of(KvEngine engine, KvState state) {
     Sums sums = new Sums();
+    sums.clockMillis = state.clockMillis();
     for (ExpiryIndex.Due due : state.deferred().read(0, Slots.COUNT, Integer.MAX_VALUE)) {
       sums.deferred.add(ByteBuffer.wrap(RecordKeys.expiry(due.atMillis(), due.recordKey())));
     }
@@ -67,6 +70,8 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         sums.expected += StateDigest.change(parts, null, EMPTY);
       }
     });
+    sums.missingIntents.forEach((header, missing) ->
+        sums.expected += state.transfers().holds(KeyCodec.slotOf(header)) ? 0 : Math.abs(missing));
     return new StateAudit(
         state.stateHash(sums.digest), sums.keys, sums.keyBytes, sums.indexed, sums.expected);
   }
@@ -85,6 +90,13 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
     /** How many records claim the parts of each id, by the key of its garbage record. */
     private final Map<byte[], Integer> owners = new TreeMap<>(Arrays::compareUnsigned);
 
+    /** By the key of each header: how many intents it counts, less those that exist. */
+    private final Map<byte[], Integer> missingIntents = new TreeMap<>(Arrays::compareUnsigned);
+
+    /** The entries that the expiry index should have for expired keys. */
+    private final Set<ByteBuffer> due = new TreeSet<>();
+
+    private long clockMillis;
     private long digest;
     private long keys;
     private long keyBytes;
@@ -99,7 +111,10 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
       if (slot == KeyCodec.DEFERRED || deferred.contains(ByteBuffer.wrap(key))) {
         return true;
       }
-      if (slot == RecordKeys.EXPIRY || slot == KeyCodec.ORDERED || slot == KeyCodec.UNFINISHED) {
+      if (slot == RecordKeys.EXPIRY
+          || slot == KeyCodec.ORDERED
+          || slot == KeyCodec.UNFINISHED
+          || slot == KeyCodec.PENDING_KEYS) {
         indexed += StateDigest.change(key, null, value);
         return true;
       }
@@ -109,8 +124,15 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
       keys += kind.countedKeys();
       keyBytes += kind.countedBytes(key, stored);
       kind.forEachIndexKey(key, stored, this::expect);
+      if (stored instanceof DataRecord record && !record.isLive(clockMillis)) {
+        due.add(ByteBuffer.wrap(RecordKeys.expiry(record.expiresAtMillis(), key)));
+      }
       if (stored instanceof LockRecord locks) {
         locks.entries().forEach(entry -> expected += hashOf(entry.key(), locks.number()));
+      } else if (stored instanceof IntentRecord intent) {
+        visitIntent(slot, key, intent);
+      } else if (stored instanceof IntentHeader header) {
+        missingIntents.merge(key, header.intents(), Integer::sum);
       } else if (stored instanceof DecisionRecord) {
         expected += StateDigest.change(key, null, value);
       } else if (stored instanceof DataRecord data && data.parts() != null) {
@@ -121,6 +143,19 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         owners.putIfAbsent(KeyCodec.garbage(slot, KeyCodec.partsIdOf(key)), 0);
       }
       return true;
+    }
+
+    private void visitIntent(int slot, byte[] key, IntentRecord intent) {
+      missingIntents.merge(KeyCodec.intentHeader(slot, KeyCodec.attemptOf(key)), -1, Integer::sum);
+      if (intent.staged() != null) {
+        owners.merge(KeyCodec.garbage(slot, intent.staged()), 1, Integer::sum);
+      }
+      byte[] expiry =
+          RecordKeys.expiry(
+              intent.entry().expiresAtMillis(), KeyCodec.data(slot, KeyCodec.keyOfIntent(key)));
+      if (due.contains(ByteBuffer.wrap(expiry)) && deferred.add(ByteBuffer.wrap(expiry))) {
+        expected -= StateDigest.change(expiry, null, EMPTY); // the key's record came first
+      }
     }
 
     private void expect(byte[] indexKey) {

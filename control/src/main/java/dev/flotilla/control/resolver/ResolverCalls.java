@@ -10,9 +10,11 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -78,7 +80,25 @@ final class ResolverCalls {
   void step(int group, Command.Builder step, Consumer<Optional<CommandResult>> then) {
     CompletableFuture<ByteString> answer =
         groups.command(group, step.build().toByteString(), TIMEOUT_NANOS);
-    await(group, answer, CommandResult.parser(), CommandResult::getStatus, then);
+    await(
+        group,
+        answer,
+        CommandResult.parser(),
+        CommandResult::getStatus,
+        result -> {
+          if (result.isEmpty() || result.get().getStatus() == Status.STATUS_OK) {
+            then.accept(result);
+          } else if (step.hasResolve()) {
+            // A large transaction takes many steps, and each one makes progress.
+            List<SlotLock> locks = step.getResolve().getLocksList();
+            step.getResolveBuilder()
+                .clearLocks()
+                .addAllLocks(locks.subList((int) result.get().getNumber(), locks.size()));
+            step(group, step, then);
+          } else {
+            then.accept(Optional.empty()); // its lease lasts
+          }
+        });
   }
 
   void list(int group, ListUnfinished.Builder list, Consumer<Optional<UnfinishedPage>> then) {
@@ -120,7 +140,7 @@ final class ResolverCalls {
     troubles.remove(group);
     Status status = statusOf.apply(result);
     return switch (status) {
-      case STATUS_OK -> Optional.of(result);
+      case STATUS_OK, STATUS_IN_PROGRESS -> Optional.of(result);
       case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> Optional.empty();
       default -> failed(group, "answers " + status);
     };

@@ -15,6 +15,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 
 /** Answers {@link CountKeyspace} from a replica's counters. */
 public final class CountQueries {
@@ -72,7 +73,9 @@ public final class CountQueries {
     for (ExpiryIndex.Due due : entries) {
       byte[] key = due.recordKey();
       int database = RecordKind.of(key).countedKeys() > 0 ? Databases.of(key) : Databases.NONE;
-      if (database != Databases.NONE && !state.transfers().holds(KeyCodec.slotOf(key))) {
+      if (database != Databases.NONE
+          && !state.transfers().holds(KeyCodec.slotOf(key))
+          && !records.intents().suspendsExpiry(KeyCodec.slotOf(key), KeyCodec.userKey(key))) {
         totals.add(-1, database, due.atMillis());
       }
     }
@@ -86,12 +89,15 @@ public final class CountQueries {
    */
   private OptionalLong oldestLockMillis(int database, long nowMillis) {
     ByteString prefix = Databases.prefix(database);
-    return records.locks().from(prefix).stream()
-        .takeWhile(lock -> lock.key().startsWith(prefix))
-        .filter(lock -> lock.writes() || lock.isDue(nowMillis))
-        .filter(lock -> !state.transfers().holds(lock.lock().getSlot()))
-        .mapToLong(lock -> lock.isDue(nowMillis) ? 0 : preparedAtMillis(lock))
-        .min();
+    LongStream ofIntents =
+        records.intents().writtenAtMillis(slot -> !state.transfers().holds(slot));
+    LongStream ofLocks =
+        records.locks().from(prefix).stream()
+            .takeWhile(lock -> lock.key().startsWith(prefix))
+            .filter(lock -> lock.writes() || lock.isDue(nowMillis))
+            .filter(lock -> !state.transfers().holds(lock.lock().getSlot()))
+            .mapToLong(lock -> lock.isDue(nowMillis) ? 0 : preparedAtMillis(lock));
+    return LongStream.concat(ofLocks, ofIntents).min();
   }
 
   private long preparedAtMillis(KeyLock lock) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
@@ -20,6 +21,10 @@ public final class KeyCodec {
   /** Key prefix of the index of locks and decisions. */
   public static final int UNFINISHED = 0xFFFB;
 
+  /** Key prefix of the ordered index of the keys that intents are about to create. */
+  public static final int PENDING_KEYS = 0xFFFA;
+
+  private static final int ATTEMPT_BYTES = 18;
   private static final int AREA_BYTES = 2;
 
   /** Slot and type. */
@@ -71,6 +76,63 @@ public final class KeyCodec {
     return ofAttempt(slot, RecordKind.LOCKS, attempt);
   }
 
+  public static byte[] intentHeader(int slot, Attempt attempt) {
+    return ofAttempt(slot, RecordKind.INTENT_HEADER, attempt);
+  }
+
+  public static byte[] intent(int slot, Attempt attempt, ByteString userKey) {
+    byte[] head = ofAttempt(slot, RecordKind.INTENT, attempt);
+    byte[] key = Arrays.copyOf(head, head.length + userKey.size());
+    userKey.copyTo(key, head.length);
+    return key;
+  }
+
+  static byte[] afterIntents(int slot, Attempt attempt) {
+    return ofAttempt(
+        slot,
+        RecordKind.INTENT,
+        attempt.toBuilder().setAnchorSlot(attempt.getAnchorSlot() + 1).build());
+  }
+
+  public static ByteString keyOfIntent(byte[] intentKey) {
+    return UnsafeByteOperations.unsafeWrap(intentKey).substring(HEAD_BYTES + ATTEMPT_BYTES);
+  }
+
+  /** Where a user's key begins in the index of pending keys. Each 0x00 becomes 0x00 0xFF. */
+  static byte[] pendingKey(ByteString userKey) {
+    RecordWriter key =
+        new RecordWriter(AREA_BYTES + userKey.size())
+            .writeBytes(RecordKeys.allocate(PENDING_KEYS, 0));
+    for (int i = 0; i < userKey.size(); i++) {
+      key.writeByte(userKey.byteAt(i));
+      if (userKey.byteAt(i) == 0) {
+        key.writeByte(0xFF);
+      }
+    }
+    return key.toArray();
+  }
+
+  /**
+   * An intent's entry in that index. It ends with 0x00 0x00 and the attempt, because a move may
+   * bring a key's new intent before it deletes the old one.
+   */
+  static byte[] pendingKey(byte[] intentKey) {
+    byte[] start = pendingKey(keyOfIntent(intentKey));
+    byte[] key = Arrays.copyOf(start, start.length + 2 + ATTEMPT_BYTES);
+    System.arraycopy(intentKey, HEAD_BYTES, key, start.length + 2, ATTEMPT_BYTES);
+    return key;
+  }
+
+  static ByteString keyOfPending(byte[] indexKey) {
+    RecordWriter key = new RecordWriter(indexKey.length);
+    for (int i = AREA_BYTES;
+        i < indexKey.length - 2 - ATTEMPT_BYTES;
+        i += indexKey[i] == 0 ? 2 : 1) {
+      key.writeByte(indexKey[i]);
+    }
+    return UnsafeByteOperations.unsafeWrap(key.toArray());
+  }
+
   public static byte[] decision(Attempt attempt) {
     return ofAttempt(attempt.getAnchorSlot(), RecordKind.DECISION, attempt);
   }
@@ -85,8 +147,8 @@ public final class KeyCodec {
   }
 
   private static byte[] ofAttempt(int slot, RecordKind kind, Attempt attempt) {
-    byte[] key = head(slot, kind, HEAD_BYTES + 18);
-    ByteBuffer.wrap(key, HEAD_BYTES, 18)
+    byte[] key = head(slot, kind, HEAD_BYTES + ATTEMPT_BYTES);
+    ByteBuffer.wrap(key, HEAD_BYTES, ATTEMPT_BYTES)
         .putLong(attempt.getBallot())
         .putLong(attempt.getRandom())
         .putShort((short) attempt.getAnchorSlot());

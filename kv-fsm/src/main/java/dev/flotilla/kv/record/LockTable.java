@@ -37,7 +37,7 @@ public final class LockTable {
       Comparator.comparingLong(Locks::preparedAtMillis)
           .thenComparing(Locks::recordKey, Arrays::compareUnsigned);
 
-  /** What is left of one {@link LockRecord}. */
+  /** What is left of one {@link LockRecord} or {@link IntentHeader}. */
   public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {}
 
   private final BitSet lockedSlots = new BitSet();
@@ -59,10 +59,22 @@ public final class LockTable {
   private final NavigableMap<byte[], Locks> locks = new TreeMap<>(Arrays::compareUnsigned);
   private final NavigableMap<byte[], DecisionRecord> decisions =
       new TreeMap<>(Arrays::compareUnsigned);
+  private final ReplicatedState state;
+  private final IntentTable intents;
   private long keyBytes;
 
+  public LockTable(ReplicatedState state) {
+    this.state = state;
+    this.intents = new IntentTable(state);
+  }
+
+  public IntentTable intents() {
+    return intents;
+  }
+
   /** Reads the records that their index names. */
-  public void load(ReplicatedState state) {
+  public void load() {
+    intents.clear();
     lockedSlots.clear();
     keys.clear();
     ordered = null;
@@ -106,6 +118,26 @@ public final class LockTable {
         keyBytes += entry.key().size();
       }
     }
+    markSlot(slot);
+  }
+
+  void replaceHeader(byte[] recordKey, @Nullable IntentHeader after) {
+    int slot = KeyCodec.slotOf(recordKey);
+    intents.replaceHeader(recordKey, after);
+    Locks old = locks.remove(recordKey);
+    if (old != null) {
+      byAge.remove(old);
+    }
+    if (after != null) {
+      SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(after.number()).build();
+      Locks header = new Locks(recordKey, lock, after.createdAtMillis());
+      locks.put(recordKey, header);
+      byAge.add(header);
+    }
+    markSlot(slot);
+  }
+
+  private void markSlot(int slot) {
     byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
     lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
   }
@@ -153,15 +185,22 @@ public final class LockTable {
       return null;
     }
     List<KeyLock> held = keys.get(key);
-    return held == null ? null : held.getFirst();
+    return held == null ? intents.on(slot, key) : held.getFirst();
   }
 
+  public boolean hasOrdinaryLock(ByteString key) {
+    return keys.containsKey(key);
+  }
+
+  /** Whether a lock keeps the key from expiring. */
   boolean isLocked(byte[] dataKey) {
     int slot = KeyCodec.slotOf(dataKey);
-    return lockedSlots.get(slot) && on(slot, KeyCodec.userKey(dataKey)) != null;
+    return lockedSlots.get(slot)
+        && (hasOrdinaryLock(KeyCodec.userKey(dataKey))
+            || intents.suspendsExpiry(slot, KeyCodec.userKey(dataKey)));
   }
 
-  /** The locks on this key and all later ones, in the order of their keys. */
+  /** The ordinary locks on this key and all later ones, in the order of their keys. */
   public Collection<KeyLock> from(ByteString key) {
     if (ordered == null) {
       ordered = new TreeSet<>(BY_KEY);
@@ -186,6 +225,11 @@ public final class LockTable {
   }
 
   public int lockedKeys() {
+    return lockedKeys + intents.count();
+  }
+
+  /** The keys that are locked in memory, which excludes those of large transactions. */
+  public int ordinaryLocks() {
     return lockedKeys;
   }
 

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.operation.TxnLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -55,8 +57,47 @@ public final class PartStore {
     }
   }
 
+  /** The parts from a number on: at least one if there is any, and about a step's worth at most. */
+  public List<StoredPart> scan(int slot, PartsId id, long from, int limit) {
+    List<StoredPart> found = new ArrayList<>();
+    long[] bytes = {0};
+    state.scanArea(
+        KeyCodec.part(slot, id, from),
+        after(slot, id),
+        (key, value) -> {
+          bytes[0] += value.length;
+          if (!found.isEmpty() && bytes[0] > TxnLimits.LARGE_STEP_BYTES) {
+            return false;
+          }
+          found.add(
+              StoredPart.newBuilder()
+                  .setNumber(KeyCodec.partNumberOf(key))
+                  .setContent(PartRecord.parse(value).content())
+                  .build());
+          return found.size() < limit;
+        });
+    return found;
+  }
+
+  private static byte[] after(int slot, PartsId id) {
+    return KeyCodec.part(slot, new PartsId(id.revision(), id.ordinal() + 1), 0);
+  }
+
+  /**
+   * Moves a staged part over the one with its number; an empty part deletes that. Returns the size
+   * of both.
+   */
+  public int move(int slot, PartsId staged, PartsId target, StoredPart part) {
+    PartRecord record = PartRecord.of(part.getContent());
+    byte[] key = KeyCodec.part(slot, target, part.getNumber());
+    PartRecord before = stored(key);
+    records.replace(KeyCodec.part(slot, staged, part.getNumber()), record, null);
+    records.replace(key, before, part.getContent().isEmpty() ? null : record);
+    return record.valueBytes() + (before == null ? 0 : before.valueBytes());
+  }
+
   /** Leaves these parts to the sweep. */
-  void drop(int slot, PartsId id) {
+  public void drop(int slot, PartsId id) {
     records.replace(KeyCodec.garbage(slot, id), null, dueNow(0));
   }
 
@@ -85,7 +126,7 @@ public final class PartStore {
     @Nullable GarbageRecord[] rest = {null};
     state.scanArea(
         KeyCodec.part(slot, id, garbage.nextPart()),
-        KeyCodec.part(slot, new PartsId(id.revision(), id.ordinal() + 1), 0),
+        after(slot, id),
         (key, value) -> {
           if (isSpent()) {
             rest[0] = dueNow(KeyCodec.partNumberOf(key));

@@ -18,11 +18,16 @@ import dev.flotilla.kv.state.StateDigest;
  *                                                                type&lt;&lt;1|hasParts (1) [revision ordinal] value…
  * slot(2) 0x30 attempt                           locks           number preparedAt
  *                                                                { length key  expiresAt  write }*
+ * slot(2) 0x31 attempt key                       intent          keyExists&lt;&lt;1|granted (1) stagedRevision nextPage(8),
+ *                                                                then a record of locks with one entry and an empty key
+ * slot(2) 0x32 attempt                           intents' header number createdAt start leaseUntil writtenAt
+ *                                                                outcome(1) intents cursor…
  * slot(2) 0x40 attempt                           decision        decidedAt { slot number }*
  * slot(2) 0x41                                   fence           ballot floor
  * slot(2) 0x50 partsId number(8)                 part            content…
  * slot(2) 0x51 partsId                           garbage         dueAt nextPart(8)
- * 0xFFFB  key of locks or of a decision          unfinished      empty
+ * 0xFFFA  escaped key 0x00 0x00 attempt          pending key     empty
+ * 0xFFFB  key of locks, a header or a decision   unfinished      empty
  * 0xFFFC  key of a record                        deferred expiry millis(8)
  * 0xFFFD  key                                    key order      empty
  * 0xFFFF  0x00, the header's extension           key counters    (version 1) expired length cursor
@@ -50,10 +55,10 @@ import dev.flotilla.kv.state.StateDigest;
  * offset remove length bytes }*}. A partsId is {@code revision(8) ordinal(2)}. Locks, decisions,
  * fences, typed keys, parts and garbage records exist from level 5 on, and quotas from level 6. A
  * quota's flags are, from the lowest bit: evicts, only volatile, exact sizes, recounts, overfull.
- * All but the first exist from level 7 on, as do the records of walks and the counts under 0x10 and
- * 0x11. Numbers in keys are big endian, so that keys sort by number. Numbers in values are varints
- * (7 bits per byte, low first) unless a width is given. Times are milliseconds of the replicated
- * clock, 0 = never.
+ * All but the first exist from level 7 on, as do intents, their headers, the records of walks and
+ * the counts under 0x10 and 0x11. Numbers in keys are big endian, so that keys sort by number.
+ * Numbers in values are varints (7 bits per byte, low first) unless a width is given. Times are
+ * milliseconds of the replicated clock, 0 = never.
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a
  * slot can be moved or dropped as one range. The slot table is not part of a slot, and the indexes,

@@ -55,7 +55,7 @@ public enum RecordKind {
     }
 
     @Override
-    byte[] indexKey(byte[] key) {
+    byte[] indexKey(byte[] key, RecordValue value) {
       return KeyCodec.ordered(key);
     }
 
@@ -93,7 +93,7 @@ public enum RecordKind {
     }
 
     @Override
-    byte[] indexKey(byte[] key) {
+    byte[] indexKey(byte[] key, RecordValue value) {
       return KeyCodec.unfinished(key);
     }
 
@@ -121,6 +121,49 @@ public enum RecordKind {
     }
   },
 
+  INTENT(0x31) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return IntentRecord.parse(bytes);
+    }
+
+    @Override
+    byte @Nullable [] indexKey(byte[] key, RecordValue value) {
+      return ((IntentRecord) value).createsKey() ? KeyCodec.pendingKey(key) : null;
+    }
+
+    @Override
+    void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
+      if (after instanceof IntentRecord intent && intent.entry().writes()) {
+        changes.changed(KeyCodec.keyOfIntent(key), intent.lock().number());
+      }
+    }
+
+    @Override
+    public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
+      IntentRecord intent = IntentRecord.parse(bytes);
+      return intent.with(intent.lock().withDeadlines(shift(oldClockMillis, ttlShiftMillis)));
+    }
+  },
+
+  INTENT_HEADER(0x32) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return IntentHeader.parse(bytes);
+    }
+
+    @Override
+    byte[] indexKey(byte[] key, RecordValue value) {
+      return KeyCodec.unfinished(key);
+    }
+
+    @Override
+    void track(
+        byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
+      table.replaceHeader(key, (IntentHeader) after);
+    }
+  },
+
   DECISION(0x40) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -128,7 +171,7 @@ public enum RecordKind {
     }
 
     @Override
-    byte[] indexKey(byte[] key) {
+    byte[] indexKey(byte[] key, RecordValue value) {
       return KeyCodec.unfinished(key);
     }
 
@@ -210,13 +253,13 @@ public enum RecordKind {
   }
 
   /** The key of the record's entry in an index other than that of expiry; null if it has none. */
-  byte @Nullable [] indexKey(byte[] key) {
+  byte @Nullable [] indexKey(byte[] key, RecordValue value) {
     return null;
   }
 
   /** Visits the keys of the record's entries in all indexes. */
   public final void forEachIndexKey(byte[] key, RecordValue value, Consumer<byte[]> action) {
-    byte[] indexKey = indexKey(key);
+    byte[] indexKey = indexKey(key, value);
     if (indexKey != null) {
       action.accept(indexKey);
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.proto.kv.v1.Attempt;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -114,17 +115,33 @@ public final class RecordStore {
         expiry.add(after.expiresAtMillis(), key);
       }
     }
-    byte[] indexKey = (before == null) == (after == null) ? null : kind.indexKey(key);
-    if (indexKey != null && after != null) {
-      state.staged().putNew(indexKey, EMPTY);
-    } else if (indexKey != null) {
-      state.staged().delete(indexKey);
+    // Only an intent's index entry depends on its value.
+    if (before == null || after == null || kind == RecordKind.INTENT) {
+      reindex(
+          before == null ? null : kind.indexKey(key, before),
+          after == null ? null : kind.indexKey(key, after));
     }
     kind.track(key, before, after, locks);
     summaries.replace(key, before, after);
     kind.report(key, after, changes);
     return state.replaceHashed(
         key, before == null ? null : before.hash(), after == null ? null : after.bytes());
+  }
+
+  private void reindex(byte @Nullable [] before, byte @Nullable [] after) {
+    if (before == null && after != null) {
+      state.staged().putNew(after, EMPTY);
+    } else if (before != null && after == null) {
+      state.staged().delete(before);
+    }
+  }
+
+  /** Stores the header of an attempt's intents in a slot; null deletes it. */
+  public void setHeader(int slot, Attempt attempt, @Nullable IntentHeader header) {
+    IntentHeader before = intents().header(slot, attempt);
+    if (!Objects.equals(before, header)) {
+      replace(KeyCodec.intentHeader(slot, attempt), before, header);
+    }
   }
 
   /** Handles a record whose entry in the expiry index is due. */
@@ -134,6 +151,10 @@ public final class RecordStore {
 
   public LockTable locks() {
     return locks;
+  }
+
+  public IntentTable intents() {
+    return locks.intents();
   }
 
   public PartStore parts() {

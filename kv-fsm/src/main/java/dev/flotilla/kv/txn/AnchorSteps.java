@@ -2,6 +2,7 @@ package dev.flotilla.kv.txn;
 
 import dev.flotilla.kv.record.DecisionRecord;
 import dev.flotilla.kv.record.FenceRecord;
+import dev.flotilla.kv.record.IntentHeader;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -9,6 +10,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Forget;
 import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
@@ -105,6 +107,7 @@ public final class AnchorSteps {
           null,
           DecisionRecord.of(group.clockMillis(), commit.getLocksList()));
       changed.add(commit.getAttempt().getAnchorSlot());
+      decidePrimaryLock(commit.getAttempt(), true);
     }
     changed.forEach(group::raiseRevision);
     return answer;
@@ -116,6 +119,11 @@ public final class AnchorSteps {
     if (decision(attempt) != null) {
       return StepChecks.invalid("this attempt has committed under another number");
     }
+    if (commit.getLarge()) {
+      return holdsPrimaryLock(commit)
+          ? null
+          : CommandResult.newBuilder().setStatus(Status.STATUS_FENCED).build();
+    }
     FenceRecord fence = records.fence(attempt.getAnchorSlot());
     boolean mayBeAborted = attempt.getBallot() <= fence.ballot();
     boolean precedesRestore =
@@ -126,6 +134,25 @@ public final class AnchorSteps {
             .setFence(fence.ballot())
             .build()
         : null;
+  }
+
+  private boolean holdsPrimaryLock(Commit commit) {
+    int anchor = commit.getAttempt().getAnchorSlot();
+    IntentHeader primary = records.intents().header(anchor, commit.getAttempt());
+    return primary != null
+        && primary.isUndecided()
+        && commit
+            .getLocksList()
+            .contains(SlotLock.newBuilder().setSlot(anchor).setNumber(primary.number()).build());
+  }
+
+  /** Only a large transaction has a primary lock. */
+  private void decidePrimaryLock(Attempt attempt, boolean commits) {
+    IntentHeader primary = records.intents().header(attempt.getAnchorSlot(), attempt);
+    if (primary != null) {
+      records.setHeader(attempt.getAnchorSlot(), attempt, primary.decided(commits));
+      group.raiseRevision(attempt.getAnchorSlot());
+    }
   }
 
   /** The results of all parts in the transaction's order, unless a session cannot keep them. */
@@ -156,6 +183,13 @@ public final class AnchorSteps {
       return OK.toBuilder().addAllLocks(decision.locks()).build();
     }
     int anchor = attempt.getAnchorSlot();
+    IntentHeader primary = records.intents().header(anchor, attempt);
+    if (primary != null
+        && primary.isUndecided()
+        && group.clockMillis() < primary.leaseUntilMillis()) {
+      return CommandResult.newBuilder().setStatus(Status.STATUS_IN_PROGRESS).build();
+    }
+    decidePrimaryLock(attempt, false);
     FenceRecord fence = records.fence(anchor);
     if (fence.ballot() < attempt.getBallot()) {
       records.setFence(anchor, new FenceRecord(attempt.getBallot(), fence.floor()));

@@ -40,14 +40,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One group's part of a transaction while it is evaluated. It stores nothing until it is told to.
  */
-final class PartDraft {
+public final class PartDraft {
   /** Further records are read again when they are needed, so that large values do not add up. */
   private static final int MAX_HELD_BYTES = TxnLimits.MAX_BYTES;
-
-  private static final String REWRITES_TOO_MUCH =
-      "a transaction gives a new expiry to, or edits, up to "
-          + TxnLimits.MAX_REWRITTEN_BYTES
-          + " bytes of stored values in one group; split it";
 
   private final TxnGroup group;
   private final RecordStore records;
@@ -62,6 +57,7 @@ final class PartDraft {
 
   private long heldBytes;
   private long rewrittenBytes;
+  private boolean isOfLargeTransaction;
 
   private final class Key {
     final ByteString name;
@@ -100,7 +96,17 @@ final class PartDraft {
     /** As the next operation sees it. */
     KeyState state() {
       long revision = group.revision(slot) + 1;
-      return new KeyState(write.applyTo(stored(), revision), revision, nowMillis);
+      return new KeyState(write.applyTo(stored(), revision), revision, clockMillis());
+    }
+
+    /** A key does not expire for the large transaction that has locked it. */
+    long clockMillis() {
+      DataRecord record = isOfLargeTransaction ? stored() : null;
+      return record != null
+              && !record.isLive(nowMillis)
+              && records.intents().suspendsExpiry(slot, name)
+          ? record.expiresAtMillis() - 1
+          : nowMillis;
     }
 
     /**
@@ -140,14 +146,14 @@ final class PartDraft {
           next.isEvent() || write instanceof PendingWrite.Value
               ? new PendingWrite.Value(record, parts == null ? List.of() : parts.edits())
               : new PendingWrite.Expiry(record.expiresAtMillis());
-      return rewrittenBytes > TxnLimits.MAX_REWRITTEN_BYTES ? REWRITES_TOO_MUCH : null;
+      return rewrittenBytes > TxnLimits.MAX_REWRITTEN_BYTES ? TxnLimits.REWRITES_TOO_MUCH : null;
     }
   }
 
   /**
    * @param part has passed {@link StepChecks}
    */
-  PartDraft(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
+  public PartDraft(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
     this(group, records, part, keep, nowMillis, StepChecks.maxBytes(part));
   }
 
@@ -162,11 +168,16 @@ final class PartDraft {
     this.nowMillis = nowMillis;
   }
 
+  public PartDraft ofLargeTransaction(boolean isLarge) {
+    isOfLargeTransaction = isLarge;
+    return this;
+  }
+
   /**
    * Finds the keys; call it first. Returns the answer if an operation is invalid or its slot is not
    * served, and otherwise null.
    */
-  @Nullable CommandResult admit() {
+  public @Nullable CommandResult admit() {
     for (int i = 0; i < part.getOpsCount(); i++) {
       Command command = part.getOps(i);
       String problem = StepChecks.of(command, keep);
@@ -208,7 +219,7 @@ final class PartDraft {
   }
 
   /** Runs the operations in their order. Returns their results, or the failure of the first. */
-  CommandResult evaluate() {
+  public CommandResult evaluate() {
     return evaluate(false);
   }
 
@@ -292,7 +303,7 @@ final class PartDraft {
   }
 
   private @Nullable DataRecord liveBefore(Key key) {
-    return new KeyState(key.stored(), 0, nowMillis).live();
+    return new KeyState(key.stored(), 0, key.clockMillis()).live();
   }
 
   private static CommandResult evaluate(Command command, Key key, KeyState state) {
@@ -351,7 +362,7 @@ final class PartDraft {
   }
 
   /** A lock for every key that the part names, whether it is written or only read, by slot. */
-  Map<Integer, List<LockRecord.Entry>> locks() {
+  public Map<Integer, List<LockRecord.Entry>> locks() {
     Map<Integer, List<LockRecord.Entry>> bySlot = new TreeMap<>();
     for (Key key : keys.values()) {
       DataRecord stored = key.stored();

@@ -41,7 +41,7 @@ public final class ParticipantSteps {
       return refusal;
     }
     LockTable table = records.locks();
-    if (table.lockedKeys() + draft.keyCount() > TxnLimits.MAX_LOCKED_KEYS
+    if (table.ordinaryLocks() + draft.keyCount() > TxnLimits.MAX_LOCKED_KEYS
         || table.lockedKeyBytes() + draft.keyBytes() > MAX_LOCKED_KEY_BYTES) {
       return CommandResult.newBuilder().setStatus(Status.STATUS_TOO_MANY_LOCKS).build();
     }
@@ -98,17 +98,21 @@ public final class ParticipantSteps {
   public void end(byte[] key, LockRecord locks, boolean commits) {
     records.replace(key, locks, null);
     for (LockRecord.Entry entry : locks.entries()) {
-      byte[] recordKey = KeyCodec.data(KeyCodec.slotOf(key), entry.key());
-      if (commits && !entry.writes() && !entry.note().isEmpty()) {
-        group.withNote(recordKey, entry.note(), () -> {});
-      }
-      if (commits && entry.writes()) {
-        KeyState before =
-            new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
-        PartDraft.store(group, records, recordKey, before, entry.write(), entry.note());
-      } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
-        records.expiry().add(entry.expiresAtMillis(), recordKey); // the sweep may have dropped it
-      }
+      endKey(KeyCodec.data(KeyCodec.slotOf(key), entry.key()), locks, entry, commits);
+    }
+  }
+
+  /** Applies or drops the write of one key, whose lock has been deleted. */
+  public void endKey(byte[] recordKey, LockRecord locks, LockRecord.Entry entry, boolean commits) {
+    if (commits && !entry.writes() && !entry.note().isEmpty()) {
+      group.withNote(recordKey, entry.note(), () -> {});
+    }
+    if (commits && entry.writes()) {
+      KeyState before =
+          new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
+      PartDraft.store(group, records, recordKey, before, entry.write(), entry.note());
+    } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
+      records.expiry().add(entry.expiresAtMillis(), recordKey); // the sweep may have dropped it
     }
   }
 }

@@ -6,7 +6,9 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.SlotLock;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds what is wrong with a step whatever the state is. Each method returns null if nothing is.
  */
-final class StepChecks {
+public final class StepChecks {
   private static final Set<Status> FAILURES =
       EnumSet.of(
           Status.STATUS_CONDITION_FAILED,
@@ -33,13 +35,41 @@ final class StepChecks {
 
   private StepChecks() {}
 
-  static CommandResult invalid(String problem) {
+  public static CommandResult invalid(String problem) {
     return CommandResult.newBuilder().setStatus(Status.STATUS_INVALID).setMessage(problem).build();
   }
 
   static @Nullable String of(Prepare prepare) {
     String problem = of(prepare.getAttempt());
     return problem != null ? problem : of(prepare.getPart(), prepare.getKeep());
+  }
+
+  public static @Nullable String of(LargeStep step) {
+    int records = 0;
+    for (Command op : step.getOpsList()) {
+      List<PartEdit> edits = op.getPut().getEditsList();
+      records += Math.max(1, edits.size());
+      boolean fits =
+          switch (step.getKind()) {
+            case KIND_LOCK -> op.hasCheck();
+            case KIND_STAGE -> op.hasPut() && edits.stream().allMatch(StepChecks::isWholePage);
+            case KIND_PREPARE -> CommandOperation.of(op).isOnKey() && edits.isEmpty();
+            default -> false;
+          };
+      if (!fits) {
+        return "this step cannot hold that operation";
+      }
+    }
+    return records > TxnLimits.MAX_LARGE_STEP_RECORDS
+            || CommandOperation.bytesOfAll(step.getOpsList()) > TxnLimits.MAX_BYTES
+            || step.getStartMillis() < 0
+        ? "the step's size or age is out of range"
+        : of(step.getAttempt());
+  }
+
+  private static boolean isWholePage(PartEdit edit) {
+    int bytes = edit.getContent().size();
+    return edit.getDelete() || (bytes > 0 && bytes <= TxnLimits.maxPartBytes(TxnLimits.MAX_BYTES));
   }
 
   static @Nullable String of(Commit commit, boolean hasSession) {
@@ -55,7 +85,14 @@ final class StepChecks {
           ? null
           : "the failure is not that of an operation";
     }
-    String problem = of(commit.getPart(), commit.getKeep());
+    if (commit.getLarge()
+        && (commit.getLocksCount() == 0 || commit.getKeep() != Keep.KEEP_OUTCOME)) {
+      return "a large transaction lists its locks, and keeps only its outcome";
+    }
+    String problem =
+        commit.getLarge() && commit.getPart().getOpsCount() == 0
+            ? null
+            : of(commit.getPart(), commit.getKeep());
     if (problem == null && commit.getLocksCount() > 0) {
       problem =
           hasSession || commit.getKeep() == Keep.KEEP_NOTHING

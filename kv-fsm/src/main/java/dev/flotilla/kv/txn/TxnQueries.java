@@ -1,14 +1,17 @@
 package dev.flotilla.kv.txn;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.DecisionRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.ScanParts;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
@@ -40,6 +43,9 @@ public final class TxnQueries {
         return result.build();
       }
     }
+    if (snapshot.hasScan()) {
+      return scan(snapshot.getScan(), snapshot.getOwner(), result);
+    }
     String problem = StepChecks.of(snapshot.getPart(), Keep.KEEP_NOTHING, TxnLimits.MAX_BYTES);
     if (problem != null) {
       return invalid(problem, result);
@@ -47,7 +53,7 @@ public final class TxnQueries {
     PartDraft draft =
         new PartDraft(
             group, records, snapshot.getPart(), Keep.KEEP_NOTHING, nowMillis, TxnLimits.MAX_BYTES);
-    CommandResult refusal = draft.admit();
+    CommandResult refusal = draft.ofLargeTransaction(snapshot.hasOwner()).admit();
     if (refusal != null) {
       return refusal.hasFailedOp()
           ? result.setEvaluated(refusal).build()
@@ -61,7 +67,9 @@ public final class TxnQueries {
       }
     }
     CommandResult blocked =
-        draft.blocked(lock -> lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis));
+        draft.blocked(lock ->
+            lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis)
+                && !lock.attempt().equals(snapshot.getOwner()));
     if (blocked != null) {
       return result.setStatus(blocked.getStatus()).setLocked(blocked.getLocked()).build();
     }
@@ -70,6 +78,23 @@ public final class TxnQueries {
       draft.noteReads();
     }
     return snapshot.getLoose() ? result.build() : result.addAllStamps(draft.stamps()).build();
+  }
+
+  private QueryResult scan(ScanParts scan, Attempt owner, QueryResult.Builder result) {
+    int slot = Slots.of(scan.getKey());
+    if (!group.serves(slot)) {
+      return result.setStatus(group.refusal(slot).getStatus()).build();
+    }
+    if (records.intents().get(slot, owner, scan.getKey()) == null) {
+      return result.setStatus(Status.STATUS_FENCED).build();
+    }
+    DataRecord record = records.data(KeyCodec.data(slot, scan.getKey()));
+    CommandResult.Builder page = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
+    if (record != null && record.parts() != null) {
+      int limit = Math.clamp(scan.getLimit(), 1, TxnLimits.MAX_LARGE_STEP_RECORDS);
+      page.addAllParts(records.parts().scan(slot, record.parts(), scan.getFrom(), limit));
+    }
+    return result.setEvaluated(page).build();
   }
 
   public QueryResult unfinished(ListUnfinished list, long nowMillis, QueryResult.Builder result) {

@@ -197,8 +197,18 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
+      if (command.getCommit().getLarge()) {
+        return Levels.V0_6;
+      }
       return Math.max(
           command.getCommit().getPart().getLarge() ? Levels.V0_5 : 0, super.level(command));
+    }
+  },
+
+  LARGE_STEP("large_step", Levels.V0_6, false) {
+    @Override
+    public List<Command> inner(Command command) {
+      return command.getLargeStep().getOpsList();
     }
   },
 
@@ -239,6 +249,7 @@ public enum CommandOperation implements Operation<Command> {
       case BATCH -> BATCH;
       case PREPARE -> PREPARE;
       case COMMIT -> COMMIT;
+      case LARGE_STEP -> LARGE_STEP;
       case RESOLVE -> RESOLVE;
       case FORGET -> FORGET;
       case ABORT -> ABORT;

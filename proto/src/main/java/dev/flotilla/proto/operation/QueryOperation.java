@@ -2,6 +2,7 @@ package dev.flotilla.proto.operation;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
@@ -45,7 +46,10 @@ public enum QueryOperation implements Operation<Query> {
   SNAPSHOT("snapshot", Levels.V0_4, false) {
     @Override
     public List<KeyUse> uses(Query query) {
-      return CommandOperation.usesOfAll(query.getSnapshot().getPart().getOpsList());
+      Snapshot snapshot = query.getSnapshot();
+      return snapshot.hasScan()
+          ? List.of(new KeyUse(KeyInterval.ofKey(snapshot.getScan().getKey()), true, false))
+          : CommandOperation.usesOfAll(snapshot.getPart().getOpsList());
     }
   },
 

@@ -58,6 +58,18 @@ public final class TxnLimits {
   /** Of the note of one write. */
   public static final int MAX_NOTE_BYTES = 64 << 10;
 
+  /** The keys or pages that one step of a large transaction handles. */
+  public static final int MAX_LARGE_STEP_RECORDS = 1_024;
+
+  /** A step of a large transaction ends after this many bytes, or has a single larger record. */
+  public static final int LARGE_STEP_BYTES = 1 << 20;
+
+  /** The refusal of a transaction that exceeds {@link #MAX_REWRITTEN_BYTES}. */
+  public static final String REWRITES_TOO_MUCH =
+      "a transaction gives a new expiry to, or edits, up to "
+          + MAX_REWRITTEN_BYTES
+          + " bytes of stored values in one group; split it";
+
   private TxnLimits() {}
 
   /** {@link #MAX_BYTES} in a cluster of this level. */

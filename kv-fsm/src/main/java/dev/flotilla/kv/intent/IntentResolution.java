@@ -1,0 +1,141 @@
+package dev.flotilla.kv.intent;
+
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.DataRecord.PartsId;
+import dev.flotilla.kv.record.IntentHeader;
+import dev.flotilla.kv.record.IntentRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.PendingWrite;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.record.SlotRecord;
+import dev.flotilla.kv.txn.ParticipantSteps;
+import dev.flotilla.kv.txn.TxnGroup;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.operation.TxnLimits;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/** One Resolve of a large transaction. It applies or drops as many intents as a log entry may. */
+public final class IntentResolution {
+  private final TxnGroup group;
+  private final RecordStore records;
+  private final Attempt attempt;
+  private int recordsLeft;
+  private long bytesLeft = 2L * TxnLimits.LARGE_STEP_BYTES;
+
+  private IntentResolution(TxnGroup group, RecordStore records, Resolve resolve) {
+    this.group = group;
+    this.records = records;
+    this.attempt = resolve.getAttempt();
+    int most = TxnLimits.MAX_LARGE_STEP_RECORDS;
+    this.recordsLeft = resolve.getMaxRecords() > 0 ? Math.min(resolve.getMaxRecords(), most) : most;
+  }
+
+  /**
+   * Returns how many of the listed slots, from the first on, have nothing left of the attempt.
+   *
+   * @param resolve valid, and of served slots
+   */
+  public static int run(TxnGroup group, RecordStore records, Resolve resolve) {
+    IntentResolution step = new IntentResolution(group, records, resolve);
+    int done = 0;
+    while (done < resolve.getLocksCount() && step.resolveSlot(resolve.getLocks(done))) {
+      done++;
+    }
+    return done;
+  }
+
+  private boolean isSpent() {
+    return recordsLeft <= 0 || bytesLeft <= 0;
+  }
+
+  private boolean resolveSlot(SlotLock listed) {
+    int slot = listed.getSlot();
+    IntentHeader header = records.intents().header(slot, attempt);
+    if (header == null || isSpent()) {
+      return header == null;
+    }
+    // A late copy of a step has created a header with another number.
+    header = header.decided(listed.getNumber() == header.number());
+    for (SlotRecord intent : nextIntents(slot, header)) {
+      if (isSpent()
+          || !resolveIntent(slot, intent, header.outcome() == IntentHeader.Outcome.COMMITTED)) {
+        break;
+      }
+      header = header.withIntents(header.intents() - 1, KeyCodec.keyOfIntent(intent.key()));
+    }
+    records.setHeader(slot, attempt, header.intents() == 0 ? null : header);
+    group.raiseRevision(slot);
+    return header.intents() == 0;
+  }
+
+  private List<SlotRecord> nextIntents(int slot, IntentHeader header) {
+    List<SlotRecord> found = new ArrayList<>();
+    long[] bytes = {0};
+    records
+        .intents()
+        .scan(
+            slot,
+            attempt,
+            header.cursor(),
+            (key, value) -> {
+              found.add(new SlotRecord(key, value));
+              bytes[0] += value.length;
+              return found.size() < Math.min(recordsLeft, header.intents()) && bytes[0] < bytesLeft;
+            });
+    return found;
+  }
+
+  /** Returns false if the intent stays, because staged pages remain to be moved. */
+  private boolean resolveIntent(int slot, SlotRecord stored, boolean commits) {
+    IntentRecord intent = IntentRecord.parse(Objects.requireNonNull(stored.value()));
+    byte[] recordKey = KeyCodec.data(slot, KeyCodec.keyOfIntent(stored.key()));
+    LockRecord.Entry entry = intent.entry();
+    PartsId staged = intent.staged();
+    if (staged != null) {
+      if (!commits
+          || !(entry.write() instanceof PendingWrite.Value(DataRecord root, _))
+          || !root.isTyped()) {
+        records.parts().drop(slot, staged);
+      } else if (root.parts() == null) {
+        PendingWrite adopting = new PendingWrite.Value(root.withParts(staged), List.of());
+        entry = new LockRecord.Entry(entry.key(), entry.expiresAtMillis(), adopting, entry.note());
+      } else if (!rollForward(stored.key(), intent, staged, root.parts())) {
+        return false;
+      }
+    }
+    if (entry.write() instanceof PendingWrite.Expiry) {
+      bytesLeft -= Objects.requireNonNull(records.data(recordKey)).valueBytes(); // it is rewritten
+    }
+    recordsLeft--;
+    bytesLeft -= stored.bytes();
+    records.replace(stored.key(), intent, null);
+    new ParticipantSteps(group, records).endKey(recordKey, intent.lock(), entry, commits);
+    return true;
+  }
+
+  /** Moves staged pages over a collection's old ones. Returns true when none is left. */
+  private boolean rollForward(
+      byte[] intentKey, IntentRecord intent, PartsId staged, PartsId target) {
+    int slot = KeyCodec.slotOf(intentKey);
+    long next = intent.nextPage();
+    while (!isSpent()) {
+      List<StoredPart> pages = records.parts().scan(slot, staged, next, recordsLeft);
+      if (pages.isEmpty()) {
+        return true;
+      }
+      for (int i = 0; i < pages.size() && !isSpent(); i++) {
+        recordsLeft--;
+        bytesLeft -= records.parts().move(slot, staged, target, pages.get(i));
+        next = pages.get(i).getNumber();
+      }
+    }
+    records.replace(intentKey, intent, intent.withStaged(intent.stagedRevision(), next));
+    return false;
+  }
+}

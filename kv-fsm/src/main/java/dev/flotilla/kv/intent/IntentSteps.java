@@ -1,0 +1,233 @@
+package dev.flotilla.kv.intent;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.operation.KeyState;
+import dev.flotilla.kv.operation.KeyWrite;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.IntentHeader;
+import dev.flotilla.kv.record.IntentRecord;
+import dev.flotilla.kv.record.IntentTable;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.txn.PartDraft;
+import dev.flotilla.kv.txn.StepChecks;
+import dev.flotilla.kv.txn.TxnGroup;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.LargeStep;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.QuotaRule;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The steps of a large transaction before its Commit: Begin, Renew, Lock, Stage and Prepare. */
+public final class IntentSteps {
+  private static final int MAX_LEASE_MILLIS = 60_000;
+  private static final CommandResult OK =
+      CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
+  private static final CommandResult LOCKS_LOST =
+      CommandResult.newBuilder().setStatus(Status.STATUS_FENCED).build();
+
+  private final TxnGroup group;
+  private final RecordStore records;
+  private final IntentTable intents;
+
+  public IntentSteps(TxnGroup group, RecordStore records) {
+    this.group = group;
+    this.records = records;
+    this.intents = records.intents();
+  }
+
+  public CommandResult execute(LargeStep step) {
+    String problem = StepChecks.of(step);
+    if (problem != null) {
+      return StepChecks.invalid(problem);
+    }
+    Part part = Part.newBuilder().addAllOps(step.getOpsList()).setLarge(true).build();
+    PartDraft draft =
+        new PartDraft(group, records, part, Keep.KEEP_OUTCOME, group.clockMillis())
+            .ofLargeTransaction(true);
+    CommandResult refusal = draft.admit();
+    if (refusal != null) {
+      return refusal;
+    }
+    if (!step.getOpsList().stream().allMatch(op -> mayChange(step, keyOf(op)))) {
+      return LOCKS_LOST;
+    }
+    return switch (step.getKind()) {
+      case KIND_BEGIN, KIND_RENEW -> lease(step);
+      case KIND_LOCK -> lock(step);
+      case KIND_STAGE -> stage(step);
+      case KIND_PREPARE -> prepare(step.getAttempt(), draft);
+      default -> StepChecks.invalid("no step that this version knows");
+    };
+  }
+
+  private static ByteString keyOf(Command op) {
+    return CommandOperation.of(op).key(op);
+  }
+
+  private boolean mayChange(LargeStep step, ByteString key) {
+    int slot = Slots.of(key);
+    IntentHeader header = intents.header(slot, step.getAttempt());
+    if (header != null && !header.isUndecided()) {
+      return false;
+    }
+    return step.getKind() == LargeStep.Kind.KIND_LOCK
+        || (intents.get(slot, step.getAttempt(), key) instanceof IntentRecord own
+            && own.isGranted());
+  }
+
+  private CommandResult lease(LargeStep step) {
+    int anchor = step.getAttempt().getAnchorSlot();
+    if (!group.serves(anchor)) {
+      return group.refusal(anchor);
+    }
+    IntentHeader primary = intents.header(anchor, step.getAttempt());
+    if (primary == null ? step.getKind() == LargeStep.Kind.KIND_RENEW : !primary.isUndecided()) {
+      return LOCKS_LOST;
+    }
+    long untilMillis = group.clockMillis() + Math.clamp(step.getLeaseMillis(), 0, MAX_LEASE_MILLIS);
+    primary = openHeader(anchor, step).withLease(untilMillis);
+    records.setHeader(anchor, step.getAttempt(), primary);
+    return OK.toBuilder()
+        .addLocks(SlotLock.newBuilder().setSlot(anchor).setNumber(primary.number()))
+        .build();
+  }
+
+  /** Raises the slot's revision, and returns the attempt's header or a new one. */
+  private IntentHeader openHeader(int slot, LargeStep step) {
+    group.raiseRevision(slot);
+    IntentHeader header = intents.header(slot, step.getAttempt());
+    return header != null
+        ? header
+        : IntentHeader.of(group.revision(slot), group.clockMillis(), step.getStartMillis());
+  }
+
+  private CommandResult lock(LargeStep step) {
+    CommandResult.Builder result = OK.toBuilder();
+    Attempt attempt = step.getAttempt();
+    Map<Integer, Integer> addedBySlot = new TreeMap<>();
+    for (int i = 0; i < step.getOpsCount(); i++) {
+      ByteString key = keyOf(step.getOps(i));
+      int slot = Slots.of(key);
+      IntentRecord own = intents.get(slot, attempt, key);
+      KeyLock other = own == null ? intents.on(slot, key) : null;
+      if (other != null) {
+        result.addWaitingOps(i).setMustAbort(result.getMustAbort() || isOlder(other, step));
+        continue;
+      }
+      addedBySlot.merge(slot, own == null ? 1 : 0, Integer::sum);
+      if (records.locks().hasOrdinaryLock(key)) {
+        records.replace(KeyCodec.intent(slot, attempt, key), own, IntentRecord.QUEUED);
+        result.addWaitingOps(i);
+      } else if (own == null || !own.isGranted()) {
+        records.replace(
+            KeyCodec.intent(slot, attempt, key),
+            own,
+            IntentRecord.granted(unlessExpired(slot, key)));
+      }
+    }
+    addedBySlot.forEach((slot, added) -> {
+      IntentHeader header = openHeader(slot, step);
+      records.setHeader(
+          slot, attempt, header.withIntents(header.intents() + added, ByteString.EMPTY));
+      result.addLocks(SlotLock.newBuilder().setSlot(slot).setNumber(header.number()));
+    });
+    return result.build();
+  }
+
+  /** A holder that is decided waits for nothing, so anybody may wait for it. */
+  private boolean isOlder(KeyLock holder, LargeStep step) {
+    IntentHeader header =
+        Objects.requireNonNull(intents.header(holder.lock().getSlot(), holder.attempt()));
+    return header.isUndecided()
+        && (header.startMillis() != step.getStartMillis()
+            ? header.startMillis() < step.getStartMillis()
+            : holder.attempt().getRandom() < step.getAttempt().getRandom());
+  }
+
+  /** Removes a key that has expired, because its lock would otherwise bring it back. */
+  private @Nullable DataRecord unlessExpired(int slot, ByteString key) {
+    byte[] recordKey = KeyCodec.data(slot, key);
+    KeyState state = new KeyState(records.data(recordKey), 0, group.clockMillis());
+    if (state.stored() != null && state.live() == null) {
+      group.store(recordKey, state, new KeyWrite(null, 0, false));
+    }
+    return state.live();
+  }
+
+  private CommandResult stage(LargeStep step) {
+    for (Command op : step.getOpsList()) {
+      QuotaRule full = group.quotas().judging(op, KeyCodec.data(keyOf(op)));
+      if (full != null) {
+        return QuotaLimits.refusal(full.getPrefix());
+      }
+    }
+    step.getOpsList().forEach(op -> stage(step.getAttempt(), op.getPut()));
+    return OK;
+  }
+
+  private void stage(Attempt attempt, Put put) {
+    int slot = Slots.of(put.getKey());
+    group.raiseRevision(slot);
+    IntentRecord before = Objects.requireNonNull(intents.get(slot, attempt, put.getKey()));
+    IntentRecord intent = before;
+    if (before.staged() == null) {
+      intent = before.withStaged(group.revision(slot), 0);
+      records.replace(KeyCodec.intent(slot, attempt, put.getKey()), before, intent);
+    }
+    DataRecord stored = put.getKeepParts() ? records.data(KeyCodec.data(slot, put.getKey())) : null;
+    List<PartEdit> pages = new ArrayList<>();
+    for (PartEdit edit : put.getEditsList()) {
+      if (!edit.getDelete()) {
+        pages.add(edit);
+      } else if (stored != null && stored.parts() != null) {
+        pages.add(
+            PartEdit.newBuilder().setNumber(edit.getNumber()).setContent(ByteString.EMPTY).build());
+      }
+    }
+    records.parts().edit(slot, Objects.requireNonNull(intent.staged()), pages);
+  }
+
+  private CommandResult prepare(Attempt attempt, PartDraft draft) {
+    CommandResult evaluated = draft.evaluate();
+    if (evaluated.hasFailedOp()) {
+      return evaluated;
+    }
+    draft
+        .locks()
+        .forEach((slot, writes) -> {
+          // The header's number would not do as the revision: a key that was locked later may be
+          // newer.
+          group.raiseRevision(slot);
+          for (LockRecord.Entry write : writes) {
+            IntentRecord intent = Objects.requireNonNull(intents.get(slot, attempt, write.key()));
+            if (!intent.isPrepared()) {
+              records.replace(
+                  KeyCodec.intent(slot, attempt, write.key()),
+                  intent,
+                  intent.prepared(group.revision(slot), write.write(), write.note()));
+            }
+          }
+          IntentHeader header = Objects.requireNonNull(intents.header(slot, attempt));
+          records.setHeader(slot, attempt, header.writtenAt(group.clockMillis()));
+        });
+    return OK;
+  }
+}

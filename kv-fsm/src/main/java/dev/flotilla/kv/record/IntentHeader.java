@@ -1,0 +1,117 @@
+package dev.flotilla.kv.record;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+
+/**
+ * Describes the intents that one attempt of a large transaction has in one slot.
+ *
+ * @param number the slot's revision when the header was created
+ * @param startMillis the transaction's age, for wait-die
+ * @param leaseUntilMillis 0 unless this is the primary lock
+ * @param writtenAtMillis when an intent first got its write; 0 = none has
+ * @param cursor the key at which Resolve goes on, so that it need not pass deleted intents
+ */
+public record IntentHeader(
+    long number,
+    long createdAtMillis,
+    long startMillis,
+    long leaseUntilMillis,
+    long writtenAtMillis,
+    Outcome outcome,
+    int intents,
+    ByteString cursor)
+    implements RecordValue {
+  public enum Outcome {
+    UNDECIDED,
+    COMMITTED,
+    ABORTED
+  }
+
+  public static IntentHeader of(long number, long nowMillis, long startMillis) {
+    return new IntentHeader(
+        number, nowMillis, startMillis, 0, 0, Outcome.UNDECIDED, 0, ByteString.EMPTY);
+  }
+
+  public boolean isUndecided() {
+    return outcome == Outcome.UNDECIDED;
+  }
+
+  public IntentHeader withLease(long untilMillis) {
+    return new IntentHeader(
+        number,
+        createdAtMillis,
+        startMillis,
+        untilMillis,
+        writtenAtMillis,
+        outcome,
+        intents,
+        cursor);
+  }
+
+  public IntentHeader writtenAt(long nowMillis) {
+    long first = writtenAtMillis == 0 ? Math.max(1, nowMillis) : writtenAtMillis;
+    return new IntentHeader(
+        number, createdAtMillis, startMillis, leaseUntilMillis, first, outcome, intents, cursor);
+  }
+
+  /** The first outcome stays, because a late Resolve may bring another. */
+  public IntentHeader decided(boolean commits) {
+    Outcome first = !isUndecided() ? outcome : commits ? Outcome.COMMITTED : Outcome.ABORTED;
+    return new IntentHeader(
+        number,
+        createdAtMillis,
+        startMillis,
+        leaseUntilMillis,
+        writtenAtMillis,
+        first,
+        intents,
+        cursor);
+  }
+
+  public IntentHeader withIntents(int count, ByteString next) {
+    return new IntentHeader(
+        number,
+        createdAtMillis,
+        startMillis,
+        leaseUntilMillis,
+        writtenAtMillis,
+        outcome,
+        count,
+        next);
+  }
+
+  static IntentHeader parse(byte[] bytes) {
+    RecordReader in = new RecordReader(bytes, RecordFormat.VERSION);
+    return new IntentHeader(
+        in.readNumber(),
+        in.readNumber(),
+        in.readNumber(),
+        in.readNumber(),
+        in.readNumber(),
+        switch (in.readByte()) {
+          case 0 -> Outcome.UNDECIDED;
+          case 1 -> Outcome.COMMITTED;
+          case 2 -> Outcome.ABORTED;
+          default -> throw new IllegalStateException("a header has an unknown outcome");
+        },
+        in.readInt(),
+        ByteString.copyFrom(in.readRest()));
+  }
+
+  @Override
+  public byte[] bytes() {
+    return new RecordWriter(48)
+        .writeByte(RecordFormat.VERSION)
+        .writeNumber(number)
+        .writeNumber(createdAtMillis)
+        .writeNumber(startMillis)
+        .writeNumber(leaseUntilMillis)
+        .writeNumber(writtenAtMillis)
+        .writeByte(isUndecided() ? 0 : outcome == Outcome.COMMITTED ? 1 : 2)
+        .writeNumber(intents)
+        .writeBytes(cursor)
+        .toArray();
+  }
+}

@@ -1,0 +1,90 @@
+package dev.flotilla.kv.record;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.DataRecord.PartsId;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A large transaction's lock on one key, with its write once that is prepared.
+ *
+ * @param isGranted false while it waits for an ordinary lock, and only keeps further ones away
+ * @param keyExists whether the key had a record when the lock was granted
+ * @param stagedRevision names its staged pages; 0 = it has none
+ * @param nextPage the staged page at which Resolve goes on
+ * @param lock has one entry, without a key. Its number is the revision of the write
+ */
+public record IntentRecord(
+    boolean isGranted, boolean keyExists, long stagedRevision, long nextPage, LockRecord lock)
+    implements RecordValue {
+  public static final IntentRecord QUEUED =
+      new IntentRecord(false, false, 0, 0, lockOf(0, 0, PendingWrite.NONE, ByteString.EMPTY));
+
+  public static IntentRecord granted(@Nullable DataRecord stored) {
+    long expiresAtMillis = stored == null ? 0 : stored.expiresAtMillis();
+    return new IntentRecord(
+        true,
+        stored != null,
+        0,
+        0,
+        lockOf(0, expiresAtMillis, PendingWrite.NONE, ByteString.EMPTY));
+  }
+
+  private static LockRecord lockOf(
+      long revision, long expiresAtMillis, PendingWrite write, ByteString note) {
+    return LockRecord.of(
+        revision, 0, List.of(new LockRecord.Entry(ByteString.EMPTY, expiresAtMillis, write, note)));
+  }
+
+  public LockRecord.Entry entry() {
+    return lock.entries().getFirst();
+  }
+
+  public boolean isPrepared() {
+    return lock.number() != 0;
+  }
+
+  public @Nullable PartsId staged() {
+    return stagedRevision == 0 ? null : new PartsId(stagedRevision, 0);
+  }
+
+  boolean createsKey() {
+    return !keyExists && entry().write() instanceof PendingWrite.Value;
+  }
+
+  public IntentRecord withStaged(long revision, long page) {
+    return new IntentRecord(isGranted, keyExists, revision, page, lock);
+  }
+
+  public IntentRecord prepared(long revision, PendingWrite write, ByteString note) {
+    return with(lockOf(revision, entry().expiresAtMillis(), write, note));
+  }
+
+  IntentRecord with(LockRecord changed) {
+    return new IntentRecord(isGranted, keyExists, stagedRevision, nextPage, changed);
+  }
+
+  public static IntentRecord parse(byte[] bytes) {
+    RecordReader in = new RecordReader(bytes, RecordFormat.VERSION);
+    int flags = in.readByte();
+    return new IntentRecord(
+        (flags & 1) != 0,
+        (flags & 2) != 0,
+        in.readNumber(),
+        in.readFixedLong(),
+        LockRecord.parse(in.readRest()));
+  }
+
+  @Override
+  public byte[] bytes() {
+    return new RecordWriter(10 + RecordWriter.sizeOf(stagedRevision) + lock.bytes().length)
+        .writeByte(RecordFormat.VERSION)
+        .writeByte((isGranted ? 1 : 0) | (keyExists ? 2 : 0))
+        .writeNumber(stagedRevision)
+        .writeFixedLong(nextPage)
+        .writeBytes(lock.bytes())
+        .toArray();
+  }
+}

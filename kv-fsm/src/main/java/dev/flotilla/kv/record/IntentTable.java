@@ -1,0 +1,133 @@
+package dev.flotilla.kv.record;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.range.RangeOrder;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntPredicate;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the intents of large transactions. It keeps their headers in memory, and reads the rest.
+ */
+public final class IntentTable {
+  private final ReplicatedState state;
+  private final Map<Integer, Map<Attempt, IntentHeader>> bySlot = new LinkedHashMap<>();
+  private int count;
+
+  IntentTable(ReplicatedState state) {
+    this.state = state;
+  }
+
+  void clear() {
+    bySlot.clear();
+    count = 0;
+  }
+
+  void replaceHeader(byte[] recordKey, @Nullable IntentHeader after) {
+    int slot = KeyCodec.slotOf(recordKey);
+    Attempt attempt = KeyCodec.attemptOf(recordKey);
+    Map<Attempt, IntentHeader> headers =
+        bySlot.computeIfAbsent(slot, _ -> LinkedHashMap.newLinkedHashMap(1));
+    IntentHeader before = after == null ? headers.remove(attempt) : headers.put(attempt, after);
+    count += (after == null ? 0 : after.intents()) - (before == null ? 0 : before.intents());
+    if (headers.isEmpty()) {
+      bySlot.remove(slot);
+    }
+  }
+
+  public int count() {
+    return count;
+  }
+
+  private Map<Attempt, IntentHeader> headers(int slot) {
+    return bySlot.isEmpty() ? Map.of() : bySlot.getOrDefault(slot, Map.of());
+  }
+
+  public @Nullable IntentHeader header(int slot, Attempt attempt) {
+    return headers(slot).get(attempt);
+  }
+
+  public @Nullable IntentRecord get(int slot, Attempt attempt, ByteString key) {
+    byte[] stored = state.get(KeyCodec.intent(slot, attempt, key));
+    return stored == null ? null : IntentRecord.parse(stored);
+  }
+
+  /** The key's intent as a lock, or null. A key in a served slot has at most one. */
+  public @Nullable KeyLock on(int slot, ByteString key) {
+    for (Map.Entry<Attempt, IntentHeader> header : headers(slot).entrySet()) {
+      IntentRecord intent = get(slot, header.getKey(), key);
+      if (intent != null) {
+        SlotLock lock =
+            SlotLock.newBuilder().setSlot(slot).setNumber(header.getValue().number()).build();
+        return new KeyLock(
+            key, header.getKey(), lock, intent.entry().writes(), intent.entry().expiresAtMillis());
+      }
+    }
+    return null;
+  }
+
+  /** Whether an intent keeps the key from expiring. */
+  public boolean suspendsExpiry(int slot, ByteString key) {
+    KeyLock lock = on(slot, key);
+    return lock != null && lock.expiresAtMillis() != 0;
+  }
+
+  /** Visits an attempt's intents in a slot, from a key on. */
+  public void scan(int slot, Attempt attempt, ByteString from, KvEngine.Visitor visitor) {
+    state.scanArea(
+        KeyCodec.intent(slot, attempt, from), KeyCodec.afterIntents(slot, attempt), visitor);
+  }
+
+  /**
+   * The lock of the first key in a range that a large transaction is about to write, or null.
+   *
+   * @param end exclusive; null = none
+   * @param present the stored keys of the range, in their order. An index has the others
+   */
+  public @Nullable KeyLock firstWrite(
+      ByteString start, @Nullable ByteString end, List<ByteString> present, IntPredicate served) {
+    if (bySlot.isEmpty()) {
+      return null;
+    }
+    List<ByteString> created = new ArrayList<>(1);
+    state.scanArea(
+        KeyCodec.pendingKey(start),
+        end == null ? null : KeyCodec.pendingKey(end),
+        (indexKey, _) -> {
+          ByteString key = KeyCodec.keyOfPending(indexKey);
+          if (served.test(Slots.of(key))) {
+            created.add(key);
+          }
+          return created.isEmpty();
+        });
+    for (ByteString key : present) {
+      if (!created.isEmpty() && RangeOrder.BYTES.compare(key, created.getFirst()) >= 0) {
+        break;
+      }
+      int slot = Slots.of(key);
+      KeyLock lock = served.test(slot) ? on(slot, key) : null;
+      if (lock != null && lock.writes()) {
+        return lock;
+      }
+    }
+    return created.isEmpty() ? null : on(Slots.of(created.getFirst()), created.getFirst());
+  }
+
+  /** For each header with a write in these slots, when it got its first. */
+  public LongStream writtenAtMillis(IntPredicate slots) {
+    return bySlot.entrySet().stream()
+        .filter(slot -> slots.test(slot.getKey()))
+        .flatMap(slot -> slot.getValue().values().stream())
+        .mapToLong(IntentHeader::writtenAtMillis)
+        .filter(millis -> millis != 0);
+  }
+}
