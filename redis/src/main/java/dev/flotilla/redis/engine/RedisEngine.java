@@ -1,6 +1,5 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
@@ -17,6 +16,7 @@ import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.IoLoop;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.session.IdlePops;
 import dev.flotilla.redis.session.SessionContext;
@@ -69,6 +69,7 @@ public final class RedisEngine {
             cache,
             table,
             maxValueBytes,
+            largeJobs,
             environment,
             events,
             listing,

@@ -1,10 +1,10 @@
 package dev.flotilla.redis.geo;
 
 import dev.flotilla.redis.command.IndexRange;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.NotReadYet;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +56,7 @@ final class PlaceFinder {
    * that the ten nearest of a million places do not cost a million.
    */
   List<Place> nearest(long count) {
-    long enough = FEW + 8 * Math.min(count, ReplyLimit.MAX_ELEMENTS);
+    long enough = FEW + 8 * Math.min(count, JobLimits.ORDINARY_ELEMENTS);
     if (size(ranks(area)) <= enough) {
       return all();
     }
@@ -81,7 +81,7 @@ final class PlaceFinder {
   /** The area's places in the cells of another. */
   private List<Place> within(GeoArea part) {
     List<IndexRange> ranges = ranks(part);
-    ReplyLimit.require(size(ranges), 0);
+    context.limits().requireElements(size(ranges), 0);
     examined = 0;
     examinedBytes = 0;
     List<Place> found = new ArrayList<>();
@@ -110,7 +110,7 @@ final class PlaceFinder {
     context.charge(range.length() * PLACE_COST);
     for (Scored scored : set.range(range.from(), range.to())) {
       examinedBytes += scored.member().size();
-      ReplyLimit.require(++examined, examinedBytes);
+      context.limits().requireElements(++examined, examinedBytes);
       double distance = area.distanceInside(GeoPoint.ofScore(scored.score()));
       if (distance >= 0) {
         found.add(new Place(scored, distance));

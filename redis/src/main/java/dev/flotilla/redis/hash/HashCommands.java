@@ -20,7 +20,6 @@ import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.LongDouble;
 import dev.flotilla.redis.tree.CollectionScan;
 import dev.flotilla.redis.tree.Picks;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeHash.Field;
 import dev.flotilla.redis.view.CommandContext;
@@ -252,7 +251,7 @@ public final class HashCommands {
     for (ByteString field : new Options(arguments, 2).rest()) {
       ByteString value = hash.get(field);
       bytes += value == null ? 0 : value.size();
-      ReplyLimit.require(arguments.size() - 2, bytes);
+      context.limits().requireElements(arguments.size() - 2, bytes);
       values.add(Reply.bulk(value));
     }
     return Reply.array(values);

@@ -18,6 +18,7 @@ final class BatchKey {
    * @param valueChanged false if only the expiry has
    * @param partsDropped whether the stored parts are gone
    * @param edits by the parts' numbers. Later versions share the map until the parts are dropped.
+   * @param copyOf the key whose stored parts lie under the edits; only a large job has one
    * @param job the number of the job that has written this version
    */
   record Version(
@@ -26,6 +27,7 @@ final class BatchKey {
       boolean valueChanged,
       boolean partsDropped,
       @Nullable Map<Long, Edit> edits,
+      @Nullable BatchKey copyOf,
       int job) {}
 
   /**
@@ -42,13 +44,16 @@ final class BatchKey {
   /** The stored item, or null if absent. Its value is empty if the read omitted it. */
   @Nullable Item stored;
 
-  /** The size of a string that the read has left out; 0 = none. */
+  /** The size of a value that the read has left out; 0 = none. */
   int leftOutBytes;
 
   /** The size above which a read may omit a string value. */
   int wantedStringBytes = ReadSet.SHORT_STRING_BYTES;
 
   long changeRevision;
+
+  /** Whether a large job has asked for the lock of the key. */
+  boolean isLocked;
 
   /** The change revision after the commit; 0 = unknown. */
   long committedRevision;
@@ -108,6 +113,11 @@ final class BatchKey {
         ? mayHaveParts
         : (mayHaveParts && !version.partsDropped)
             || (version.edits != null && !version.edits.isEmpty());
+  }
+
+  /** The key whose stored parts this one has, apart from its edits; null = none. */
+  @Nullable BatchKey partsOwner() {
+    return version == null || !version.partsDropped ? this : version.copyOf;
   }
 
   @Nullable Item current() {

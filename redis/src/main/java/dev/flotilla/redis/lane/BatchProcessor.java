@@ -15,6 +15,7 @@ import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.runtime.Workers;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
@@ -31,10 +32,16 @@ final class BatchProcessor {
   /** After so many rounds, a MULTI or script waits for each record instead of running again. */
   private static final int MAX_REPEATED_ROUNDS = 64;
 
+  /**
+   * A job that reads more would lose most races with the writers of its keys, so it takes locks.
+   */
+  private static final long MAX_CONTENDED_BYTES = 2 << 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(BatchProcessor.class);
 
   private final LaneContext context;
   private final Committer committer;
+  private final LargeJobQueue largeJobs;
   private final LaneBatch batch;
   private final Consumer<LaneBatch> startPiece;
 
@@ -54,14 +61,20 @@ final class BatchProcessor {
   private Map<ByteString, Fill> fullQuotas = Map.of();
 
   private int runs;
+  private int longConflicts;
 
   /**
    * @param startPiece starts a batch that is split off this one
    */
   BatchProcessor(
-      LaneContext context, Committer committer, LaneBatch batch, Consumer<LaneBatch> startPiece) {
+      LaneContext context,
+      Committer committer,
+      LargeJobQueue largeJobs,
+      LaneBatch batch,
+      Consumer<LaneBatch> startPiece) {
     this.context = context;
     this.committer = committer;
+    this.largeJobs = largeJobs;
     this.batch = batch;
     this.startPiece = startPiece;
   }
@@ -113,6 +126,9 @@ final class BatchProcessor {
       finish();
       return;
     }
+    if (size() == 1 && batch.jobs().getFirst().keys.size() > TxnLimits.MAX_OPS && runAsLargeJob()) {
+      return;
+    }
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
     BatchReader reader = new BatchReader(context, batch, this::later, needsSnapshot, speculates);
     needsSnapshot = false;
@@ -139,13 +155,7 @@ final class BatchProcessor {
       case BatchReader.Progress.COMPLETE -> run(reader);
       case BatchReader.Progress.KEY_CHANGED -> onConflict();
       case BatchReader.Progress.WRITER_AHEAD -> yieldTo(RetryCause.WRITER_AHEAD);
-      case BatchReader.Progress.PROBES_MISSED -> {
-        for (Job probe : batch.jobs()) {
-          probe.result = new JobResult(probe.database);
-          probe.result.needsWriteLane = true;
-        }
-        finish();
-      }
+      case BatchReader.Progress.PROBES_MISSED -> endProbes();
       case BatchReader.Progress.NO_MEMORY -> {
         batch.useMemory(0);
         lastReads = null;
@@ -205,6 +215,8 @@ final class BatchProcessor {
       attempt();
     } else if (workspace.isTooLarge() && size() > 1) {
       attemptOnly(Math.max(1, run.jobsRun - 1));
+    } else if (workspace.isTooLarge() && context.hasLargeTransactions()) {
+      runAsLargeJob();
     } else if (workspace.isDiscarded()) {
       nextRound(reader, workspace.completeJobs);
     } else if (workspace.isTooLarge()) {
@@ -237,11 +249,34 @@ final class BatchProcessor {
   private void shrinkOrReject(String limit) {
     if (runs > 0 && lastReads != null && lastReads.isSpeculative()) {
       attempt();
-    } else if (size() == 1) {
-      answerAll(Reply.error(limit), CommandOutcome.ANSWERED);
-    } else {
+    } else if (size() > 1) {
       attemptOnly(size() / 2);
+    } else if (!runAsLargeJob()) {
+      batch.jobs().getFirst().exceed(JobLimits.ORDINARY.exceeded(limit));
+      finish();
     }
+  }
+
+  /** Hands the batch's only job over. Returns false if the cluster's level is too low for that. */
+  private boolean runAsLargeJob() {
+    if (!context.hasLargeTransactions()) {
+      return false;
+    }
+    lastReads = null;
+    if (batch.jobs().getFirst().isProbe) {
+      endProbes();
+    } else {
+      largeJobs.add(batch);
+    }
+    return true;
+  }
+
+  private void endProbes() {
+    for (Job probe : batch.jobs()) {
+      probe.result = new JobResult(probe.database);
+      probe.result.needsWriteLane = true;
+    }
+    finish();
   }
 
   // ---- committing ----
@@ -251,7 +286,7 @@ final class BatchProcessor {
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
       return;
     }
-    String excess = plan.excess(context.maxTxnBytes());
+    String excess = plan.excess(context.maxTxnBytes(), context.largeJobs.maxOrdinaryRecords());
     if (excess != null) {
       shrinkOrReject(excess);
     } else if (run.workspace.reads.isSpeculative() && !plan.writes()) {
@@ -294,9 +329,7 @@ final class BatchProcessor {
     if (batch.wasInDoubt() && !committing) {
       refuse(RetryCause.GROUP_DOWN, "a group did not answer");
     } else if (fullQuota != null && fullQuotas.get(fullQuota) != Fill.OVERFULL) {
-      context.fullQuotas.add(
-          fullQuota, fullQuotas.containsKey(fullQuota) ? Fill.OVERFULL : Fill.FULL);
-      fullQuotas = context.fullQuotas.with(fullQuotas);
+      fullQuotas = context.fullQuotas.afterRefusal(fullQuota, fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.Claimed) {
       yieldTo(RetryCause.RESERVED);
@@ -326,6 +359,13 @@ final class BatchProcessor {
     }
     context.events.conflict();
     batch.lane().noteConflict(now);
+    if (lastReads != null
+        && lastReads.bytes() > MAX_CONTENDED_BYTES
+        && ++longConflicts > 1
+        && context.hasLargeTransactions()) {
+      shrinkOrReject(EngineErrors.tooMuchWritten(context.maxTxnBytes()));
+      return;
+    }
     retry(RetryCause.CONFLICT, 0, "other commands kept changing its keys");
   }
 
@@ -347,6 +387,8 @@ final class BatchProcessor {
     } else if (failed.code().retryable() && !EngineErrors.isDiskFull(failed)) {
       boolean isDown = EngineErrors.isGroupDown(failed);
       retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, failed.group(), failed.message());
+    } else if (failed.message().contains(TxnLimits.REWRITES_TOO_MUCH)) {
+      shrinkOrReject("ERR " + failed.message());
     } else if (size() == 1) {
       if (!EngineErrors.isDiskFull(failed) || !attemptWithoutStoringScripts()) {
         answerAll(error, CommandOutcome.REJECTED);

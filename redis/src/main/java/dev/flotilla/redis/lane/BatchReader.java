@@ -10,11 +10,9 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
-import dev.flotilla.redis.view.RedisKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -104,23 +102,8 @@ final class BatchReader {
   }
 
   private void wantNamedKeys(Job job) {
-    if (job.keys.size() > TxnLimits.MAX_OPS) {
-      return; // The run finds that there are too many.
-    }
-    if (job.watched != null) {
-      job.watched.keySet().forEach(key -> reads.want(reads.key(key)));
-    }
-    for (Invocation command : job.commands) {
-      if (command.spec().has(CommandFlag.CALLS_FUNCTION)) {
-        reads.want(reads.key(RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS)));
-      }
-      if (!command.isBlind()) {
-        for (ByteString key : command.keys()) {
-          if (key.size() <= RedisKeys.MAX_KEY_BYTES) {
-            reads.wantFor(command.spec(), reads.key(key));
-          }
-        }
-      }
+    if (job.keys.size() <= TxnLimits.MAX_OPS) { // otherwise the run finds that there are too many
+      reads.wantDeclaredKeys(job);
     }
   }
 
@@ -243,7 +226,8 @@ final class BatchReader {
   }
 
   private void readAtLeaders(Consumer<Outcome> next) {
-    List<Command> ops = reads.nextRequest(context.router.layout().level());
+    List<Command> ops =
+        reads.nextRequest(context.router.layout().level(), TxnLimits.MAX_OPS, TxnLimits.MAX_PARTS);
     Claim claim = batch.reservesKeys() ? batch.reservations.reserve(ops) : null;
     long timeoutNanos = batch.deadline.remainingNanos(context.nanoTime());
     boolean snapshot = wantsSnapshot;

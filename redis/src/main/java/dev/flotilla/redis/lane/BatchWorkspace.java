@@ -1,13 +1,16 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.proto.size.KeyBytes;
-import dev.flotilla.redis.view.Item;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.size.KeyBytes;
+import dev.flotilla.redis.large.LargeJobMemory;
 import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,7 +30,12 @@ final class BatchWorkspace {
 
   final LaneContext context;
   final ReadSet reads;
-  final WriteBuffer writes = new WriteBuffer();
+  final WriteBuffer writes;
+
+  // Both are null unless the job is large.
+  final @Nullable LockingReader locking;
+  final @Nullable LargeJobMemory memory;
+
   final SpaceNeed space = new SpaceNeed();
   final RandomGenerator stamps;
   ExecutionTier tier = ExecutionTier.LOOP;
@@ -57,6 +65,16 @@ final class BatchWorkspace {
   /** Whether the running job has seen a write of this batch, or a speculative read. */
   private boolean sawUncommitted;
 
+  /** Whether a command of a MULTI or script that lacks a page or a key waits for it. */
+  private final boolean waitsForPages;
+
+  private final boolean waitsForKeys;
+
+  /** What the running command has lacked. A listing counts as a page. */
+  private boolean missedPage;
+
+  private boolean missedKey;
+  private boolean needsLargeJob;
   private int usedKeys;
   private int internalKeys;
 
@@ -72,6 +90,48 @@ final class BatchWorkspace {
     for (Job each : jobs) {
       tier = ExecutionTier.max(tier, each.tier);
     }
+    this.locking = null;
+    this.memory = null;
+    this.writes = new WriteBuffer(null);
+    this.waitsForPages = tier == ExecutionTier.WAITING;
+    this.waitsForKeys = waitsForPages;
+  }
+
+  /** For a large job. */
+  BatchWorkspace(
+      LaneContext context,
+      LockingReader locking,
+      Job job,
+      boolean waitsForPages,
+      boolean waitsForKeys) {
+    long sharedBytes = job.stringBytes();
+    this.context = context;
+    this.reader = null;
+    this.locking = locking;
+    this.reads = locking.reads;
+    this.stamps = new SplittableRandom(context.random.nextLong());
+    this.tier = job.tier;
+    this.memory =
+        new LargeJobMemory(
+            context.largeJobs.memoryBytes(),
+            () -> locking.heapBytes() + writtenBytesBeyond(sharedBytes));
+    this.writes = new WriteBuffer(memory);
+    this.waitsForPages = waitsForPages;
+    this.waitsForKeys = waitsForKeys;
+  }
+
+  private long writtenBytesBeyond(long sharedBytes) {
+    return Math.max(0, writes.bytes() - sharedBytes);
+  }
+
+  static LimitExceeded outOfTime() {
+    return new LimitExceeded(
+        RedisLimit.TIME,
+        "ERR a command, MULTI or script may read and compute for at most five minutes");
+  }
+
+  void noteExceeded(LimitExceeded limit) {
+    needsLargeJob |= limit.limit() == RedisLimit.TRANSACTION_SIZE && context.hasLargeTransactions();
   }
 
   /** Whether a record was missing, so that the run must be repeated. */
@@ -81,7 +141,7 @@ final class BatchWorkspace {
 
   /** Whether the jobs together exceed the limits of one commit. */
   boolean isTooLarge() {
-    return writes.hasOverflowed() || usedKeys > TxnLimits.MAX_OPS;
+    return needsLargeJob || writes.hasOverflowed() || usedKeys > TxnLimits.MAX_OPS;
   }
 
   void beginJob(Job next) {
@@ -118,25 +178,64 @@ final class BatchWorkspace {
     return !needsCheck;
   }
 
-  /** Discards this run, because the running job needs a record that was not read yet. */
+  /** Discards this run, because the running job needs a page, a listing or the time. */
   void miss() {
-    if (completeJobs < 0) {
-      completeJobs = job - 1;
+    missedPage = true;
+    completeJobs = isDiscarded() ? completeJobs : job - 1;
+  }
+
+  /** Discards this run, because the running job needs a key's record. */
+  void missKey() {
+    missedKey = true;
+    completeJobs = isDiscarded() ? completeJobs : job - 1;
+  }
+
+  /** Call it before each command. Returns whether the command may wait for records. */
+  boolean beginCommand() {
+    missedPage = false;
+    missedKey = false;
+    if (locking != null && waitsForPages) {
+      reads.dropPagesAbove(context.largeJobs.memoryBytes() / 4);
+    }
+    return waitsForKeys ? !isDiscarded() : waitsForPages;
+  }
+
+  void endCommand() {
+    if (memory != null) {
+      memory.endCommand();
     }
   }
 
+  /** Whether the running command has lacked a record for which it waits. */
+  boolean mustWait() {
+    return (missedPage || (missedKey && waitsForKeys)) && !isInterrupted();
+  }
+
+  /** Whether a record that the job has waited for could not be read. */
+  boolean isInterrupted() {
+    return interruption != null || (locking != null && locking.failure != null);
+  }
+
   /**
-   * Blocks a worker thread until the missing records are read, after which the run is valid again.
+   * Blocks a worker thread until the missing records are read.
    *
+   * @param wasDiscarded whether an earlier command has lacked a record; if not, the run is valid
+   *     again
    * @throws NotReadYet if they cannot be read
    */
-  void awaitReads() {
-    BatchReader.Outcome outcome = Objects.requireNonNull(reader).readFromWorker();
-    if (outcome != BatchReader.Progress.COMPLETE) {
-      interruption = outcome;
-      throw NotReadYet.INSTANCE;
+  void awaitReads(boolean wasDiscarded) {
+    if (locking != null) {
+      locking.awaitReads();
+    } else {
+      BatchReader.Outcome outcome = Objects.requireNonNull(reader).readFromWorker();
+      if (outcome != BatchReader.Progress.COMPLETE) {
+        interruption = outcome;
+        throw NotReadYet.INSTANCE;
+      }
     }
-    completeJobs = -1;
+    completeJobs = wasDiscarded ? completeJobs : -1;
+    missedPage = false;
+    missedKey = false;
   }
 
   /** Like {@link #use}, for an internal key, such as that of a stored script. */
@@ -152,13 +251,17 @@ final class BatchWorkspace {
   BatchKey use(ByteString name) {
     if (name.size() > RedisKeys.MAX_KEY_BYTES) {
       throw new LimitExceeded(
+          RedisLimit.KEY_SIZE,
           "ERR a key may have at most " + RedisKeys.MAX_KEY_BYTES + " bytes with its prefix");
     }
     BatchKey key = reads.key(name);
     if (key.lastJob != job) {
       key.lastJob = job;
-      if (key.uses++ == 0 && ++usedKeys > TxnLimits.MAX_OPS) {
-        throw new LimitExceeded(EngineErrors.TOO_MANY_KEYS);
+      if (memory != null) {
+        key.uses++;
+        memory.check();
+      } else if (key.uses++ == 0 && ++usedKeys > TxnLimits.MAX_OPS) {
+        throw JobLimits.ORDINARY.exceeded(EngineErrors.TOO_MANY_KEYS);
       }
     }
     return key;
@@ -185,7 +288,7 @@ final class BatchWorkspace {
     sawUncommitted |= key.speculative;
     if (!key.isRead()) {
       reads.want(key);
-      miss();
+      missKey();
     }
   }
 
@@ -201,7 +304,7 @@ final class BatchWorkspace {
 
   /** The size of what was read and written, and of the collections that were opened. */
   long dataBytes() {
-    long bytes = reads.bytes() + writes.savepoint().bytes();
+    long bytes = reads.bytes() + writes.bytes();
     for (BatchKey key : reads.keys()) {
       Item item = key.stored;
       bytes +=

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The transaction that commits a batch: its writes, and the validation of its read set. */
@@ -51,7 +52,7 @@ final class CommitPlan {
     int primary = 0;
     int primaryRank = -1;
     for (BatchKey key : reads.keys()) {
-      Command op = operation(key);
+      Command op = operation(key, true);
       if (op == null) {
         continue;
       }
@@ -109,8 +110,8 @@ final class CommitPlan {
   }
 
   /** The error text if the transaction exceeds a limit, or null. */
-  @Nullable String excess(int maxBytes) {
-    if (ops.size() > TxnLimits.MAX_OPS) {
+  @Nullable String excess(int maxBytes, int maxRecords) {
+    if (ops.size() > TxnLimits.MAX_OPS || ops.size() + edits > maxRecords) {
       return EngineErrors.TOO_MANY_KEYS;
     }
     if (edits > TxnLimits.MAX_PARTS) {
@@ -218,7 +219,12 @@ final class CommitPlan {
         : null;
   }
 
-  private static @Nullable Command operation(BatchKey key) {
+  /** The operation for a key that a large job has written, whose pages are staged apart. */
+  static Command withoutEdits(BatchKey key, @Nullable ByteString note) {
+    return withNote(Objects.requireNonNull(operation(key, false)), note);
+  }
+
+  private static @Nullable Command operation(BatchKey key, boolean withEdits) {
     BatchKey.Version version = key.version;
     Command.Builder op = Command.newBuilder();
     Condition condition =
@@ -239,11 +245,12 @@ final class CommitPlan {
           Touch.newBuilder().setKey(key.name).setExpiresAtMillis(item.expiresAtMillis());
       return op.setTouch(condition == null ? touch : touch.setCondition(condition)).build();
     }
-    Put.Builder put = put(key.name, item, version);
+    Put.Builder put = put(key.name, item, version, withEdits);
     return op.setPut(condition == null ? put : put.setCondition(condition)).build();
   }
 
-  private static Put.Builder put(ByteString name, Item item, BatchKey.Version version) {
+  private static Put.Builder put(
+      ByteString name, Item item, BatchKey.Version version, boolean withEdits) {
     Put.Builder put =
         Put.newBuilder()
             .setKey(name)
@@ -252,7 +259,7 @@ final class CommitPlan {
             .setExpiresAtMillis(item.expiresAtMillis())
             .setTtlMillis(version.ttlMillis())
             .setKeepParts(item.type() != KeyType.STRING && !version.partsDropped());
-    Map<Long, BatchKey.Edit> edits = version.edits();
+    Map<Long, BatchKey.Edit> edits = withEdits ? version.edits() : null;
     if (edits != null) {
       edits.forEach((number, edit) -> {
         if (!version.partsDropped() || !edit.after().isEmpty()) {

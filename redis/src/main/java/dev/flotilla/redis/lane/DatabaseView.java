@@ -7,11 +7,16 @@ import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.RedisLimit;
 import dev.flotilla.redis.view.StaleRead;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The keys with one prefix, as one job sees them. */
@@ -63,7 +68,7 @@ class DatabaseView implements KeyView {
     BatchKey source = open(key, false);
     if (source.lacksValue()) {
       workspace.reads.wantValue(source);
-      workspace.miss();
+      workspace.missKey();
     }
     Item item = look(source);
     if (access != null) {
@@ -154,6 +159,7 @@ class DatabaseView implements KeyView {
     int max = workspace.context.maxValueBytes.getAsInt();
     if (value.size() > max) {
       throw new LimitExceeded(
+          RedisLimit.VALUE_SIZE,
           "ERR string exceeds maximum allowed size (limits.value-bytes is " + max + ")");
     }
   }
@@ -174,7 +180,7 @@ class DatabaseView implements KeyView {
     look(owner);
     ByteString part = known(owner, number);
     if (part == null) {
-      part = workspace.context.cache.get(owner.name, number, stamp);
+      part = cached(owner, number, stamp);
       return part == null ? lack(owner, number) : touched(part);
     }
     if (!PageCache.hasStamp(part, stamp)) {
@@ -191,7 +197,7 @@ class DatabaseView implements KeyView {
   }
 
   private @Nullable ByteString lack(BatchKey owner, long number) {
-    workspace.reads.want(owner, number);
+    workspace.reads.want(source(owner), number);
     workspace.miss();
     return null;
   }
@@ -205,27 +211,58 @@ class DatabaseView implements KeyView {
       if (edit != null) {
         return edit.after();
       }
-      if (version.partsDropped()) {
-        return ByteString.EMPTY;
-      }
     }
-    return owner.parts.get(number);
+    BatchKey stored = owner.partsOwner();
+    return stored == null ? ByteString.EMPTY : stored.parts.get(number);
+  }
+
+  /** The key from which a part that is not known must be read. */
+  private static BatchKey source(BatchKey owner) {
+    return Objects.requireNonNull(owner.partsOwner());
+  }
+
+  private @Nullable ByteString cached(BatchKey owner, long number, long stamp) {
+    return workspace.context.cache.get(source(owner).name, number, stamp);
+  }
+
+  @Override
+  public void streamParts(ByteString key, long number, long stamp, Supplier<List<Long>> window) {
+    BatchKey owner = open(key, false);
+    if (workspace.locking != null
+        && known(owner, number) == null
+        && cached(owner, number, stamp) == null) {
+      workspace.locking.awaitPages(source(owner), window.get());
+    }
+  }
+
+  @Override
+  public boolean copyUnread(ByteString key, Item item, KeyView target, ByteString targetKey) {
+    if (workspace.locking == null || !(target instanceof DatabaseView view)) {
+      return false;
+    }
+    workspace.writes.copy(
+        open(key, false), view.open(targetKey, true), new Item(item.type(), item.value(), 0));
+    return true;
+  }
+
+  @Override
+  public JobLimits limits() {
+    return workspace.memory == null ? JobLimits.ORDINARY : workspace.memory;
   }
 
   @Override
   public void prefetchPart(ByteString key, long number) {
     BatchKey owner = open(key, false);
     if (known(owner, number) == null) {
-      workspace.reads.want(owner, number);
+      workspace.reads.want(source(owner), number);
     }
   }
 
   @Override
   public void prefetchPart(ByteString key, long number, long stamp) {
     BatchKey owner = open(key, false);
-    if (known(owner, number) == null
-        && workspace.context.cache.get(owner.name, number, stamp) == null) {
-      workspace.reads.want(owner, number);
+    if (known(owner, number) == null && cached(owner, number, stamp) == null) {
+      workspace.reads.want(source(owner), number);
     }
   }
 
@@ -234,7 +271,9 @@ class DatabaseView implements KeyView {
     BatchKey owner = open(key, true);
     int max = TxnLimits.maxPartBytes(workspace.context.maxTxnBytes());
     if (after.size() > max) {
-      throw new LimitExceeded("ERR an element may have at most " + max + " bytes with its field");
+      throw new LimitExceeded(
+          RedisLimit.VALUE_SIZE,
+          "ERR an element may have at most " + max + " bytes with its field");
     }
     look(owner);
     workspace.writes.edit(owner, number, before, touched(after));

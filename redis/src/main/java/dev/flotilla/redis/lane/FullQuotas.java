@@ -43,8 +43,13 @@ final class FullQuotas {
         : null;
   }
 
-  void add(ByteString prefix, Fill fill) {
+  /**
+   * Notes a refusal of a commit that was judged by these quotas, and returns those for the next.
+   */
+  Map<ByteString, Fill> afterRefusal(ByteString prefix, Map<ByteString, Fill> judgedBy) {
+    Fill fill = judgedBy.containsKey(prefix) ? Fill.OVERFULL : Fill.FULL;
     refusals.putLast(prefix, new Refusal(fill, nanoTime.getAsLong()));
+    return with(judgedBy);
   }
 
   /** The quotas that are known to be full, merged with the given ones. The higher fill wins. */

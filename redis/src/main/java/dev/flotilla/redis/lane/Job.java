@@ -3,9 +3,12 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
+import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.LimitExceeded;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -20,6 +23,9 @@ public final class Job {
   /** A job with more arguments would block the event loop for too long. */
   private static final int MAX_WORDS_ON_LOOP = 4096;
 
+  private static final int ARGUMENT_OVERHEAD_BYTES = 48;
+  private static final int COMMAND_OVERHEAD_BYTES = 96;
+
   final JobSource source;
   final List<Invocation> commands;
   final int database;
@@ -32,6 +38,7 @@ public final class Job {
 
   final long bytes;
   final boolean runsScript;
+  private final int words;
   private final boolean mayWrite;
   private final Consumer<JobResult> onResult;
 
@@ -105,6 +112,7 @@ public final class Job {
       writes |= command.writes() || command.spec().has(CommandFlag.MAY_WRITE);
     }
     this.bytes = size;
+    this.words = words;
     this.runsScript = script;
     this.mayWrite = writes;
     this.tier = script || words > MAX_WORDS_ON_LOOP ? ExecutionTier.BRIEF : ExecutionTier.LOOP;
@@ -146,6 +154,26 @@ public final class Job {
         || followsRefusal()
         || (source.hasEndedInput() && (batchKeepsFailing || delayed))
         || (source.isClosed() && mayBlock());
+  }
+
+  /** Like {@link #isCancelled}, for a large job that has begun, and so outlives its client. */
+  boolean mustNotCommit() {
+    return auditFailed || (source.isClosed() && mayBlock());
+  }
+
+  /** The memory of the arguments. */
+  long heapBytes() {
+    return bytes
+        + (long) words * ARGUMENT_OVERHEAD_BYTES
+        + (long) commands.size() * COMMAND_OVERHEAD_BYTES;
+  }
+
+  /** The bytes of the arguments that string commands will probably store without copying them. */
+  long stringBytes() {
+    return commands.stream()
+        .filter(command -> command.spec().group() == CommandGroup.STRING)
+        .mapToLong(Invocation::bytes)
+        .sum();
   }
 
   /**
@@ -201,6 +229,24 @@ public final class Job {
     result = new JobResult(database);
     result.reply = reply;
     result.outcome = outcome;
+  }
+
+  void exceed(LimitExceeded limit) {
+    answer(limit.reply(), CommandOutcome.ANSWERED);
+    result.exceeded = limit;
+  }
+
+  /** Counts a limit that the final result has exceeded. Quotas have counters of their own. */
+  void reportLimit(EngineEvents events) {
+    LimitExceeded exceeded = result.exceeded;
+    if (exceeded != null && !exceeded.text().startsWith("OOM ")) {
+      String command = watched == null ? commands.getFirst().spec().name() : "exec";
+      events.limitExceeded(
+          exceeded.limit(),
+          command,
+          keys.isEmpty() ? ByteString.EMPTY : keys.getFirst(),
+          exceeded.text());
+    }
   }
 
   /** Hands the result over to the connection. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.PlainSet;
+import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.resp.Reply;
@@ -20,6 +21,7 @@ import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.RedisLimit;
 import dev.flotilla.redis.view.RunAborted;
 import dev.flotilla.redis.waiting.Wait;
 import java.util.ArrayList;
@@ -73,13 +75,17 @@ final class JobContext extends DatabaseView implements CommandContext {
     MultiReplies room = new MultiReplies();
 
     for (Invocation command : job.commands) {
-      if (checkTime() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)) {
+      if (checkTime() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS) && workspace.memory == null) {
         throw new LimitExceeded(
+            RedisLimit.TIME,
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
       replies.add(command.local() ? Reply.NULL : run(command));
-      if (!room.add(replies.getLast())) {
-        throw new LimitExceeded(MultiReplies.TOO_LARGE);
+      boolean fits = room.add(replies.getLast());
+      if (workspace.memory != null) {
+        workspace.memory.setReplyBytes(room.bytes());
+      } else if (!fits) {
+        throw limits().exceeded(MultiReplies.TOO_LARGE);
       }
     }
     return Reply.array(replies);
@@ -90,6 +96,9 @@ final class JobContext extends DatabaseView implements CommandContext {
     long nanos = workspace.context.nanoTime() - startNanos;
     if (nanos > workspace.tier.maxNanos) {
       throw NeedsMoreTime.INSTANCE;
+    }
+    if (workspace.memory != null && nanos > LargeAttempt.MAX_IDLE_NANOS) {
+      throw BatchWorkspace.outOfTime();
     }
     return nanos;
   }
@@ -126,10 +135,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     access.countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
     workspace.space.note(spec, inScript);
     WriteBuffer.Savepoint start = workspace.writes.savepoint();
-    boolean waits =
-        workspace.tier == ExecutionTier.WAITING
-            && !workspace.isDiscarded()
-            && !spec.has(CommandFlag.RUNS_SCRIPT);
+    boolean waits = workspace.beginCommand() && !spec.has(CommandFlag.RUNS_SCRIPT);
     Reply reply =
         waits
             ? handleWithWaits(handler, arguments, set, start)
@@ -161,12 +167,14 @@ final class JobContext extends DatabaseView implements CommandContext {
       forgetTrace();
       return e.reply();
     } catch (NotReadYet e) {
-      if (!workspace.isDiscarded() || workspace.interruption != null) {
+      if (!workspace.isDiscarded() || workspace.isInterrupted()) {
         throw e;
       }
       workspace.writes.rollBack(start);
       forgetTrace();
       return NOT_READ;
+    } finally {
+      workspace.endCommand();
     }
   }
 
@@ -184,21 +192,22 @@ final class JobContext extends DatabaseView implements CommandContext {
       WriteBuffer.Savepoint start) {
     long seed = random().nextLong();
     long bytesBefore = access.bytesTouched;
+    boolean wasDiscarded = workspace.isDiscarded();
     while (true) {
       random = new SplittableRandom(seed);
       try {
         Reply reply = handle(handler, arguments, set, start);
-        if (!workspace.isDiscarded()) {
+        if (!workspace.mustWait()) {
           return reply;
         }
       } catch (RunAborted | RuntimeException e) {
-        if (!workspace.isDiscarded() || workspace.isTooLarge()) {
+        if (!workspace.mustWait() || workspace.isTooLarge()) {
           throw e;
         }
       }
       workspace.writes.rollBack(start);
       access.bytesTouched = bytesBefore;
-      workspace.awaitReads();
+      workspace.awaitReads(wasDiscarded);
     }
   }
 

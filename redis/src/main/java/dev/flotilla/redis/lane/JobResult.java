@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.waiting.Wait;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ public final class JobResult {
   Map<ByteString, Long> revisions = Map.of();
   Map<ByteString, Long> keysRead = Map.of();
   Map<ByteString, Long> keysChanged = Map.of();
+  @Nullable LimitExceeded exceeded;
   @Nullable Access denial;
   @Nullable Unserved unserved;
   @Nullable PartTimer timer;

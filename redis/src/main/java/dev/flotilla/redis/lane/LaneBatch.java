@@ -143,6 +143,7 @@ final class LaneBatch implements Persistence {
     lane().activeBatches -= held == null ? 1 : 0;
     lanes.linger(lane(), lanes.release(answered), deadline.ageNanos(now));
     lanes.offer(lane());
+    answered.forEach(job -> job.reportLimit(context.events));
     answered.forEach(job -> job.end(deadline.timer));
   }
 
@@ -164,6 +165,16 @@ final class LaneBatch implements Persistence {
       lane().activeBatches -= held == null ? 1 : 0;
       updateHolds();
     }
+  }
+
+  /** Stalls at once, and frees what an optimistic attempt has held. */
+  void leaveLane() {
+    useMemory(0);
+    reservations.release();
+    deadline.timer.enter(TimePart.QUEUED, context.nanoTime());
+    awaitedGroup = UNKNOWN_GROUP;
+    lane().activeBatches -= held == null ? 1 : 0;
+    updateHolds();
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.listing.DatabaseListing;
@@ -13,6 +14,7 @@ import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.waiting.Waiters;
@@ -27,6 +29,7 @@ public final class LaneContext {
   final KvService router;
   final CommandTable table;
   final IntSupplier maxValueBytes;
+  final LargeJobOptions largeJobs;
   final EngineEnvironment environment;
   final EngineEvents events;
   final DatabaseListing listing;
@@ -46,6 +49,7 @@ public final class LaneContext {
       RollCalls records,
       CommandTable table,
       IntSupplier maxValueBytes,
+      LargeJobOptions largeJobs,
       EngineEnvironment environment,
       EngineEvents events,
       DatabaseListing listing,
@@ -54,6 +58,7 @@ public final class LaneContext {
       RandomGenerator random) {
     this.router = router;
     this.table = table;
+    this.largeJobs = largeJobs;
     this.maxValueBytes = maxValueBytes;
     this.environment = environment;
     this.events = events;
@@ -64,6 +69,10 @@ public final class LaneContext {
     this.random = random;
     this.records = records;
     this.speculation = new SpeculativeReads(records);
+  }
+
+  boolean hasLargeTransactions() {
+    return router.layout().level() >= Levels.V0_6;
   }
 
   int maxTxnBytes() {

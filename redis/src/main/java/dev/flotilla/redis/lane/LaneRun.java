@@ -10,7 +10,9 @@ import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.RunAborted;
 import dev.flotilla.redis.view.StaleRead;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,6 +81,7 @@ final class LaneRun {
     } catch (RunAborted | RuntimeException e) {
       workspace.writes.rollBack(start);
       result.database = job.database;
+      result.exceeded = e instanceof LimitExceeded limit ? limit : null;
       result.reply = replyTo(e);
     }
     workspace.endJob(job);
@@ -86,11 +89,12 @@ final class LaneRun {
 
   private Reply replyTo(Throwable failure) {
     if (failure instanceof LimitExceeded limit) {
+      workspace.noteExceeded(limit);
       return limit.reply();
     }
     needsHigherTier = failure instanceof NeedsMoreTime;
     // After a missing record, the commands work on a state that never existed, and may fail.
-    if (!workspace.isDiscarded() && !needsHigherTier) {
+    if (!workspace.isDiscarded() && !workspace.isInterrupted() && !needsHigherTier) {
       sawStalePage = failure instanceof StaleRead;
       if (!sawStalePage) {
         LOG.error("a Redis command failed", failure);
@@ -103,13 +107,29 @@ final class LaneRun {
    * @param contended the key of the last conflict, or null
    */
   CommitPlan plan(@Nullable ByteString contended) {
-    List<Command> messages = workspace.writes.messageWrites(context.maxValueBytes.getAsInt());
-    boolean makesRoom =
-        workspace.space.makesRoom() && context.router.layout().level() >= Levels.V0_5;
-    CommitPlan plan =
-        new CommitPlan(workspace.reads, contended, messages, JobTrace.notes(traces), makesRoom);
+    CommitPlan plan = new CommitPlan(workspace.reads, contended, messages(), notes(), makesRoom());
     quotas.mark(plan.ops(), context.router.layout().level());
     return plan;
+  }
+
+  List<Command> messages() {
+    return workspace.writes.messageWrites(context.maxValueBytes.getAsInt());
+  }
+
+  Map<BatchKey, ByteString> notes() {
+    return JobTrace.notes(traces);
+  }
+
+  private boolean makesRoom() {
+    return workspace.space.makesRoom() && context.router.layout().level() >= Levels.V0_5;
+  }
+
+  /** Adds the flags for full disks and quotas to a write of a large job. */
+  Command marked(Command write) {
+    List<Command> ops =
+        Arrays.asList(makesRoom() ? write.toBuilder().setMakesRoom(true).build() : write);
+    quotas.mark(ops, Levels.V0_6);
+    return ops.getFirst();
   }
 
   /** Completes the results and the metrics, once the replies are final. */

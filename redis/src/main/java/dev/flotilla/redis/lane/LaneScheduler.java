@@ -15,6 +15,7 @@ public final class LaneScheduler {
   private final LaneContext context;
   private final Lanes lanes;
   private final Committer committer;
+  private final LargeJobQueue largeJobs;
   private final List<LaneBatch> started = new ArrayList<>();
   private List<Lane> ready = new ArrayList<>();
 
@@ -22,6 +23,7 @@ public final class LaneScheduler {
     this.context = context;
     this.lanes = new Lanes(context, this::startSoon);
     this.committer = new Committer(context);
+    this.largeJobs = new LargeJobQueue(context);
   }
 
   /**
@@ -80,7 +82,7 @@ public final class LaneScheduler {
       context.after(STALL_CHECK_NANOS, this::checkForStalls);
     }
     started.add(batch);
-    return new BatchProcessor(context, committer, batch, this::start);
+    return new BatchProcessor(context, committer, largeJobs, batch, this::start);
   }
 
   /** One timer checks all batches, because few of them live long enough to need their own. */

@@ -25,4 +25,8 @@ public final class MultiReplies {
     bytes += RespEncoder.heapBytes(RespVersion.RESP2, reply);
     return bytes <= MAX_BYTES;
   }
+
+  long bytes() {
+    return bytes;
+  }
 }

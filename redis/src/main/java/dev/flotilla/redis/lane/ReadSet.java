@@ -16,6 +16,7 @@ import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -40,6 +41,11 @@ final class ReadSet {
   /** Read only to learn a group's time, which comes even with an absent key. */
   private static final ByteString CLOCK = ByteString.copyFromUtf8("redis/clock");
 
+  /** A large job with more keys keeps only tiny values, unless a command has asked for them. */
+  private static final int FEW_KEYS = 1_024;
+
+  private static final int TINY_VALUE_BYTES = 32;
+
   private final PageCache cache;
   private final Map<ByteString, BatchKey> keys = new LinkedHashMap<>();
   private final List<BatchKey> wanted = new ArrayList<>();
@@ -53,13 +59,43 @@ final class ReadSet {
   private long clockMillis;
   private long estimatedMillis;
   private long bytes;
+  private long pageBytes;
+  private long nameBytes;
+  private boolean dropsUnwantedValues;
 
   ReadSet(PageCache cache) {
     this.cache = cache;
   }
 
   BatchKey key(ByteString name) {
-    return keys.computeIfAbsent(name, BatchKey::new);
+    int before = keys.size();
+    BatchKey key = keys.computeIfAbsent(name, BatchKey::new);
+    nameBytes += keys.size() > before ? name.size() : 0;
+    return key;
+  }
+
+  long nameBytes() {
+    return nameBytes;
+  }
+
+  /** Lets a DEL or an EXPIRE of many keys take memory only for their names. */
+  void dropUnwantedValues() {
+    dropsUnwantedValues = true;
+  }
+
+  private boolean wantsOnlyTinyValue(BatchKey key) {
+    return dropsUnwantedValues
+        && keys.size() > FEW_KEYS
+        && key.wantedStringBytes != Integer.MAX_VALUE;
+  }
+
+  /** Forgets all pages if they exceed this size. Only those of locked keys can be read again. */
+  void dropPagesAbove(long maxBytes) {
+    if (pageBytes > maxBytes) {
+      keys.values().forEach(key -> key.parts = Map.of());
+      bytes -= pageBytes;
+      pageBytes = 0;
+    }
   }
 
   /** The keys in the order of their first use. */
@@ -101,8 +137,26 @@ final class ReadSet {
     key.wantedStringBytes = Integer.MAX_VALUE;
   }
 
+  void wantDeclaredKeys(Job job) {
+    if (job.watched != null) {
+      job.watched.keySet().forEach(key -> want(key(key)));
+    }
+    for (Invocation command : job.commands) {
+      if (command.spec().has(CommandFlag.CALLS_FUNCTION)) {
+        want(key(RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS)));
+      }
+      if (!command.isBlind()) {
+        for (ByteString key : command.keys()) {
+          if (key.size() <= RedisKeys.MAX_KEY_BYTES) {
+            wantFor(command.spec(), key(key));
+          }
+        }
+      }
+    }
+  }
+
   /** Requests a declared key, with as much of its value as the command probably needs. */
-  void wantFor(CommandSpec command, BatchKey key) {
+  private void wantFor(CommandSpec command, BatchKey key) {
     want(key);
     if (command.has(CommandFlag.READS_STRINGS)) {
       wantValue(key);
@@ -232,28 +286,32 @@ final class ReadSet {
     bytes += result.bytes();
   }
 
+  List<BatchKey> wanted() {
+    return wanted;
+  }
+
   boolean wantsKeys() {
     return !wanted.isEmpty();
   }
 
   /** Builds as many of the pending reads as fit into one request at this cluster level. */
-  List<Command> nextRequest(int level) {
+  List<Command> nextRequest(int level, int maxKeys, int maxParts) {
     List<Command> ops = new ArrayList<>();
     int parts = 0;
     int room = TxnLimits.maxBytes(level);
     for (BatchKey key : wanted) {
       room -= key.name.size();
-      if (room < TxnLimits.PART_OVERHEAD_BYTES || ops.size() == TxnLimits.MAX_OPS) {
+      if (room < TxnLimits.PART_OVERHEAD_BYTES || ops.size() == maxKeys || parts == maxParts) {
         break;
       }
       Read.Builder read = Read.newBuilder().setKey(key.name).setAnyType(true);
       if (key.isRead()) {
         read.setOmitValue(key.leftOutBytes == 0 || key.leftOutBytes > key.wantedStringBytes);
       } else if (level >= Levels.V0_5 && key.wantedStringBytes != Integer.MAX_VALUE) {
-        read.setMaxStringBytes(key.wantedStringBytes);
+        read.setMaxStringBytes(wantsOnlyTinyValue(key) ? TINY_VALUE_BYTES : key.wantedStringBytes);
       }
       for (long part : Objects.requireNonNull(key.wantedParts)) {
-        if (room < TxnLimits.PART_OVERHEAD_BYTES || parts == TxnLimits.MAX_PARTS) {
+        if (room < TxnLimits.PART_OVERHEAD_BYTES || parts == maxParts) {
           break;
         }
         room -= TxnLimits.PART_OVERHEAD_BYTES;
@@ -284,7 +342,7 @@ final class ReadSet {
         accept(key, result);
       }
     }
-    wanted.removeIf(key -> key.wantedParts == null);
+    wanted.subList(0, asked.size()).removeIf(key -> key.wantedParts == null);
     return unchanged;
   }
 
@@ -300,9 +358,12 @@ final class ReadSet {
       key.changeRevision = revisionOf(result);
       if (present) {
         KeyType type = KeyType.of(result.getType());
-        key.stored = new Item(type, result.getValue(), result.getExpiresAtMillis());
-        key.leftOutBytes = result.getValueBytes();
-        bytes += result.getValue().size();
+        boolean drops = wantsOnlyTinyValue(key) && result.getValue().size() > TINY_VALUE_BYTES;
+        key.stored =
+            new Item(
+                type, drops ? ByteString.EMPTY : result.getValue(), result.getExpiresAtMillis());
+        key.leftOutBytes = drops ? result.getValue().size() : result.getValueBytes();
+        bytes += key.stored.value().size();
       }
     } else if (key.stored != null
         && result.hasValue()
@@ -333,6 +394,7 @@ final class ReadSet {
       wantedParts.remove(part.getNumber());
       key.parts.put(part.getNumber(), part.getContent());
       bytes += part.getContent().size();
+      pageBytes += part.getContent().size();
       if (part.hasContent()) {
         cache.put(key.name, part.getNumber(), part.getContent());
       }

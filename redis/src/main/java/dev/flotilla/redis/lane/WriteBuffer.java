@@ -3,10 +3,11 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.large.LargeJobMemory;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -22,6 +23,9 @@ final class WriteBuffer {
   private static final long MAX_BYTES = TxnLimits.MAX_REWRITTEN_BYTES;
 
   private static final int MESSAGE_OVERHEAD_BYTES = 64;
+
+  /** The objects around one edited page, until a large job has staged it. */
+  private static final int LARGE_EDIT_BYTES = 200;
 
   record Savepoint(int undos, int messages, long bytes) {}
 
@@ -69,6 +73,17 @@ final class WriteBuffer {
   private int job;
   private long bytes;
   private boolean overflowed;
+
+  /** Limits the writes of a large job; null for all others. */
+  private final @Nullable LargeJobMemory memory;
+
+  WriteBuffer(@Nullable LargeJobMemory memory) {
+    this.memory = memory;
+  }
+
+  long bytes() {
+    return bytes;
+  }
 
   /** Makes the writes so far final, and returns the next job's number, from 1. */
   int beginJob() {
@@ -136,7 +151,15 @@ final class WriteBuffer {
 
   /** Sets or deletes the key, and drops its parts. */
   void replace(BatchKey key, @Nullable Item item, long ttlMillis) {
-    set(key, new BatchKey.Version(item, ttlMillis, true, true, null, job));
+    set(key, new BatchKey.Version(item, ttlMillis, true, true, null, null, job));
+  }
+
+  /** Makes a key a copy of a collection, without reading its pages. */
+  void copy(BatchKey source, BatchKey target, Item item) {
+    Map<Long, BatchKey.Edit> edits = source.version == null ? null : source.version.edits();
+    edits = edits == null ? null : new LinkedHashMap<>(edits);
+    set(target, new BatchKey.Version(item, 0, true, true, edits, source.partsOwner(), job));
+    grow(edits == null ? 0 : edits.size() * LARGE_EDIT_BYTES);
   }
 
   /** Updates the key, and keeps its parts. The key's current state must be known. */
@@ -145,9 +168,15 @@ final class WriteBuffer {
     set(
         key,
         old == null
-            ? new BatchKey.Version(item, 0, valueChanged, key.stored == null, null, job)
+            ? new BatchKey.Version(item, 0, valueChanged, key.stored == null, null, null, job)
             : new BatchKey.Version(
-                item, 0, valueChanged || old.valueChanged(), old.partsDropped(), old.edits(), job));
+                item,
+                0,
+                valueChanged || old.valueChanged(),
+                old.partsDropped(),
+                old.edits(),
+                old.copyOf(),
+                job));
   }
 
   /** Writes one part of the key, or deletes it if {@code after} is empty. */
@@ -158,13 +187,25 @@ final class WriteBuffer {
     if (edits == null) {
       edits = new LinkedHashMap<>();
       long ttlMillis = version == null ? 0 : version.ttlMillis();
-      set(key, new BatchKey.Version(key.current(), ttlMillis, true, dropped, edits, job));
+      set(
+          key,
+          new BatchKey.Version(
+              key.current(),
+              ttlMillis,
+              true,
+              dropped,
+              edits,
+              version == null ? null : version.copyOf(),
+              job));
     }
     BatchKey.Edit old = edits.get(number);
     ByteString stored = old == null ? before : old.before();
-    edits.put(number, new BatchKey.Edit(dropped ? ByteString.EMPTY : stored, after, job));
+    edits.put(
+        number,
+        new BatchKey.Edit(dropped || memory != null ? ByteString.EMPTY : stored, after, job));
     undos.add(new PartUndo(edits, number, old));
-    grow(after.size() - (old == null ? -TxnLimits.PART_OVERHEAD_BYTES : old.after().size()));
+    int overhead = memory == null ? TxnLimits.PART_OVERHEAD_BYTES : LARGE_EDIT_BYTES;
+    grow(after.size() - (old == null ? -overhead : old.after().size()));
   }
 
   private void set(BatchKey key, BatchKey.Version version) {
@@ -181,9 +222,11 @@ final class WriteBuffer {
 
   void grow(int more) {
     bytes += more;
-    if (bytes > MAX_BYTES) {
+    if (memory != null) {
+      memory.check();
+    } else if (bytes > MAX_BYTES) {
       overflowed = true;
-      throw new LimitExceeded(
+      throw JobLimits.ORDINARY.exceeded(
           EngineErrors.tooMuchWritten(TxnLimits.MAX_BYTES)
               + ", in values and pages of at most "
               + EngineErrors.mebibytes(MAX_BYTES));

@@ -23,6 +23,10 @@
  * <p>A batch that takes long <i>stalls</i>: its lane goes on without it, except for the jobs that
  * depend on it. A single plain SET needs no lane at all ({@code DirectSets}).
  *
+ * <p>A job that exceeds the limits of one transaction runs again as a {@code LargeJob}, which locks
+ * its keys before it reads them ({@code LockingReader}), and commits in steps ({@code
+ * LargeCommit}).
+ *
  * <p>A {@code LaneRun} and the classes that it uses may run on any thread, one at a time. The
  * others are confined to the engine loop, unless they say otherwise.
  */

@@ -14,11 +14,11 @@ import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.Pops;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeList;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +63,7 @@ final class ListSearches {
     if (!list.exists()) {
       return Reply.ZERO;
     }
-    List<Long> pivot = new Search(arguments.get(3), 0, 1).in(list, ALL, false);
+    List<Long> pivot = new Search(context.limits(), arguments.get(3), 0, 1).in(list, ALL, false);
     if (pivot.isEmpty()) {
       return Reply.integer(-1);
     }
@@ -78,7 +78,8 @@ final class ListSearches {
     long count = Arguments.integer(arguments.get(2));
     TreeList list = TreeList.open(context, arguments.get(1));
     long wanted = count == 0 || count == Long.MIN_VALUE ? ALL : Math.abs(count);
-    List<Long> found = new Search(arguments.get(3), 0, wanted).in(list, ALL, count < 0);
+    List<Long> found =
+        new Search(context.limits(), arguments.get(3), 0, wanted).in(list, ALL, count < 0);
     if (!list.incomplete()) {
       removeAll(list, count < 0 ? found : found.reversed());
       list.save();
@@ -116,7 +117,8 @@ final class ListSearches {
     TreeList list = TreeList.open(context, arguments.get(1));
     long skipped = rank < 0 ? -(rank + 1) : rank - 1;
     List<Long> found =
-        new Search(arguments.get(2), skipped, count == 0 ? ALL : Math.max(1, count))
+        new Search(
+                context.limits(), arguments.get(2), skipped, count == 0 ? ALL : Math.max(1, count))
             .in(list, compared == 0 ? ALL : compared, rank < 0);
     if (count >= 0) {
       return Reply.array(found.stream().map(Reply::integer).toList());
@@ -134,12 +136,14 @@ final class ListSearches {
   }
 
   private static final class Search {
+    private final JobLimits limits;
     private final ByteString element;
     private final long wanted;
     private final List<Long> found = new ArrayList<>();
     private long toSkip;
 
-    Search(ByteString element, long toSkip, long wanted) {
+    Search(JobLimits limits, ByteString element, long toSkip, long wanted) {
+      this.limits = limits;
       this.element = element;
       this.toSkip = toSkip;
       this.wanted = wanted;
@@ -155,7 +159,7 @@ final class ListSearches {
     private boolean onMatch(long index) {
       if (toSkip-- <= 0) {
         found.add(index);
-        ReplyLimit.require(found.size(), 0);
+        limits.requireElements(found.size(), 0);
       }
       return found.size() < wanted;
     }

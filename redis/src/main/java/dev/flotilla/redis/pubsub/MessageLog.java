@@ -143,4 +143,8 @@ public final class MessageLog {
         : head.substring(0, head.size() - 1)
             .concat(ByteString.copyFromUtf8(Integer.toString(number)));
   }
+
+  public static boolean isFirstPiece(ByteString key) {
+    return key.endsWith(FIRST_PIECE);
+  }
 }

@@ -147,7 +147,7 @@ public final class DumpCommands {
                 size[0] += element.bytes() + ELEMENT_BYTES;
                 context.charge(element.bytes() + ELEMENT_WORK);
                 // The first is limited as an element.
-                StoredCollection.requireWritable(elements.isEmpty() ? 0 : size[0]);
+                context.limits().requireWritable(elements.isEmpty() ? 0 : size[0]);
               }
               elements.add(element);
             });

@@ -3,6 +3,7 @@ package dev.flotilla.redis.runtime;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Passes work between threads. Each method names its executor, so no pool is ever implied. */
 public final class Handover {
@@ -34,5 +35,29 @@ public final class Handover {
   /** Passes the future's value on in a task of the executor, which throws if the future failed. */
   public static <T> void then(CompletableFuture<T> future, Executor executor, Consumer<T> next) {
     var _ = future.whenComplete((_, _) -> executor.execute(() -> next.accept(future.resultNow())));
+  }
+
+  /** Repeats an asynchronous step on the loop, until it yields false or fails. */
+  public static CompletableFuture<?> repeat(
+      Executor loop, Supplier<CompletableFuture<Boolean>> step) {
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    repeat(loop, step, done);
+    return done;
+  }
+
+  private static void repeat(
+      Executor loop, Supplier<CompletableFuture<Boolean>> step, CompletableFuture<Boolean> done) {
+    var _ =
+        CompletableFuture.completedFuture(true)
+            .thenCompose(_ -> step.get())
+            .whenComplete((again, failure) -> {
+              if (failure != null) {
+                done.completeExceptionally(failure);
+              } else if (again) {
+                loop.execute(() -> repeat(loop, step, done));
+              } else {
+                done.complete(true);
+              }
+            });
   }
 }

@@ -12,8 +12,6 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.ReplyLimit;
-import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeMembers;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -107,7 +105,7 @@ final class SetAlgebra {
   private static CommandHandler storing(Operation operation) {
     return (context, arguments) -> {
       List<ByteString> members = operation.apply(context, arguments.subList(2, arguments.size()));
-      StoredCollection.requireWritable(members.stream().mapToLong(ByteString::size).sum());
+      context.limits().requireWritable(members.stream().mapToLong(ByteString::size).sum());
       TreeMembers destination = TreeMembers.replacing(context, arguments.get(1));
       members.forEach(destination::add);
       destination.save();
@@ -141,9 +139,11 @@ final class SetAlgebra {
 
   private static List<ByteString> union(CommandContext context, List<ByteString> keys) {
     List<TreeMembers> sets = open(context, keys);
-    ReplyLimit.require(
-        sets.stream().mapToLong(TreeMembers::size).sum(),
-        sets.stream().mapToLong(TreeMembers::bytes).sum());
+    context
+        .limits()
+        .requireElements(
+            sets.stream().mapToLong(TreeMembers::size).sum(),
+            sets.stream().mapToLong(TreeMembers::bytes).sum());
     Set<ByteString> members = new LinkedHashSet<>();
     for (TreeMembers set : sets) {
       members.addAll(set.all());
@@ -181,7 +181,7 @@ final class SetAlgebra {
     long from = 0;
     long to = Math.max(limit, FIRST_WINDOW);
     while (from < size && common.size() < limit) {
-      ReplyLimit.require(Math.min(to, size), 0);
+      context.limits().requireElements(Math.min(to, size), 0);
       for (ByteString member : smallest.range(from, to)) {
         if (common.size() < limit && isInAll(others, member)) {
           common.add(member);

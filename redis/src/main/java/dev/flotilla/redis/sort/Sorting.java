@@ -7,7 +7,6 @@ import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Floats;
 import dev.flotilla.redis.syntax.Integers;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeList;
 import dev.flotilla.redis.tree.TreeMembers;
@@ -110,7 +109,7 @@ final class Sorting {
   private <T> List<ByteString> select(StoredCollection<T> source, Function<T, ByteString> element) {
     IndexRange all = IndexRange.between(0, source.size());
     IndexRange range = keepsOrder ? limited(all, descending) : all;
-    ReplyLimit.require(range.length(), 0);
+    context.limits().requireElements(range.length(), 0);
     context.charge(range.length() * ELEMENT_COST);
     List<ByteString> elements =
         source.range(range.from(), range.to()).stream().map(element).toList();
@@ -137,7 +136,7 @@ final class Sorting {
     for (ByteString element : elements) {
       ByteString weight = by.valueFor(context, element);
       bytes += weight == null ? 0 : weight.size();
-      ReplyLimit.require(0, bytes);
+      context.limits().requireElements(0, bytes);
       weighed.add(
           alphabetical
               ? new Weighed(element, 0, weight)
@@ -161,7 +160,7 @@ final class Sorting {
 
   private Reply answer(List<ByteString> elements) {
     long size = (long) elements.size() * gets.size();
-    ReplyLimit.require(size, 0);
+    context.limits().requireElements(size, 0);
     context.charge(size * ELEMENT_COST);
     List<@Nullable ByteString> values = new ArrayList<>((int) size);
     long bytes = 0;
@@ -169,7 +168,7 @@ final class Sorting {
       for (SortPattern get : gets) {
         ByteString value = get.valueFor(context, element);
         bytes += value == null ? 0 : value.size();
-        ReplyLimit.require(0, bytes);
+        context.limits().requireElements(0, bytes);
         values.add(value);
       }
     }
@@ -180,7 +179,7 @@ final class Sorting {
       }
       return Reply.array(replies);
     }
-    StoredCollection.requireWritable(bytes);
+    context.limits().requireWritable(bytes);
     TreeList list = TreeList.replacing(context, destination);
     for (ByteString value : values) {
       list.addLast(value == null ? ByteString.EMPTY : value);

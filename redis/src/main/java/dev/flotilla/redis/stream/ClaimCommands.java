@@ -16,6 +16,7 @@ import dev.flotilla.redis.tree.PendingEntries.Pending;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -63,12 +64,13 @@ final class ClaimCommands {
     long deliveries = -1;
 
     boolean onlyIds;
-    private final StreamNews news = new StreamNews();
+    private final StreamNews news;
 
-    Claim(long now, long minIdleMillis) {
+    Claim(JobLimits limits, long now, long minIdleMillis) {
       this.now = now;
       this.minIdleMillis = minIdleMillis;
       this.deliveredAtMillis = now;
+      news = new StreamNews(limits);
     }
 
     boolean isIdle(Pending entry) {
@@ -88,7 +90,9 @@ final class ClaimCommands {
 
   private static Reply xclaim(CommandContext context, List<ByteString> arguments) {
     OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
-    Claim claim = new Claim(context.now(), number(arguments.get(4), "min-idle-time", "XCLAIM"));
+    Claim claim =
+        new Claim(
+            context.limits(), context.now(), number(arguments.get(4), "min-idle-time", "XCLAIM"));
     List<Id> ids =
         arguments.stream()
             .skip(5)
@@ -138,7 +142,7 @@ final class ClaimCommands {
   private static Reply xautoclaim(CommandContext context, List<ByteString> arguments) {
     long minIdle = number(arguments.get(4), "min-idle-time", "XAUTOCLAIM");
     Id start = StreamIds.parseStart(arguments.get(5));
-    Claim claim = new Claim(context.now(), minIdle);
+    Claim claim = new Claim(context.limits(), context.now(), minIdle);
     long count = DEFAULT_COUNT;
     Options options = new Options(arguments, 6);
     while (options.hasNext()) {

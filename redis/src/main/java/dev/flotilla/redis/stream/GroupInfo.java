@@ -7,9 +7,9 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.GroupConsumers;
 import dev.flotilla.redis.tree.GroupConsumers.Consumer;
 import dev.flotilla.redis.tree.PendingEntries.Pending;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.StreamGroups;
 import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,6 +17,11 @@ import java.util.List;
 final class GroupInfo {
   private long elements;
   private long bytes;
+  private final JobLimits limits;
+
+  GroupInfo(JobLimits limits) {
+    this.limits = limits;
+  }
 
   /** For XINFO GROUPS. */
   Reply brief(OpenGroup group) {
@@ -72,7 +77,7 @@ final class GroupInfo {
   private Reply full(OpenGroup group, Consumer consumer, long count) {
     List<Reply> pending = new ArrayList<>();
     for (Pending entry : group.pending.between(Id.MIN, Id.MAX, count, consumer)) {
-      ReplyLimit.require(++elements, bytes);
+      limits.requireElements(++elements, bytes);
       pending.add(
           Reply.array(
               StreamIds.reply(entry.id()),
@@ -97,7 +102,7 @@ final class GroupInfo {
 
   private Reply name(ByteString name) {
     bytes += name.size();
-    ReplyLimit.require(++elements, bytes);
+    limits.requireElements(++elements, bytes);
     return Reply.bulk(name);
   }
 }

@@ -23,10 +23,11 @@ final class GroupReads {
   private final CommandContext context;
   private final ReadOptions options;
   private final ReadOptions.Member member;
-  private final StreamNews news = new StreamNews();
+  private final StreamNews news;
 
   private GroupReads(CommandContext context, ReadOptions options, ReadOptions.Member member) {
     this.context = context;
+    this.news = new StreamNews(context.limits());
     this.options = options;
     this.member = member;
   }

@@ -12,10 +12,10 @@ import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.GroupConsumers.Consumer;
 import dev.flotilla.redis.tree.PendingEntries.Pending;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +84,7 @@ final class PendingCommands {
   private static Reply xpending(CommandContext context, List<ByteString> arguments) {
     Search search = arguments.size() == 3 ? null : Search.parse(arguments);
     OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
-    return search == null ? summary(group) : list(group, search, context.now());
+    return search == null ? summary(group) : list(group, search, context.now(), context.limits());
   }
 
   private static Reply summary(OpenGroup group) {
@@ -107,7 +107,7 @@ final class PendingCommands {
         Reply.array(owners));
   }
 
-  private static Reply list(OpenGroup group, Search search, long now) {
+  private static Reply list(OpenGroup group, Search search, long now, JobLimits limits) {
     Consumer owner = search.consumer == null ? null : group.consumers.find(search.consumer);
     if (search.consumer != null && owner == null) {
       return Reply.EMPTY_ARRAY;
@@ -134,7 +134,7 @@ final class PendingCommands {
                   Reply.integer(entry.deliveries())));
         }
       }
-      ReplyLimit.require(found.size(), bytes);
+      limits.requireElements(found.size(), bytes);
       if (entries.size() < slice || entries.getLast().id().equals(search.last)) {
         break;
       }

@@ -11,6 +11,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -50,7 +51,7 @@ final class StreamInfo {
   }
 
   private static Reply groups(CommandContext context, List<ByteString> arguments) {
-    return eachGroup(open(context, arguments), new GroupInfo()::brief);
+    return eachGroup(open(context, arguments), new GroupInfo(context.limits())::brief);
   }
 
   private static Reply eachGroup(TreeStream stream, Function<OpenGroup, Reply> description) {
@@ -62,7 +63,7 @@ final class StreamInfo {
 
   private static Reply consumers(CommandContext context, List<ByteString> arguments) {
     OpenGroup group = OpenGroup.ofSubcommand(open(context, arguments), arguments);
-    GroupInfo info = new GroupInfo();
+    GroupInfo info = new GroupInfo(context.limits());
     long now = context.now();
     return Reply.array(
         group.consumers.all().stream().map(consumer -> info.brief(group, consumer, now)).toList());
@@ -94,8 +95,8 @@ final class StreamInfo {
           entryOrNull(stream.range(Math.max(0, stream.size() - 1), stream.size())));
     } else {
       long count = countOfFull(arguments);
-      GroupInfo groups = new GroupInfo();
-      put(info, "entries", new StreamNews().entries(stream.range(0, count)));
+      GroupInfo groups = new GroupInfo(context.limits());
+      put(info, "entries", new StreamNews(context.limits()).entries(stream.range(0, count)));
       put(info, "groups", eachGroup(stream, group -> groups.full(group, count)));
     }
     return Reply.map(info);
@@ -123,7 +124,9 @@ final class StreamInfo {
   }
 
   private static Reply entryOrNull(List<TreeStream.Item> items) {
-    return items.isEmpty() ? Reply.NULL : new StreamNews().entry(items.getFirst());
+    return items.isEmpty()
+        ? Reply.NULL
+        : new StreamNews(JobLimits.ORDINARY).entry(items.getFirst());
   }
 
   static void put(List<Reply> info, String name, Reply value) {

@@ -2,9 +2,9 @@ package dev.flotilla.redis.stream;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,6 +23,11 @@ final class StreamNews {
   private long count;
   private long strings;
   private long bytes;
+  private final JobLimits limits;
+
+  StreamNews(JobLimits limits) {
+    this.limits = limits;
+  }
 
   /** Counts an entry, and gives its reply. */
   Reply entry(TreeStream.Item item) {
@@ -30,7 +35,7 @@ final class StreamNews {
     count++;
     strings += fields.size();
     bytes += item.payload().size();
-    ReplyLimit.require(strings / 2, bytes);
+    limits.requireElements(strings / 2, bytes);
     return Reply.array(StreamIds.reply(item.id()), Reply.bulks(fields));
   }
 

@@ -73,7 +73,7 @@ final class StreamReads {
       return Reply.NULL_ARRAY;
     }
     List<TreeStream.Item> items = between(stream, start, end, Math.max(0, count), reverse);
-    return new StreamNews().entries(reverse ? items.reversed() : items);
+    return new StreamNews(context.limits()).entries(reverse ? items.reversed() : items);
   }
 
   private static List<TreeStream.Item> between(
@@ -90,7 +90,7 @@ final class StreamReads {
     long count =
         options.count() > 0 ? options.count() : context.isRetry() ? COUNT_AFTER_WAITING : ALL;
     List<ByteString> again = new ArrayList<>(arguments.subList(0, arguments.size() - keys.size()));
-    StreamNews news = new StreamNews();
+    StreamNews news = new StreamNews(context.limits());
     for (int i = 0; i < keys.size(); i++) {
       ByteString key = keys.get(i);
       TreeStream stream =

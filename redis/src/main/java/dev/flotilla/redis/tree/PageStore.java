@@ -5,14 +5,18 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.RedisLimit;
 import dev.flotilla.redis.view.TreeForm;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The pages of one key while a command works on them. The view gets no write before the save. */
@@ -25,11 +29,18 @@ final class PageStore {
   /** It also ends a walk through imported pages that name the same children over and over. */
   private static final long MAX_TOUCHED_BYTES = 256 << 20;
 
+  private static final long MAX_TOUCHED_BYTES_IF_LARGE = 64L << 30;
   private static final int LEAST_PAGE_BYTES = 512;
+
+  /** The objects around a command's own copy of a page, and its spare room. */
+  private static final int PAGE_OVERHEAD_BYTES = 400;
+
+  private static final int REMOVAL_BYTES = 32;
 
   final KeyType type;
   final PageSizes sizes;
   final RootRecord root;
+  final JobLimits limits;
 
   private final KeyView view;
   private final ByteString key;
@@ -45,6 +56,7 @@ final class PageStore {
   private PageStore(
       KeyView view, ByteString key, KeyType type, @Nullable Item item, PageSizes sizes) {
     this.view = view;
+    this.limits = view.limits();
     this.key = key;
     this.type = type;
     this.item = item;
@@ -95,8 +107,8 @@ final class PageStore {
   /** A child that may be changed. Null if it is not read yet. */
   @Nullable Page child(TreeForm form, Page parent, int index) {
     Page child = peek(form, parent, index, PageBytes.NONE);
-    if (child != null) {
-      held.put(child.number, child);
+    if (child != null && held.put(child.number, child) == null) {
+      limits.requirePages(heapBytes(child));
     }
     return child;
   }
@@ -127,10 +139,34 @@ final class PageStore {
     return child;
   }
 
+  private static long heapBytes(Page page) {
+    return (long) page.length() + PAGE_OVERHEAD_BYTES;
+  }
+
+  /** See {@link KeyView#streamParts}. It reads ahead among the child's siblings. */
+  void stream(Page parent, int index, boolean backwards) {
+    if (!held.containsKey(parent.childNumber(index))) {
+      view.streamParts(
+          key,
+          parent.childNumber(index),
+          parent.childStamp(index),
+          () ->
+              IntStream.iterate(
+                      index, i -> i >= 0 && i < parent.count(), i -> backwards ? i - 1 : i + 1)
+                  .mapToObj(parent::childNumber)
+                  .toList());
+    }
+  }
+
   private void charge(int pageBytes) {
     touchedBytes += Math.max(pageBytes, LEAST_PAGE_BYTES);
-    if (touchedBytes > MAX_TOUCHED_BYTES) {
+    if (touchedBytes > MAX_TOUCHED_BYTES_IF_LARGE) {
       throw new LimitExceeded(
+          RedisLimit.TIME,
+          "ERR the command exceeds the limit of 64 GiB that it may pass in one collection");
+    }
+    if (touchedBytes > MAX_TOUCHED_BYTES && !limits.isLarge()) {
+      throw limits.exceeded(
           "ERR the command exceeds the limit of 256 MiB that it may pass in one collection");
     }
   }
@@ -145,6 +181,7 @@ final class PageStore {
 
   /** Makes a new page a part of the key. */
   void add(Page page) {
+    limits.requirePages(PAGE_OVERHEAD_BYTES);
     page.number = root.numbers.take();
     held.put(page.number, page);
     markChanged(page);
@@ -164,6 +201,7 @@ final class PageStore {
   void remove(long number) {
     charge(0);
     Page page = held.remove(number);
+    limits.requirePages(page == null ? REMOVAL_BYTES : -heapBytes(page));
     if (page == null || !page.stored.isEmpty()) {
       removed.add(number);
     }
@@ -206,7 +244,12 @@ final class PageStore {
       view.deletePart(key, number);
     }
     removed.clear();
-    for (Page page : held.values()) {
+    for (Iterator<Page> pages = held.values().iterator(); pages.hasNext(); ) {
+      Page page = pages.next();
+      if (limits.isLarge()) {
+        pages.remove(); // or all pages would be in memory twice
+        limits.requirePages(-heapBytes(page));
+      }
       if (page.changed) {
         ByteString part = page.toPart();
         view.putPart(key, page.number, page.stored, part);

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,14 +18,14 @@ public final class Picks {
    * Ranks in random order.
    *
    * @param count up to this many different ones; if it is negative, exactly so many that may repeat
-   * @throws dev.flotilla.redis.view.LimitExceeded if they pass the {@link ReplyLimit}
+   * @throws dev.flotilla.redis.view.LimitExceeded if they pass the job's limits
    */
-  public static long[] ranks(RandomGenerator random, long size, long count) {
+  public static long[] ranks(RandomGenerator random, long size, long count, JobLimits limits) {
     if (size == 0) {
       return new long[0];
     }
     long wanted = count < 0 ? -Math.max(count, -Long.MAX_VALUE) : Math.min(count, size);
-    ReplyLimit.require(wanted, 0);
+    limits.requireElements(wanted, 0);
     long[] ranks = new long[(int) wanted];
     // A shuffle of all ranks that stops early, and remembers only those that it has moved.
     Map<Long, Long> moved = new HashMap<>();

@@ -2,13 +2,13 @@ package dev.flotilla.redis.tree;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -62,21 +62,10 @@ public abstract sealed class StoredCollection<T>
   private static ByteString requireWithin(int maxBytes, ByteString element) {
     if (element.size() > maxBytes) {
       throw new LimitExceeded(
+          RedisLimit.VALUE_SIZE,
           "ERR an element exceeds the limit of " + maxBytes + " bytes (limits.value-bytes)");
     }
     return element;
-  }
-
-  /**
-   * Refuses a collection that is to be written whole before the work for it is done.
-   *
-   * @throws LimitExceeded if one transaction cannot write so many bytes
-   */
-  public static void requireWritable(long bytes) {
-    if (bytes > TxnLimits.MAX_BYTES) {
-      throw new LimitExceeded(
-          "ERR the collection exceeds the limit of 4.5 MiB that one command writes");
-    }
   }
 
   /** The bytes of a collection's root and of its leaves. The pages between them add little. */
@@ -137,7 +126,7 @@ public abstract sealed class StoredCollection<T>
   }
 
   /**
-   * @throws LimitExceeded if the range passes the {@link ReplyLimit}
+   * @throws LimitExceeded if the range passes the job's limits
    */
   public final List<T> range(long from, long to) {
     return reader.range(from, to, PagePrefetch.RANGE);
@@ -165,7 +154,7 @@ public abstract sealed class StoredCollection<T>
    * @param count up to this many different ones; if it is negative, exactly so many that may repeat
    */
   public final List<T> pick(RandomGenerator random, long count) {
-    return count >= size() ? all() : at(Picks.ranks(random, size(), count));
+    return count >= size() ? all() : at(Picks.ranks(random, size(), count, store.limits));
   }
 
   /**

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds and changes the elements of one B+tree. A change whose leaf is not read is skipped. */
 final class Tree {
+  /** An entry's lengths, and its offset in a page that is in memory. */
+  private static final long ENTRY_OVERHEAD_BYTES = 16;
+
   final PageStore store;
   final TreeForm form;
 
@@ -106,6 +109,7 @@ final class Tree {
 
   void insert(TreePath path, byte[] key, ByteString value) {
     if (path.reachesLeaf()) {
+      store.limits.requirePages(ENTRY_OVERHEAD_BYTES + key.length + value.size());
       path.leaf().insert(path.index(), key, value);
       repair(path, growth(path));
     }

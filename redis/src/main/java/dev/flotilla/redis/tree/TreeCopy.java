@@ -6,6 +6,7 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Copies a key with its parts. The pages keep their numbers and stamps. */
@@ -30,7 +31,11 @@ public final class TreeCopy {
       for (Page top : store.root.tops) {
         bytes += top.leafBytes();
       }
-      StoredCollection.requireWritable(bytes);
+      boolean hasPages = Arrays.stream(store.root.tops).anyMatch(top -> !top.isLeaf());
+      if (hasPages && source.copyUnread(from, item, target, to)) {
+        return true;
+      }
+      store.limits.requireWritable(bytes);
       for (int slot = 0; slot < store.root.tops.length; slot++) {
         collect(new Tree(store, slot), store.root.tops[slot], pages);
       }
@@ -49,7 +54,7 @@ public final class TreeCopy {
    * Asks for all pages of a collection, a level of its trees in each run.
    *
    * @return whether all are read
-   * @throws LimitExceeded if the collection passes the {@link ReplyLimit}
+   * @throws LimitExceeded if the collection passes the job's limits
    */
   public static boolean readAll(KeyView view, ByteString key, KeyType type) {
     PageStore store = PageStore.open(view, key, type, PageSizes.STANDARD);
@@ -57,7 +62,7 @@ public final class TreeCopy {
     for (Page top : store.root.tops) {
       bytes += top.leafBytes();
     }
-    ReplyLimit.require(new Tree(store, 0).size(), bytes);
+    store.limits.requireElements(new Tree(store, 0).size(), bytes);
     for (int slot = 0; slot < store.root.tops.length; slot++) {
       collect(new Tree(store, slot), store.root.tops[slot], new ArrayList<>());
     }

@@ -1,9 +1,10 @@
 package dev.flotilla.redis.tree;
 
+import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads many elements of a tree, within the {@link ReplyLimit}. */
+/** Reads many elements of a tree, within the job's limits. */
 final class TreeReader<T> {
   /** A step of a scan ends after this much, whatever count it was asked for. */
   static final long SLICE_BYTES = 1 << 20;
@@ -21,13 +22,16 @@ final class TreeReader<T> {
     if (from >= end) {
       return List.of();
     }
-    long bytes = tree.bytes() > ReplyLimit.MAX_BYTES ? bytesWithin(tree.top(), from, end) : 0;
+    long bytes =
+        tree.bytes() > JobLimits.ORDINARY_ELEMENT_BYTES || tree.store.limits.isLarge()
+            ? bytesWithin(tree.top(), from, end)
+            : 0;
     if (tree.store.incomplete()
-        && (end - from > ReplyLimit.MAX_ELEMENTS || bytes > ReplyLimit.MAX_BYTES)) {
+        && (end - from > JobLimits.ORDINARY_ELEMENTS || bytes > JobLimits.ORDINARY_ELEMENT_BYTES)) {
       // The ranks may be estimates.
       return List.of();
     }
-    ReplyLimit.require(end - from, bytes);
+    tree.store.limits.requireElements(end - from, bytes);
     List<T> items = new ArrayList<>((int) (end - from));
     new TreeWalk(tree, from, end, (_, leaf, index) -> items.add(reader.read(leaf, index)))
         .all(ahead);
@@ -49,7 +53,7 @@ final class TreeReader<T> {
       TreePath path = tree.at(rank, PagePrefetch.NONE);
       if (path.found) {
         bytes += path.leaf().entryBytes(path.index());
-        ReplyLimit.require(ranks.length, bytes);
+        tree.store.limits.requireElements(ranks.length, bytes);
         items.add(reader.read(path.leaf(), path.index()));
       }
     }

@@ -10,6 +10,9 @@ final class TreeWalk {
 
   private static final int WINDOW_GROWTH = 3;
 
+  /** A large job waits for the pages of a longer range as it goes, instead of collecting them. */
+  private static final long MIN_STREAMED_BYTES = 2 << 20;
+
   @FunctionalInterface
   interface EntryVisitor {
     /** False ends the walk. */
@@ -40,6 +43,7 @@ final class TreeWalk {
   private long maxElementBytes = Long.MAX_VALUE;
   private long passedBytes;
   private boolean missed;
+  private boolean streams;
 
   TreeWalk(Tree tree, long from, long to, EntryVisitor visitor) {
     this.tree = tree;
@@ -82,6 +86,16 @@ final class TreeWalk {
 
   private void run() {
     if (from < to) {
+      streams =
+          tree.store.limits.isLarge()
+              && maxElementBytes == Long.MAX_VALUE
+              && Math.min(
+                      (double) maxBytes,
+                      (double) tree.bytes() * (Math.min(to, tree.size()) - from) / tree.size())
+                  > MIN_STREAMED_BYTES;
+      if (streams && tree.store.incomplete()) {
+        return; // the run is discarded, and the ranks may be estimates
+      }
       walk(tree.top(), 0);
     }
   }
@@ -109,6 +123,9 @@ final class TreeWalk {
           return false;
         }
         continue;
+      }
+      if (streams && !missed) {
+        tree.store.stream(page, index, backwards);
       }
       Page child = tree.store.peek(tree.form, page, index, buffer);
       if (child == null) {

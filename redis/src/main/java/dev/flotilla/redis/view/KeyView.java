@@ -1,6 +1,8 @@
 package dev.flotilla.redis.view;
 
 import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,5 +102,21 @@ public interface KeyView {
 
   default JobLimits limits() {
     return JobLimits.ORDINARY;
+  }
+
+  /**
+   * Lets a large job wait for a part that it lacks. The part does not stay in the job's memory, so
+   * a command can pass a collection of any size.
+   *
+   * @param window gives the numbers to read: this one, and those that are needed next
+   */
+  default void streamParts(ByteString key, long number, long stamp, Supplier<List<Long>> window) {}
+
+  /**
+   * Replaces a key with a copy of a collection that does not expire, and leaves the reading of its
+   * parts to the commit. Returns false unless the job is large.
+   */
+  default boolean copyUnread(ByteString key, Item item, KeyView target, ByteString targetKey) {
+    return false;
   }
 }

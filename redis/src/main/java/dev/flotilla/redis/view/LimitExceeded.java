@@ -29,4 +29,8 @@ public final class LimitExceeded extends RunAborted {
   public Reply reply() {
     return Reply.error(text);
   }
+
+  public String text() {
+    return text;
+  }
 }

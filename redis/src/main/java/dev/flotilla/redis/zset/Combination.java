@@ -3,8 +3,8 @@ package dev.flotilla.redis.zset;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
-import dev.flotilla.redis.tree.ReplyLimit;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyView;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -47,6 +47,11 @@ final class Combination {
   private final List<Input> inputs = new ArrayList<>();
   private final Map<ByteString, Operand> opened = new HashMap<>();
   private Aggregate aggregate = Aggregate.SUM;
+  private final JobLimits limits;
+
+  Combination(JobLimits limits) {
+    this.limits = limits;
+  }
 
   /** A key that is named twice is opened once. */
   void add(KeyView view, ByteString key) {
@@ -72,7 +77,7 @@ final class Combination {
   }
 
   List<Scored> union() {
-    ReplyLimit.require(
+    limits.requireElements(
         inputs.stream().mapToLong(input -> input.set.size()).sum(),
         inputs.stream().mapToLong(input -> input.set.bytes()).sum());
     Map<ByteString, Double> scores = new LinkedHashMap<>();
@@ -145,7 +150,7 @@ final class Combination {
     if (others.contains(first)) {
       return new ArrayList<>();
     }
-    ReplyLimit.require(
+    limits.requireElements(
         others.stream().mapToLong(other -> Math.min(other.size(), first.size())).sum(), 0);
     Map<ByteString, Scored> result = new LinkedHashMap<>();
     inputs.getFirst().all().forEach(scored -> result.put(scored.member(), scored));
@@ -160,7 +165,7 @@ final class Combination {
   }
 
   private void limitLookups(long members) {
-    ReplyLimit.require(members * (inputs.size() - 1), 0);
+    limits.requireElements(members * (inputs.size() - 1), 0);
   }
 
   /** Redis's order, which decides how sums are rounded. */

@@ -2,7 +2,6 @@ package dev.flotilla.redis.zset;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
@@ -37,8 +36,10 @@ public final class ScoreSyntax {
   /** Replaces a key of any type with the members, and answers their number. */
   public static Reply store(CommandContext context, ByteString key, List<Scored> members) {
     // Each member is in both trees, with its score.
-    StoredCollection.requireWritable(
-        2 * members.stream().mapToLong(scored -> scored.member().size() + Double.BYTES).sum());
+    context
+        .limits()
+        .requireWritable(
+            2 * members.stream().mapToLong(scored -> scored.member().size() + Double.BYTES).sum());
     TreeZSet set = TreeZSet.replacing(context, key);
     for (Scored scored : members) {
       set.put(scored.member(), stored(scored.score()));

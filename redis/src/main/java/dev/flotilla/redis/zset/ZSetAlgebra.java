@@ -115,7 +115,7 @@ final class ZSetAlgebra {
       throw new CommandError(
           "ERR at least 1 input key is needed for '" + name(operation, output) + "' command");
     }
-    Combination combination = new Combination();
+    Combination combination = new Combination(context.limits());
     options.next(keys).forEach(key -> combination.add(context, key));
     boolean weighs = operation != Operation.DIFF && output != Output.COUNT;
     boolean withScores = false;

@@ -240,6 +240,10 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     return count[0];
   }
 
+  long lockedKeys() {
+    return machines.stream().mapToLong(machine -> machine.stats().lockedKeys()).sum();
+  }
+
   long storedParts() {
     sweep();
     long[] parts = {0};

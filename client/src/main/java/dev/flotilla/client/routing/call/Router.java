@@ -27,6 +27,7 @@ import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.client.routing.request.RawAnswer;
 import dev.flotilla.client.routing.request.RawRequest;
 import dev.flotilla.client.routing.request.SlotRequest;
+import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.client.routing.request.TxnService;
 import dev.flotilla.proto.client.v1.Members;
 import dev.flotilla.proto.level.Levels;
@@ -202,6 +203,11 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return combinesWrites(call)
         ? new BatchCall(this, withTimeout(call)).start(requests)
         : KvService.super.executeAll(requests, call);
+  }
+
+  @Override
+  public CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions call) {
+    return execute(step, call);
   }
 
   /** For a batch, or the step of a transaction. */

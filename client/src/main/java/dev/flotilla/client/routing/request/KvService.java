@@ -37,6 +37,13 @@ public interface KvService {
     return options.identity() == null && layout().level() >= CommandOperation.BATCH.level();
   }
 
+  /** Sends one step of a large transaction, which the caller coordinates. Only a router can. */
+  default CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
+    return CompletableFuture.completedFuture(
+        KvAnswer.Failed.notApplied(
+            0, 0, KvAnswer.FailureCode.INTERNAL, "this service sends no steps of transactions"));
+  }
+
   /** The newest known layout. Sends no requests. */
   Layout layout();
 

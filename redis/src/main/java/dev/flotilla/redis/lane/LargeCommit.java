@@ -1,0 +1,170 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.large.LargeAttempt;
+import dev.flotilla.redis.pubsub.MessageLog;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Sends the writes of a large job: first all pages, then the keys, and last the Commit. */
+final class LargeCommit {
+  private final LaneContext context;
+  private final LargeAttempt attempt;
+  private final LaneRun run;
+  private final List<BatchKey> written = new ArrayList<>();
+  private final List<LargeAttempt.Write> writes = new ArrayList<>();
+  private final List<LargeAttempt.StagedPage> pages = new ArrayList<>();
+
+  /** The keys whose pages are those that another key has stored, under the job's edits. */
+  private final Deque<BatchKey> copies = new ArrayDeque<>();
+
+  /** The Commit itself publishes to ordinary channels, so that their log is never locked. */
+  private final List<Command> messages = new ArrayList<>();
+
+  /** Takes time in proportion to the job, so call it on the job's thread. */
+  LargeCommit(LargeAttempt attempt, LaneRun run) {
+    this.context = run.workspace.context;
+    this.attempt = attempt;
+    this.run = run;
+    Map<BatchKey, ByteString> notes = run.notes();
+    for (BatchKey key : run.workspace.reads.keys()) {
+      if (key.version != null) {
+        add(key, key.version, notes.get(key));
+      }
+    }
+    run.messages().forEach(this::addMessages);
+  }
+
+  private void add(BatchKey key, BatchKey.Version version, @Nullable ByteString note) {
+    Command op = CommitPlan.withoutEdits(key, note);
+    if (op.hasCheck()) {
+      return;
+    }
+    // A new expiry makes the group rewrite the value.
+    long rewritten =
+        op.hasTouch() ? key.leftOutBytes + Objects.requireNonNull(key.stored).value().size() : 0;
+    written.add(key);
+    writes.add(
+        new LargeAttempt.Write(
+            key.name,
+            CommandOperation.of(op).bytes(op) + rewritten,
+            () -> run.marked(CommitPlan.withoutEdits(key, note))));
+    if (op.hasPut() && version.edits() != null) {
+      Command template = template(key);
+      version
+          .edits()
+          .forEach((number, edit) ->
+              pages.add(new LargeAttempt.StagedPage(template, number, edit.after())));
+    }
+    if (version.copyOf() != null) {
+      copies.add(key);
+    }
+  }
+
+  private Command template(BatchKey key) {
+    Put whole = CommitPlan.withoutEdits(key, null).getPut();
+    return run.marked(
+        Command.newBuilder()
+            .setPut(
+                Put.newBuilder()
+                    .setKey(key.name)
+                    .setType(whole.getType())
+                    .setKeepParts(whole.getKeepParts()))
+            .build());
+  }
+
+  /**
+   * Subscribers need all pieces of a log's value in one log entry, which only the Commit ensures.
+   */
+  private void addMessages(Command put) {
+    ByteString name = put.getPut().getKey();
+    boolean isInCommit = Slots.of(name) == Slots.of(MessageLog.HEAD);
+    if (isInCommit) {
+      messages.add(run.marked(put));
+    } else {
+      written.add(run.workspace.reads.key(name));
+      writes.add(
+          new LargeAttempt.Write(name, CommandOperation.PUT.bytes(put), () -> run.marked(put)));
+    }
+    if (isInCommit
+        ? CommandOperation.bytesOfAll(messages) > TxnLimits.MAX_BYTES
+        : !MessageLog.isFirstPiece(name)) {
+      throw new LimitExceeded(
+          "ERR a MULTI or script may publish at most "
+              + EngineErrors.mebibytes(
+                  isInCommit ? TxnLimits.MAX_BYTES : context.maxValueBytes.getAsInt()));
+    }
+  }
+
+  /** Whether the attempt must have its anchor in the slot of the messages. */
+  boolean publishes() {
+    return !messages.isEmpty();
+  }
+
+  CompletableFuture<?> send(LockingReader reader) {
+    if (writes.isEmpty() && messages.isEmpty()) {
+      return attempt.confirm();
+    }
+    return reader
+        .lock(written.stream())
+        .thenCompose(_ -> attempt.stage(pages))
+        .thenCompose(_ -> Handover.repeat(context.environment.loop(), this::copyNext))
+        .thenCompose(_ -> attempt.prepare(writes))
+        .thenCompose(_ -> attempt.commit(messages));
+  }
+
+  /** Streams the pages of one copy through the balancer, a step at a time. */
+  private CompletableFuture<Boolean> copyNext() {
+    BatchKey target = copies.pollFirst();
+    if (target == null) {
+      return CompletableFuture.completedFuture(false);
+    }
+    BatchKey.Version version = Objects.requireNonNull(target.version);
+    ByteString source = Objects.requireNonNull(version.copyOf()).name;
+    Set<Long> edited = version.edits() == null ? Set.of() : version.edits().keySet();
+    Command template = template(target);
+    long[] next = {0};
+    Function<List<StoredPart>, CompletableFuture<Boolean>> stage =
+        stored -> {
+          List<LargeAttempt.StagedPage> kept = new ArrayList<>();
+          for (StoredPart part : stored) {
+            next[0] = part.getNumber() + 1;
+            if (!edited.contains(part.getNumber())) {
+              kept.add(new LargeAttempt.StagedPage(template, part.getNumber(), part.getContent()));
+            }
+          }
+          return attempt.stage(kept).thenApply(_ -> !stored.isEmpty() && next[0] != 0);
+        };
+    return Handover.repeat(
+            context.environment.loop(), () -> attempt.scanPages(source, next[0]).thenCompose(stage))
+        .thenApply(_ -> true);
+  }
+
+  /** Tells the caches and the blocked commands of the commit. */
+  void announce() {
+    for (BatchKey key : written) {
+      Item item = key.current();
+      context.speculation.forget(key.name);
+      context.waiters.changed(key.name, item == null ? null : item.type());
+    }
+    run.succeeded();
+  }
+}

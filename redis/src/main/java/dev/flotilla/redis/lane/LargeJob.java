@@ -1,0 +1,215 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.redis.lane.FullQuotas.Fill;
+import dev.flotilla.redis.large.AttemptFailure;
+import dev.flotilla.redis.large.LargeAttempt;
+import dev.flotilla.redis.large.LargeJobMemory;
+import dev.flotilla.redis.pubsub.MessageLog;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
+import dev.flotilla.redis.runtime.CommandOutcome;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.slot.Slots;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes a job that has outgrown an ordinary transaction to its reply, under two-phase locking. Once
+ * begun, it goes on even if its client leaves: a client that always times out first could otherwise
+ * never clear its backlog.
+ */
+final class LargeJob {
+  /**
+   * A run that lacks records goes on to find more, so that one round reads them all. A MULTI or
+   * script that still lacks some after so many rounds waits for each page, and after twice as many
+   * also for each key, which costs a log entry.
+   */
+  private static final int ROUNDS_BEFORE_WAITING = 6;
+
+  private static final int MAX_ABORTS = 3;
+
+  /** It doubles with each abort, so that an overloaded balancer finishes too. */
+  private static final int FIRST_LEASE_MILLIS = 5_000;
+
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Logger LOG = LoggerFactory.getLogger(LargeJob.class);
+
+  private final LaneContext context;
+  private final LaneBatch batch;
+  private final Job job;
+  private final long startMillis;
+  private final long startNanos;
+  private Map<ByteString, Fill> fullQuotas = Map.of();
+  private boolean publishes;
+  private int aborts;
+
+  LargeJob(LaneContext context, LaneBatch batch) {
+    this.context = context;
+    this.batch = batch;
+    this.job = batch.jobs().getFirst();
+    this.startMillis = context.wallMillis();
+    this.startNanos = context.nanoTime();
+    job.tier = ExecutionTier.LENGTHY;
+    job.storesNoScripts |= job.runsScript; // their list would stay locked for all clients
+  }
+
+  /** Completes when the job has its result. */
+  CompletableFuture<?> run() {
+    return Handover.repeat(context.environment.loop(), () -> new Try().start());
+  }
+
+  private long ageNanos() {
+    return context.nanoTime() - startNanos;
+  }
+
+  private CompletableFuture<Boolean> backOff() {
+    CompletableFuture<Boolean> later = new CompletableFuture<>();
+    context.after(
+        Math.clamp(ageNanos() / 4, MAX_BACKOFF_NANOS / 100, MAX_BACKOFF_NANOS),
+        () -> later.complete(true));
+    return later;
+  }
+
+  /** One attempt of the job. */
+  private final class Try {
+    private final long beganNanos = context.nanoTime();
+    private final LargeAttempt attempt =
+        new LargeAttempt(
+            context.router,
+            context.environment,
+            context.largeJobs.stepRecords(),
+            Slots.of(publishes || job.keys.isEmpty() ? MessageLog.HEAD : job.keys.getFirst()),
+            startMillis,
+            (FIRST_LEASE_MILLIS << aborts)
+                + (int) TimeUnit.NANOSECONDS.toMillis(ClusterTimeouts.forDistance(context.router)));
+    private @Nullable LargeCommit commit;
+    private int rounds;
+
+    /** Yields whether another attempt is to follow. The reply waits until the keys are free. */
+    CompletableFuture<Boolean> start() {
+      return CompletableFuture.completedFuture(true)
+          .thenCompose(_ -> execute(new LockingReader(context, attempt, job)))
+          .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getCause))
+          .thenCompose(failure -> attempt.release().thenApply(_ -> end(failure.orElse(null))))
+          .thenCompose(again -> again ? backOff() : CompletableFuture.completedFuture(false));
+    }
+
+    private CompletableFuture<?> execute(LockingReader reader) {
+      return attempt
+          .begin()
+          .thenCompose(_ -> Handover.repeat(context.environment.loop(), () -> round(reader)))
+          .thenCompose(_ -> commit(reader));
+    }
+
+    private void enter(TimePart part) {
+      batch.deadline.timer.enter(part, context.nanoTime());
+    }
+
+    /** Reads what is pending and runs the job. Yields whether it has lacked a record. */
+    private CompletableFuture<Boolean> round(LockingReader reader) {
+      if (context.nanoTime() - beganNanos > LargeAttempt.MAX_IDLE_NANOS) {
+        throw BatchWorkspace.outOfTime();
+      }
+      enter(TimePart.READING);
+      return reader
+          .read()
+          .thenCompose(_ -> {
+            enter(TimePart.COMPUTING);
+            fullQuotas = context.fullQuotas.with(fullQuotas);
+            int stage = job.isCompound() ? rounds / ROUNDS_BEFORE_WAITING : 0;
+            BatchWorkspace workspace =
+                new BatchWorkspace(context, reader, job, stage >= 1, stage >= 2);
+            LaneRun run = new LaneRun(workspace, List.of(job), QuotaJudge.of(fullQuotas));
+            try {
+              return Handover.toLoop(
+                      Handover.run(
+                          () -> compute(reader, run), context.environment.workers().lengthy()),
+                      context.environment.loop())
+                  .thenApply(_ -> commit == null);
+            } catch (RejectedExecutionException e) {
+              return backOff();
+            }
+          });
+    }
+
+    private void compute(LockingReader reader, LaneRun run) {
+      rounds++;
+      run.run();
+      if (reader.failure != null) {
+        throw reader.failure instanceof CompletionException wrapped
+            ? wrapped
+            : new CompletionException(reader.failure);
+      }
+      if (run.sawStalePage) {
+        throw AttemptFailure.locksLost();
+      }
+      if (!run.workspace.isDiscarded()) {
+        commit = new LargeCommit(attempt, run);
+      } else if (reader.heapBytes() > context.largeJobs.memoryBytes()) {
+        throw LargeJobMemory.beyond(context.largeJobs.memoryBytes());
+      }
+    }
+
+    private CompletableFuture<?> commit(LockingReader reader) {
+      LargeCommit writes = Objects.requireNonNull(commit);
+      if (writes.publishes() && attempt.anchorSlot() != Slots.of(MessageLog.HEAD)) {
+        publishes = true;
+        throw new AttemptFailure(
+            AttemptFailure.Kind.ABORTED, "it publishes, and needs another anchor");
+      }
+      job.auditUndeclaredKeys();
+      if (job.mustNotCommit()) {
+        throw new AttemptFailure(AttemptFailure.Kind.REFUSED, "it was withdrawn");
+      }
+      enter(TimePart.COMMITTING);
+      return writes.send(reader);
+    }
+
+    private boolean end(@Nullable Throwable failure) {
+      context.events.largeTransactionEnded(
+          failure == null && job.result.exceeded == null, context.nanoTime() - beganNanos);
+      if (failure == null) {
+        Objects.requireNonNull(commit).announce();
+      } else if (attempt.mayHaveCommitted()) {
+        job.answer(EngineErrors.timeout("its commit got no answer"), CommandOutcome.UNKNOWN);
+      } else if (failure instanceof AttemptFailure refusal) {
+        return onRefusal(refusal);
+      } else if (failure instanceof LimitExceeded limit) {
+        job.exceed(limit);
+      } else {
+        LOG.error("a large Redis command failed", failure);
+        job.answer(EngineErrors.INTERNAL, CommandOutcome.ANSWERED);
+      }
+      return false;
+    }
+  }
+
+  /** Answers the job, in case no attempt follows, and returns whether one does. */
+  private boolean onRefusal(AttemptFailure refusal) {
+    Reply error = EngineErrors.of(refusal.failed());
+    job.answer(error, CommandOutcome.insteadOfRunning(error));
+    ByteString quota = FullQuotas.refusing(refusal.failed());
+    if (quota != null && fullQuotas.get(quota) != Fill.OVERFULL) {
+      fullQuotas = context.fullQuotas.afterRefusal(quota, fullQuotas);
+      return true;
+    }
+    return switch (refusal.kind()) {
+      case YIELDED -> ageNanos() < LargeAttempt.MAX_IDLE_NANOS;
+      case ABORTED -> aborts++ < MAX_ABORTS;
+      case REFUSED -> false;
+    };
+  }
+}

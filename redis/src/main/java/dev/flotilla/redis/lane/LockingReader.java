@@ -1,0 +1,143 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Read;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.large.AttemptFailure;
+import dev.flotilla.redis.large.LargeAttempt;
+import dev.flotilla.redis.large.LargeJobMemory;
+import dev.flotilla.redis.listing.DatabaseListing;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.view.NotReadYet;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fills the read set of a large job. It locks each key before it reads it, so nothing that the job
+ * has read can change, and pages can be dropped and read again.
+ */
+final class LockingReader {
+  /** The objects around one key: in its lane, the read set, the write buffer and the commit. */
+  private static final int KEY_OVERHEAD_BYTES = 420;
+
+  private static final int TRACED_KEY_OVERHEAD_BYTES = 256;
+  private static final int MAX_REQUEST_KEYS = 3_000;
+  private static final int MAX_REQUEST_PAGES = 1_024;
+
+  final ReadSet reads;
+
+  /** Why a read of the job's thread has failed. */
+  @Nullable Throwable failure;
+
+  private final LaneContext context;
+  private final LargeAttempt attempt;
+  private final long argumentBytes;
+  private final int keyBytes;
+
+  LockingReader(LaneContext context, LargeAttempt attempt, Job job) {
+    this.context = context;
+    this.attempt = attempt;
+    this.reads = new ReadSet(context.cache);
+    this.argumentBytes = job.heapBytes();
+    boolean isTraced = context.notifications.wantsNotes() || job.source.tracksKeys;
+    this.keyBytes = KEY_OVERHEAD_BYTES + (isTraced ? TRACED_KEY_OVERHEAD_BYTES : 0);
+    if (argumentBytes + (long) keyBytes * job.keys.size() > context.largeJobs.memoryBytes()) {
+      throw LargeJobMemory.beyond(context.largeJobs.memoryBytes());
+    }
+    reads.dropUnwantedValues();
+    reads.wantDeclaredKeys(job);
+  }
+
+  /** The memory of the job's arguments, and of what it has read. */
+  long heapBytes() {
+    return argumentBytes
+        + reads.bytes()
+        + reads.nameBytes()
+        + (long) keyBytes * reads.keys().size();
+  }
+
+  CompletableFuture<?> lock(Stream<BatchKey> keys) {
+    List<BatchKey> unlocked = keys.filter(key -> !key.isLocked).toList();
+    unlocked.forEach(key -> key.isLocked = true);
+    return attempt.lock(unlocked.stream().map(key -> key.name).toList());
+  }
+
+  /** Performs all pending reads. Stored scripts are not locked, because all clients share them. */
+  CompletableFuture<?> read() {
+    return lock(reads.wanted().stream().filter(key -> RedisKeys.ALL_DATABASES.contains(key.name)))
+        .thenCompose(_ -> Handover.repeat(context.environment.loop(), this::readSome));
+  }
+
+  private CompletableFuture<Boolean> readSome() {
+    long maxBytes = context.largeJobs.memoryBytes();
+    if (heapBytes() > maxBytes) {
+      throw LargeJobMemory.beyond(maxBytes);
+    }
+    if (reads.wantsKeys()) {
+      return attempt
+          .read(reads.nextRequest(Levels.V0_6, MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
+          .thenApply(results -> {
+            if (!reads.accept(results, false)) {
+              throw AttemptFailure.locksLost();
+            }
+            return true;
+          });
+    }
+    DatabaseListing.Question question = reads.nextListing();
+    if (question == null) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return Handover.toLoop(
+            context.listing.list(question, bytes -> heapBytes() + bytes <= maxBytes),
+            context.environment.loop())
+        .thenApply(result -> {
+          Failed failed = result.passingFailure();
+          if (failed != null) {
+            throw new AttemptFailure(failed);
+          }
+          if (result.lacksMemory()) {
+            throw LargeJobMemory.beyond(maxBytes);
+          }
+          reads.listed(question, result);
+          return true;
+        });
+  }
+
+  /** Blocks the job's thread until the pending reads are done. */
+  void awaitReads() {
+    await(this::read);
+  }
+
+  /** Blocks the job's thread while pages are read into the cache, which alone keeps them. */
+  void awaitPages(BatchKey key, List<Long> numbers) {
+    Read.Builder read =
+        Read.newBuilder().setKey(key.name).setAnyType(true).setOmitValue(true).addAllParts(numbers);
+    await(() ->
+        attempt
+            .read(List.of(Command.newBuilder().setRead(read).build()))
+            .thenAccept(results ->
+                results
+                    .getFirst()
+                    .getPartsList()
+                    .forEach(
+                        part -> context.cache.put(key.name, part.getNumber(), part.getContent()))));
+  }
+
+  private void await(Supplier<CompletableFuture<?>> reading) {
+    CompletableFuture<Boolean> start = new CompletableFuture<>();
+    CompletableFuture<Optional<Throwable>> ended =
+        start.thenCompose(_ -> reading.get()).handle((_, cause) -> Optional.ofNullable(cause));
+    context.environment.loop().execute(() -> start.complete(true));
+    context.environment.workers().await(ended);
+    failure = ended.resultNow().orElse(failure);
+    if (failure != null) {
+      throw NotReadYet.INSTANCE;
+    }
+  }
+}

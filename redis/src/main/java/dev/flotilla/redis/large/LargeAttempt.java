@@ -1,0 +1,424 @@
+package dev.flotilla.redis.large;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Check;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Forget;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.LargeStep;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.ScanParts;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Snapshot;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt of a large transaction. Call {@link #begin} first and {@link #release} last, and each
+ * other method when the one before has completed. Futures complete on the engine loop, and fail
+ * with {@link AttemptFailure}.
+ */
+public final class LargeAttempt {
+  /** An ordinary transaction never waits for a lower ballot while it holds locks. */
+  private static final long BALLOT = 1;
+
+  private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** An attempt that waits for a key or computes for longer gives up its locks. */
+  public static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  /** An operation that is built only when its step is sent, because there may be a million. */
+  public record Write(ByteString key, long bytes, Supplier<Command> op) {}
+
+  /** One page of a collection; empty = deleted. The template is a Put that names the key. */
+  public record StagedPage(Command template, long number, ByteString content) {}
+
+  private final KvService router;
+  private final EngineEnvironment environment;
+  private final int stepRecords;
+  private final Attempt id;
+  private final long startMillis;
+  private final int leaseMillis;
+
+  /** The number of its header in each slot where it may have one; 0 = not known. */
+  private final Map<Integer, Long> headers = new TreeMap<>();
+
+  private @Nullable AttemptFailure lost;
+  private long progressNanos;
+  private boolean isEnding;
+  private boolean mayHaveCommitted;
+  private boolean hasCommitted;
+
+  /**
+   * @param startMillis when the transaction's first attempt began
+   */
+  public LargeAttempt(
+      KvService router,
+      EngineEnvironment environment,
+      int stepRecords,
+      int anchorSlot,
+      long startMillis,
+      int leaseMillis) {
+    this.router = router;
+    this.environment = environment;
+    this.stepRecords = stepRecords;
+    this.startMillis = startMillis;
+    this.leaseMillis = leaseMillis;
+    this.id =
+        Attempt.newBuilder()
+            .setBallot(BALLOT)
+            .setRandom(environment.router().random().nextLong())
+            .setAnchorSlot(anchorSlot)
+            .build();
+    this.progressNanos = environment.nanoTime();
+  }
+
+  public int anchorSlot() {
+    return id.getAnchorSlot();
+  }
+
+  public CompletableFuture<?> begin() {
+    headers.put(anchorSlot(), 0L);
+    return lease(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);
+  }
+
+  /** Succeeds only if the attempt has held all its locks until now. */
+  public CompletableFuture<?> confirm() {
+    return lease(LargeStep.Kind.KIND_RENEW);
+  }
+
+  private CompletableFuture<?> lease(LargeStep.Kind kind) {
+    return new OneStep(
+            anchorSlot(), () -> request(message(kind).setLeaseMillis(leaseMillis), anchorSlot()))
+        .send()
+        .thenAccept(this::noteHeaders);
+  }
+
+  private void renewLater() {
+    environment.after(
+        RENEWAL_NANOS,
+        environment.loop(),
+        () -> {
+          if (environment.nanoTime() - progressNanos > MAX_IDLE_NANOS) {
+            lost =
+                new AttemptFailure(
+                    AttemptFailure.Kind.REFUSED,
+                    "its transaction made no progress for five minutes");
+          } else if (!isEnding) {
+            var _ =
+                confirm()
+                    .whenComplete((_, failure) -> {
+                      if (failure == null) {
+                        renewLater();
+                      } else if (lost == null) {
+                        lost = AttemptFailure.locksLost();
+                      }
+                    });
+          }
+        });
+  }
+
+  /** A header with a new number shows that the old one is gone, with its intents. */
+  private void noteHeaders(CommandResult result) {
+    for (SlotLock header : result.getLocksList()) {
+      long first =
+          headers.merge(header.getSlot(), header.getNumber(), (old, now) -> old == 0 ? now : old);
+      if (first != header.getNumber()) {
+        throw AttemptFailure.locksLost();
+      }
+    }
+  }
+
+  private LargeStep.Builder message(LargeStep.Kind kind) {
+    return LargeStep.newBuilder().setKind(kind).setAttempt(id).setStartMillis(startMillis);
+  }
+
+  private StepRequest request(LargeStep.Builder step, int slot) {
+    requireLocks();
+    return StepRequest.of(Command.newBuilder().setLargeStep(step), slot, false);
+  }
+
+  private StepRequest request(Snapshot.Builder read, int slot) {
+    requireLocks();
+    return StepRequest.of(read.setOwner(id).setLoose(true), slot, true);
+  }
+
+  private void requireLocks() {
+    if (lost != null) {
+      throw lost;
+    }
+  }
+
+  /** A delivery whose successful steps count as progress. */
+  private abstract class Steps<T> extends StepDelivery<T> {
+    Steps() {
+      super(router, environment, stepRecords);
+    }
+
+    @Override
+    int accept(List<T> items, CommandResult result) {
+      if (result.getWaitingOpsCount() < items.size()) {
+        progressNanos = environment.nanoTime();
+      }
+      return items.size();
+    }
+  }
+
+  private final class OneStep extends StepDelivery<Integer> {
+    private final int slot;
+    private final Supplier<StepRequest> step;
+    private CommandResult result = CommandResult.getDefaultInstance();
+
+    OneStep(int slot, Supplier<StepRequest> step) {
+      super(router, environment, 1);
+      this.slot = slot;
+      this.step = step;
+    }
+
+    CompletableFuture<CommandResult> send() {
+      return send(List.of(slot)).thenApply(_ -> result);
+    }
+
+    @Override
+    int slotOf(Integer item) {
+      return item;
+    }
+
+    @Override
+    StepRequest step(List<Integer> items, int first) {
+      return step.get();
+    }
+
+    @Override
+    int accept(List<Integer> items, CommandResult answer) {
+      result = answer;
+      return 1;
+    }
+  }
+
+  public CompletableFuture<?> lock(List<ByteString> keys) {
+    return new Steps<ByteString>() {
+      @Override
+      int slotOf(ByteString key) {
+        return Slots.of(key);
+      }
+
+      @Override
+      long bytesOf(ByteString key) {
+        return key.size();
+      }
+
+      @Override
+      StepRequest step(List<ByteString> some, int slot) {
+        LargeStep.Builder lock = message(LargeStep.Kind.KIND_LOCK);
+        for (ByteString key : some) {
+          headers.putIfAbsent(Slots.of(key), 0L);
+          lock.addOps(Command.newBuilder().setCheck(Check.newBuilder().setKey(key)));
+        }
+        return request(lock, slot);
+      }
+
+      @Override
+      int accept(List<ByteString> some, CommandResult result) {
+        noteHeaders(result);
+        if (result.getMustAbort()) {
+          throw new AttemptFailure(
+              AttemptFailure.Kind.YIELDED, "an older large command holds its keys");
+        }
+        result.getWaitingOpsList().forEach(index -> postpone(some.get(index)));
+        return super.accept(some, result);
+      }
+    }.send(keys);
+  }
+
+  /** Like a loose read: where an answer is full, a result lacks its value or some of its parts. */
+  public CompletableFuture<List<CommandResult>> read(List<Command> reads) {
+    CommandResult[] results = new CommandResult[reads.size()];
+    return new Steps<Integer>() {
+      @Override
+      int slotOf(Integer index) {
+        return Slots.of(reads.get(index).getRead().getKey());
+      }
+
+      @Override
+      StepRequest step(List<Integer> some, int slot) {
+        Part.Builder part = Part.newBuilder().setMaxValueBytes(TxnLimits.LARGE_STEP_BYTES);
+        some.forEach(index -> part.addOps(reads.get(index)));
+        return request(Snapshot.newBuilder().setPart(part), slot);
+      }
+
+      @Override
+      int accept(List<Integer> some, CommandResult result) {
+        for (int i = 0; i < some.size(); i++) {
+          results[some.get(i)] = result.getResults(i);
+        }
+        return super.accept(some, result);
+      }
+    }.send(IntStream.range(0, reads.size()).boxed().toList()).thenApply(_ -> List.of(results));
+  }
+
+  /** The next stored pages of a locked key; none after the last. */
+  public CompletableFuture<List<StoredPart>> scanPages(ByteString key, long from) {
+    ScanParts.Builder scan = ScanParts.newBuilder().setKey(key).setFrom(from).setLimit(stepRecords);
+    int slot = Slots.of(key);
+    return new OneStep(slot, () -> request(Snapshot.newBuilder().setScan(scan), slot))
+        .send()
+        .thenApply(CommandResult::getPartsList);
+  }
+
+  /** An attempt must stage each page only once, because a late copy would undo the second time. */
+  public CompletableFuture<?> stage(List<StagedPage> pages) {
+    return new Steps<StagedPage>() {
+      @Override
+      int slotOf(StagedPage page) {
+        return Slots.of(page.template.getPut().getKey());
+      }
+
+      @Override
+      long bytesOf(StagedPage page) {
+        return (long) page.template.getPut().getKey().size() + page.content.size();
+      }
+
+      @Override
+      StepRequest step(List<StagedPage> some, int slot) {
+        Map<ByteString, Command.Builder> puts = new LinkedHashMap<>();
+        for (StagedPage page : some) {
+          PartEdit.Builder edit = PartEdit.newBuilder().setNumber(page.number);
+          puts.computeIfAbsent(page.template.getPut().getKey(), _ -> page.template.toBuilder())
+              .getPutBuilder()
+              .addEdits(
+                  page.content.isEmpty() ? edit.setDelete(true) : edit.setContent(page.content));
+        }
+        LargeStep.Builder stage = message(LargeStep.Kind.KIND_STAGE);
+        puts.values().forEach(stage::addOps);
+        return request(stage, slot);
+      }
+    }.send(pages);
+  }
+
+  public CompletableFuture<?> prepare(List<Write> writes) {
+    return new Steps<Write>() {
+      @Override
+      int slotOf(Write write) {
+        return Slots.of(write.key);
+      }
+
+      @Override
+      long bytesOf(Write write) {
+        return write.bytes;
+      }
+
+      @Override
+      StepRequest step(List<Write> some, int slot) {
+        LargeStep.Builder prepare = message(LargeStep.Kind.KIND_PREPARE);
+        some.forEach(write -> prepare.addOps(write.op.get()));
+        return request(prepare, slot);
+      }
+    }.send(writes);
+  }
+
+  /**
+   * @param ops writes in the anchor's slot that need no lock
+   */
+  public CompletableFuture<?> commit(List<Command> ops) {
+    Commit.Builder commit =
+        Commit.newBuilder()
+            .setAttempt(id)
+            .setLarge(true)
+            .setKeep(Keep.KEEP_OUTCOME)
+            .setPart(Part.newBuilder().addAllOps(ops).setLarge(true))
+            .addAllLocks(locks(true));
+    // A session of its own answers a repetition, even after the resolver has deleted the decision.
+    Command.Builder command =
+        Command.newBuilder()
+            .setCommit(commit)
+            .setSeq(1)
+            .setClientIdHigh(environment.router().random().nextLong() | 1)
+            .setClientIdLow(id.getRandom());
+    OneStep step = new OneStep(anchorSlot(), () -> StepRequest.of(command, anchorSlot(), true));
+    return step.send()
+        .whenComplete((_, failure) -> {
+          hasCommitted = failure == null;
+          boolean isFenced =
+              failure != null
+                  && failure.getCause() instanceof AttemptFailure cause
+                  && cause.kind() == AttemptFailure.Kind.ABORTED;
+          mayHaveCommitted = hasCommitted || (step.inDoubt && !isFenced);
+        });
+  }
+
+  public boolean mayHaveCommitted() {
+    return mayHaveCommitted;
+  }
+
+  private List<SlotLock> locks(boolean commits) {
+    List<SlotLock> locks = new ArrayList<>(headers.size());
+    headers.forEach((slot, number) ->
+        locks.add(SlotLock.newBuilder().setSlot(slot).setNumber(commits ? number : 0).build()));
+    return locks;
+  }
+
+  /**
+   * Applies or drops the intents. It never fails: the resolver ends what remains, and all of an
+   * attempt whose Commit is in doubt.
+   */
+  public CompletableFuture<?> release() {
+    isEnding = true;
+    lost = AttemptFailure.locksLost();
+    if (mayHaveCommitted && !hasCommitted) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return resolve()
+        .thenApply(_ -> {
+          if (hasCommitted) {
+            Command.Builder forget =
+                Command.newBuilder().setForget(Forget.newBuilder().addAttempts(id));
+            var _ =
+                new OneStep(anchorSlot(), () -> StepRequest.of(forget, anchorSlot(), false)).send();
+          }
+          return true;
+        })
+        .exceptionally(_ -> false);
+  }
+
+  private CompletableFuture<?> resolve() {
+    return new Steps<SlotLock>() {
+      @Override
+      int slotOf(SlotLock lock) {
+        return lock.getSlot();
+      }
+
+      @Override
+      StepRequest step(List<SlotLock> some, int slot) {
+        Resolve.Builder resolve =
+            Resolve.newBuilder().setAttempt(id).addAllLocks(some).setMaxRecords(stepRecords);
+        return StepRequest.of(Command.newBuilder().setResolve(resolve), slot, false);
+      }
+
+      @Override
+      int accept(List<SlotLock> some, CommandResult result) {
+        return result.getStatus() == Status.STATUS_OK ? some.size() : (int) result.getNumber();
+      }
+    }.send(locks(hasCommitted));
+  }
+}

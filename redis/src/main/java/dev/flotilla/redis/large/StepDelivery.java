@@ -1,0 +1,177 @@
+package dev.flotilla.redis.large;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.request.RetryReason;
+import dev.flotilla.client.routing.request.StepAnswer;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.Handover;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings items to the owners of their slots, in steps that may be repeated. Each group gets one
+ * step at a time, so that other clients' commands pass in between. What a group cannot take now is
+ * divided anew after a pause, which follows failovers and moves.
+ */
+abstract class StepDelivery<T> {
+  /** A delivery fails when a group has taken no step for so long. */
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private final KvService router;
+  private final EngineEnvironment environment;
+  private final int stepRecords;
+  private final CompletableFuture<Boolean> done = new CompletableFuture<>();
+  private List<T> postponed = new ArrayList<>();
+  private int busyGroups;
+  private long pauseNanos = MIN_PAUSE_NANOS;
+  private long answeredNanos;
+
+  /** Whether some step may have taken effect, or still may, without its answer being known. */
+  boolean inDoubt;
+
+  StepDelivery(KvService router, EngineEnvironment environment, int stepRecords) {
+    this.router = router;
+    this.environment = environment;
+    this.stepRecords = stepRecords;
+  }
+
+  abstract int slotOf(T item);
+
+  /** The bytes that the item makes a group write. */
+  long bytesOf(T item) {
+    return 0;
+  }
+
+  /** May throw {@link AttemptFailure}, as may {@link #accept}. */
+  abstract StepRequest step(List<T> items, int slot);
+
+  /** Takes the result of a step, and returns how many items, from the first on, are dealt with. */
+  int accept(List<T> items, CommandResult result) {
+    return items.size();
+  }
+
+  /** Sends the item again after a pause. */
+  final void postpone(T item) {
+    postponed.add(item);
+  }
+
+  final CompletableFuture<Boolean> send(List<T> items) {
+    answeredNanos = environment.nanoTime();
+    guarded(() -> divide(items));
+    return done;
+  }
+
+  private void guarded(Runnable work) {
+    try {
+      if (!done.isDone()) {
+        work.run();
+      }
+    } catch (RuntimeException e) {
+      done.completeExceptionally(e);
+    }
+  }
+
+  /** Orders the items by slot, so that a step changes few headers. */
+  private void divide(List<T> items) {
+    Map<Integer, List<T>> bySlot = new TreeMap<>();
+    items.forEach(item -> bySlot.computeIfAbsent(slotOf(item), _ -> new ArrayList<>()).add(item));
+    SlotTable slots = router.slots();
+    Map<Integer, List<T>> byGroup = new TreeMap<>();
+    bySlot.forEach((slot, own) ->
+        byGroup.computeIfAbsent(slots.groupOf(slot), _ -> new ArrayList<>()).addAll(own));
+    busyGroups = byGroup.size() + 1;
+    byGroup.values().forEach(queue -> sendStep(queue, 0));
+    endGroup();
+  }
+
+  private void sendStep(List<T> queue, int from) {
+    if (from == queue.size()) {
+      endGroup();
+      return;
+    }
+    int to = from + 1;
+    for (long bytes = bytesOf(queue.get(from));
+        to < queue.size() && to - from < stepRecords;
+        to++) {
+      bytes += bytesOf(queue.get(to));
+      if (bytes > TxnLimits.LARGE_STEP_BYTES) {
+        break;
+      }
+    }
+    List<T> items = queue.subList(from, to);
+    Handover.then(
+        router.executeStep(step(items, slotOf(items.getFirst())), ClusterTimeouts.call(router)),
+        environment.loop(),
+        answer -> guarded(() -> onAnswer(queue, from, items, answer)));
+  }
+
+  private void onAnswer(List<T> queue, int from, List<T> items, GroupAnswer answer) {
+    inDoubt |= answer instanceof StepAnswer step ? step.inDoubt() : answer.outcome().isUnknown();
+    Failed obstacle = obstacleIn(answer);
+    if (obstacle == null) {
+      answeredNanos = environment.nanoTime();
+      sendStep(queue, from + accept(items, ((StepAnswer) answer).result()));
+    } else if (environment.nanoTime() - answeredNanos
+        > TIMEOUT_NANOS + ClusterTimeouts.forDistance(router)) {
+      throw new AttemptFailure(obstacle);
+    } else {
+      postponed.addAll(queue.subList(from, queue.size()));
+      endGroup();
+    }
+  }
+
+  /** Null if the step has succeeded. Throws unless a repetition may. */
+  private static @Nullable Failed obstacleIn(GroupAnswer answer) {
+    if (answer instanceof StepAnswer step) {
+      RetryReason reason = step.obstacle();
+      if (reason != null) {
+        return Failed.notApplied(step.group(), step.term(), reason.code(), reason.message());
+      }
+      if (!step.isOk() && step.result().getStatus() != Status.STATUS_IN_PROGRESS) {
+        throw AttemptFailure.of(step);
+      }
+      return null;
+    }
+    Failed failed = (Failed) answer;
+    if (failed.outcome().isUnknown()) {
+      return Failed.notApplied(
+          failed.group(), failed.term(), FailureCode.TIMEOUT, "a group did not answer");
+    }
+    if (!failed.code().retryable() || EngineErrors.isDiskFull(failed)) {
+      throw new AttemptFailure(failed);
+    }
+    return failed;
+  }
+
+  private void endGroup() {
+    if (--busyGroups > 0) {
+      return;
+    }
+    List<T> rest = postponed;
+    postponed = new ArrayList<>();
+    if (rest.isEmpty()) {
+      done.complete(true);
+    } else {
+      environment.after(pauseNanos, environment.loop(), () -> guarded(() -> divide(rest)));
+      pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
+    }
+  }
+}

@@ -1,0 +1,148 @@
+package dev.flotilla.redis.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.engine.RedisFixture.Client;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.LargeJobOptions;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Commands whose data has outgrown one ordinary transaction. */
+class GrownDataTest {
+  private final RedisFixture redis = new RedisFixture();
+
+  private static List<ByteString> command(
+      String start, int from, int to, IntFunction<String> words) {
+    return Stream.concat(Stream.of(start), IntStream.range(from, to).mapToObj(words))
+        .flatMap(some -> Arrays.stream(some.split(" ")))
+        .map(ByteString::copyFromUtf8)
+        .toList();
+  }
+
+  private void fill(String start, int count, IntFunction<String> words) {
+    for (int from = 0; from < count; from += 500) {
+      assertThat(redis.run(command(start, from, Math.min(count, from + 500), words)))
+          .isNotInstanceOf(Reply.Failure.class);
+    }
+  }
+
+  private static String job(int number) {
+    return number + "j".repeat(600);
+  }
+
+  private Client withMemory(int mebibytes) {
+    redis.largeJobs = new LargeJobOptions((long) mebibytes << 20, Integer.MAX_VALUE, 500);
+    return redis.addBalancer().connect();
+  }
+
+  @AfterEach
+  void nothingIsLeftBehind() {
+    assertThat(redis.groups.lockedKeys()).isZero();
+    assertThat(redis.run("FLUSHALL")).isEqualTo(Reply.OK);
+    assertThat(redis.storedParts()).isZero();
+  }
+
+  @Test
+  void aScriptMovesAllDueJobsAndLeavesTheOthers() {
+    fill("ZADD later", 12_000, i -> (i < 9_000 ? "1 " : "9 ") + job(i));
+    String promote =
+        """
+        local due = redis.call('ZRANGE', KEYS[1], 0, 5, 'BYSCORE')
+        for _, job in ipairs(due) do redis.call('RPUSH', KEYS[2], job) end
+        return redis.call('ZREMRANGEBYSCORE', KEYS[1], 0, 5)\
+        """;
+
+    assertThat(redis.call("EVAL", promote, "2", "later", "ready")).isEqualTo(Reply.integer(9_000));
+
+    Client other = redis.addBalancer().connect();
+    assertThat(other.run("LRANGE ready 0 -1")).isEqualTo(jobs(0, 9_000));
+    assertThat(other.run("ZRANGE later 0 -1")).isEqualTo(jobs(9_000, 12_000));
+    assertThat(other.run("ZSCORE later " + job(7))).isEqualTo(Reply.NULL);
+  }
+
+  private static Reply jobs(int from, int to) {
+    return Reply.bulks(
+        IntStream.range(from, to)
+            .mapToObj(GrownDataTest::job)
+            .sorted()
+            .map(ByteString::copyFromUtf8)
+            .toList());
+  }
+
+  @Test
+  void aCollectionBeyondTheMemoryLimitIsCopiedAndRenamed() {
+    fill("ZADD built", 5_000, i -> "1 " + job(i));
+    redis.run("EXPIRE built 100");
+    Client client = withMemory(1);
+
+    assertThat(client.pipeline("COPY built spare", "RENAME built live", "MOVE spare 1"))
+        .containsExactly(Reply.ONE, Reply.OK, Reply.ONE);
+
+    assertThat(
+            redis.pipeline(
+                "EXISTS built spare",
+                "TTL live",
+                "ZRANGE live 0 -1",
+                "SELECT 1",
+                "ZRANGE spare 0 -1"))
+        .containsExactly(Reply.ZERO, Reply.integer(100), jobs(0, 5_000), Reply.OK, jobs(0, 5_000));
+  }
+
+  @Test
+  void twentyThousandKeysAreWrittenReadAndDeletedAtOnce() {
+    assertThat(redis.run(command("MSET", 0, 20_000, i -> "k" + i + " " + i))).isEqualTo(Reply.OK);
+    assertThat(redis.run(command("MGET", 0, 20_000, i -> "k" + i)))
+        .isEqualTo(Reply.bulks(command("0", 1, 20_000, Integer::toString)));
+    assertThat(redis.run(command("DEL", 1, 20_005, i -> "k" + i))).isEqualTo(Reply.integer(19_999));
+    assertThat(redis.run("DBSIZE")).isEqualTo(Reply.ONE);
+  }
+
+  @Test
+  void aScriptThatScansAndDeletesLocksManyKeysInEachStep() {
+    fill("MSET", 18_000, i -> "k" + i + " v");
+    redis.groups.recording = true;
+    String clear =
+        """
+        local cursor, count = '0', 0
+        repeat
+          local page = redis.call('SCAN', cursor)
+          cursor = page[1]
+          for _, key in ipairs(page[2]) do count = count + redis.call('DEL', key) end
+        until cursor == '0'
+        return count\
+        """;
+
+    assertThat(redis.call("EVAL", clear, "0")).isEqualTo(Reply.integer(18_000));
+    assertThat(redis.groups.commands.size()).isLessThan(500);
+  }
+
+  @Test
+  void aLongListIsSearchedInBoundedMemory() {
+    String job = "j".repeat(100_000);
+    redis.run("RPUSH waiting cancelled");
+    for (int i = 0; i < 700; i++) {
+      redis.call("RPUSH", "waiting", job);
+    }
+    redis.run("RPUSH waiting cancelled");
+
+    assertThat(withMemory(2).run("LREM waiting 0 cancelled")).isEqualTo(Reply.integer(2));
+    assertThat(redis.run("LLEN waiting")).isEqualTo(Reply.integer(700));
+  }
+
+  @Test
+  void beyondItsMemoryAJobHasNoEffectAndNamesTheRemedy() {
+    String script = "for i = 1, 20 do redis.call('RPUSH', KEYS[1], string.rep('x', 500000)) end";
+
+    Reply reply = withMemory(6).call("EVAL", script, "1", "list");
+
+    assertThat(((Reply.Failure) reply).text().toStringUtf8()).contains("limit of 6 MiB", "-Xmx");
+    assertThat(redis.run("EXISTS list")).isEqualTo(Reply.ZERO);
+  }
+}

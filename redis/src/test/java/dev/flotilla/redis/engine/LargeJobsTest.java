@@ -1,0 +1,180 @@
+package dev.flotilla.redis.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.engine.MemoryGroups.Trouble;
+import dev.flotilla.redis.engine.RedisFixture.Client;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.LargeJobOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Large transactions among other clients and faults. Every job of three records is large here. */
+class LargeJobsTest {
+  private final RedisFixture redis = new RedisFixture();
+  private final Client large = connectLarge();
+  private final String a = redis.groups.keyIn(1, "a");
+  private final String b = redis.groups.keyIn(2, "b");
+  private final String c = redis.groups.keyIn(3, "c");
+
+  private Client connectLarge() {
+    redis.largeJobs = new LargeJobOptions(64 << 20, 2, 2);
+    return redis.addBalancer().connect();
+  }
+
+  private String setAll(String value) {
+    return String.join(" ", "MSET", a, value, b, value, c, value);
+  }
+
+  private void assertAll(String value) {
+    assertThat(redis.call("MGET", a, b, c))
+        .isEqualTo(Reply.bulks(Collections.nCopies(3, ByteString.copyFromUtf8(value))));
+  }
+
+  @AfterEach
+  void nothingIsLeftBehind() {
+    assertThat(redis.groups.lockedKeys()).isZero();
+    assertThat(redis.run("FLUSHALL")).isEqualTo(Reply.OK);
+    assertThat(redis.storedParts()).isZero();
+  }
+
+  @Test
+  void randomEditsAndCopiesGiveTheRepliesOfOrdinaryTransactions() {
+    Client ordinary = new RedisFixture().connect();
+    Random random = new Random(1);
+    List<String> forms =
+        List.of(
+            "RPUSH @ # # # # #",
+            "LPUSH @ # # #",
+            "RPUSH @ # # # #",
+            "LPOP @ 4",
+            "LTRIM @ 1 -4",
+            "LSET @ 3 #",
+            "RENAME @ @",
+            "COPY @ @ REPLACE",
+            "LMOVE @ @ LEFT RIGHT",
+            "LRANGE @ 0 -1",
+            "EXPIRE @ 1000",
+            "PERSIST @",
+            "DEL @",
+            "SORT @ ALPHA STORE @");
+    for (int round = 0; round < 300; round++) {
+      List<String> lines = new ArrayList<>(List.of("MULTI"));
+      for (int i = random.nextInt(7); i >= 0; i--) {
+        lines.add(
+            Pattern.compile("[@#]")
+                .matcher(forms.get(random.nextInt(forms.size())))
+                .replaceAll(hole ->
+                    hole.group().equals("@")
+                        ? "k" + random.nextInt(3)
+                        : random.nextInt() + "x".repeat(700)));
+      }
+      lines.add("EXEC");
+      String[] multi = lines.toArray(String[]::new);
+      assertThat(large.pipeline(multi)).isEqualTo(ordinary.pipeline(multi));
+      String read = "LRANGE k" + round % 3 + " 0 -1";
+      assertThat(redis.run(read)).isEqualTo(ordinary.run(read));
+    }
+  }
+
+  @Test
+  void readersPassItsLocksAndWritersWait() {
+    redis.run(setAll("old"));
+    Runnable unlock = redis.groups.lock(3, c);
+    large.send(setAll("new"));
+    redis.advance(Duration.ofMillis(200));
+    Client writer = redis.connect();
+
+    assertThat(redis.call("GET", a)).isEqualTo(Reply.bulk("old"));
+    writer.send("APPEND " + b + " er");
+    redis.advance(Duration.ofSeconds(8));
+    assertThat(writer.take()).isEmpty();
+
+    unlock.run();
+    assertThat(large.await()).containsExactly(Reply.OK);
+    writer.await();
+    assertThat(redis.call("GET", b)).isEqualTo(Reply.bulk("newer"));
+  }
+
+  @Test
+  void aKeyDoesNotExpireForTheJobThatHasLockedIt() {
+    redis.run("SET " + a + " kept PX 500");
+    Runnable unlock = redis.groups.lock(3, c);
+    large.send("MULTI", "PERSIST " + a, "SET " + b + " 1", "SET " + c + " 1", "EXEC");
+    redis.advance(Duration.ofSeconds(1));
+    unlock.run();
+
+    assertThat(large.await().getLast()).isEqualTo(Reply.array(Reply.ONE, Reply.OK, Reply.OK));
+    assertThat(redis.call("GET", a)).isEqualTo(Reply.bulk("kept"));
+  }
+
+  @Test
+  void twoJobsThatLockInOppositeOrdersBothFinish() {
+    Client other = connectLarge();
+    redis.groups.roundTrip = Duration.ofMillis(1);
+
+    large.send("MULTI", "INCR " + a, setAll("5"), "EXEC");
+    other.send("MULTI", "INCR " + c, setAll("5"), "EXEC");
+
+    assertThat(List.of(large.await().getLast(), other.await().getLast()))
+        .containsExactlyInAnyOrder(
+            Reply.array(Reply.ONE, Reply.OK), Reply.array(Reply.integer(6), Reply.OK));
+  }
+
+  @Test
+  void aJobOutlivesItsConnectionAndLostAnswers() {
+    redis.groups.set(2, Trouble.ANSWERS_LOST);
+    large.send(setAll("new"));
+    redis.advance(Duration.ofSeconds(4));
+    large.session.close();
+
+    redis.groups.set(2, Trouble.NONE);
+    redis.advance(Duration.ofSeconds(10));
+
+    assertAll("new");
+  }
+
+  @Test
+  void aFullDiskRefusesItsWritesButNotItsDeletes() {
+    redis.run(setAll("old"));
+    redis.groups.set(2, Trouble.DISK_FULL);
+
+    assertThat(((Reply.Failure) large.run(setAll("new"))).text().toStringUtf8()).startsWith("OOM");
+    assertAll("old");
+    assertThat(large.call("DEL", a, b, c)).isEqualTo(Reply.integer(3));
+    redis.groups.set(2, Trouble.NONE);
+  }
+
+  @Test
+  void aFullQuotaRefusesACopyButNotARename() {
+    redis.run("RPUSH list" + (" " + "x".repeat(1_500)).repeat(8));
+    redis.groups.setQuota("redis/0/", 60_000);
+
+    assertThat(large.run("RENAME list last")).isEqualTo(Reply.OK);
+    redis.advance(Duration.ofSeconds(2));
+    assertThat(((Reply.Failure) large.run("COPY last copy")).text().toStringUtf8())
+        .startsWith("OOM");
+  }
+
+  @Test
+  void itsMessagesAndPushesReachWaitingClients() {
+    Client subscriber = redis.connect();
+    Client worker = redis.connect();
+    subscriber.run("SUBSCRIBE news");
+    worker.send("BLPOP jobs 0");
+    redis.advance(Duration.ofMillis(100));
+
+    large.pipeline("MULTI", setAll("new"), "RPUSH jobs one", "PUBLISH news done", "EXEC");
+    redis.advance(Duration.ofMillis(100));
+
+    assertThat(subscriber.take()).hasSize(1);
+    assertThat(worker.await()).containsExactly(Reply.array(Reply.bulk("jobs"), Reply.bulk("one")));
+  }
+}
