@@ -126,6 +126,7 @@ class OrderedCollectionsTest {
 
   @Test
   void whatPassesALimitIsRefusedWithItsNameAndHasNoEffect() {
+    redis.withoutLargeTransactions();
     String large = "x".repeat(RedisFixture.MAX_VALUE_BYTES + 1);
     run("ZADD z 1 a");
 
@@ -143,6 +144,7 @@ class OrderedCollectionsTest {
 
   @Test
   void aResultThatIsTooLargeToStoreLeavesTheDestination() {
+    redis.withoutLargeTransactions();
     for (int i = 0; i < 3; i++) {
       redis.call("SADD", "set", i + "x".repeat(900_000));
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class RedisArchitectureTest {
   private static final String ROOT = "dev.flotilla.redis";
   private static final String[] MACHINERY =
-      rooms("engine", "session", "read", "lane", "listing", "runtime");
+      rooms("engine", "session", "read", "lane", "large", "listing", "runtime");
 
   /** What the families of commands are written with. */
   private static final String[] FOUNDATIONS = rooms("resp", "syntax", "view", "command", "tree");
@@ -96,7 +96,7 @@ class RedisArchitectureTest {
 
   @Test
   void lanesKnowNoSession() {
-    assertWall(rooms("lane", "listing", "runtime"), rooms("read", "session", "engine"));
+    assertWall(rooms("lane", "large", "listing", "runtime"), rooms("read", "session", "engine"));
     assertWall(rooms("read"), rooms("session", "engine"));
   }
 

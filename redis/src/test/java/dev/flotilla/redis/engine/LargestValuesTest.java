@@ -63,6 +63,7 @@ class LargestValuesTest {
         "SADD k A; SADD k B; SREM k A | SPOP k | B",
         "XADD k 1 f A g 1; XADD k 2 f B | XRANGE k - + | [[1-0, [f, A, g, 1]], [2-0, [f, B]]]",
         "XADD k 1 f A; XGROUP CREATE k g 0 | XREADGROUP GROUP g c STREAMS k > | [[k, [[1-0, [f, A]]]]]",
+        "HSET k a A b B; RENAME k l; MSET a A b B | HMGET l a b | [A, B]",
         "HSET k f A; RENAME k l | HGET l f | A",
         "MULTI; SET k A; HSET h f 1; INCR n; EXEC | MGET k n | [A, 1]",
         "MULTI; INCR n; XADD k 1 f A; EXEC | XRANGE k - + | [[1-0, [f, A]]]",
@@ -107,7 +108,7 @@ class LargestValuesTest {
 
   @Test
   void twoAtOnceAreRefusedWithTheLimitOfTheLevel() {
-    assertThat(run(client, "HSET k a A b B")).endsWith("at most 4.5 MiB");
+    assertThat(run(redis.addBalancerAtLevel(Levels.V0_5).connect(), "HSET k a A b B")).endsWith("at most 4.5 MiB");
     assertThat(run(client, "XADD k 1 a A b B")).contains("limits.value-bytes");
     Client earlier = redis.addBalancerAtLevel(Levels.V0_4).connect();
     run(earlier, "MULTI");

@@ -52,7 +52,8 @@ class LongJobsTest {
     String script = sum(TxnLimits.MAX_OPS, "redis.call('GET', k)");
     assertThat(redis.call("EVAL", script, "0")).isEqualTo(integer(TxnLimits.MAX_OPS));
     assertThat(balancer.runs).isLessThan(100);
-    assertThat(textOf(redis.call("EVAL", "redis.call('GET', 'more') " + script, "0")))
+    redis.withoutLargeTransactions();
+assertThat(textOf(redis.call("EVAL", "redis.call('GET', 'more') " + script, "0")))
         .contains("at most 16384 keys");
   }
 

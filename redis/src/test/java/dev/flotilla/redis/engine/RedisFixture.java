@@ -65,8 +65,8 @@ public final class RedisFixture {
   private int maxValueBytes = MAX_VALUE_BYTES;
   private final CommandTable table;
   private final Random random = new Random(1);
-  private final Balancer first;
-  private final Client client;
+  private Balancer first;
+ private Client client;
 
   /** With all commands of the module. */
   public RedisFixture() {
@@ -77,6 +77,12 @@ public final class RedisFixture {
     this.table = table;
     this.first = addBalancer();
     this.client = connect();
+  }
+
+  /** Replaces the first balancer by one at level 6, where a job must fit one ordinary transaction. */
+  public void withoutLargeTransactions() {
+    first = addBalancerAtLevel(Levels.V0_5);
+    client = connect();
   }
 
   /** Gives the groups and all balancers the limit of a new cluster. */

@@ -116,6 +116,7 @@ class HashCommandsTest {
 
   @Test
   void randomFieldsRepeatOnlyForANegativeCount() {
+    redis.withoutLargeTransactions();
     expect("HRANDFIELD h", Reply.NULL);
     expect("HRANDFIELD h -3", Reply.EMPTY_ARRAY);
     redis.run("HSET h a 1");
@@ -207,6 +208,7 @@ class HashCommandsTest {
 
   @Test
   void writeAboveALimitHasNoEffect() {
+    redis.withoutLargeTransactions();
     String largest = "x".repeat(RedisFixture.MAX_VALUE_BYTES);
     assertThat(redis.call("HSET", "h", "a", largest)).isEqualTo(integer(1));
     assertThat(failure(redis.call("HSET", "h", "b", "1", "c", largest + "x")))

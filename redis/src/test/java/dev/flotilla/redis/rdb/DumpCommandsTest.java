@@ -118,6 +118,7 @@ class DumpCommandsTest {
 
   @Test
   void aValueAboveALimitIsRefused() {
+    redis.withoutLargeTransactions();
     ByteString most = ByteString.copyFrom(new byte[RedisFixture.MAX_VALUE_BYTES]);
     ByteString tooLong = RdbPayload.write(out -> out.u8(0).string(most.concat(most)));
     ByteString tooMany =

@@ -46,6 +46,7 @@ class SortingTest {
 
   @Test
   void aSmallRequestCannotAskForAHugeAnswer() {
+    redis.withoutLargeTransactions();
     run("RPUSH list " + "1 ".repeat(2000));
     redis.call("SET", "k1", "x".repeat(100_000));
 
