@@ -1,5 +1,8 @@
 package dev.flotilla.redis.lua;
 
+import dev.flotilla.redis.view.JobLimits;
+import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.resp.RespEncoder;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.library.ScriptHost;
 import dev.flotilla.redis.resp.Reply;
@@ -15,7 +18,11 @@ final class ContextHost implements ScriptHost {
   private final boolean readOnly;
   private final long bytesBefore;
 
-  ContextHost(CommandContext context, boolean readOnly) {
+  /** The size of the script's arguments, and of its commands and their replies. */
+  private long exchangedBytes;
+
+  ContextHost(CommandContext context, List<ByteString> arguments, boolean readOnly) {
+    this.exchangedBytes = sizeOf(arguments.subList(2, arguments.size()));
     this.context = context;
     this.readOnly = readOnly;
     this.bytesBefore = context.bytesTouched();
@@ -23,7 +30,28 @@ final class ContextHost implements ScriptHost {
 
   @Override
   public Reply call(List<ByteString> command) {
-    return context.call(command, readOnly);
+    Reply reply = context.call(command, readOnly);
+    exchangedBytes += sizeOf(command) + RespEncoder.heapBytes(RespVersion.RESP2, reply);
+    return reply;
+  }
+
+  private static long sizeOf(List<ByteString> words) {
+    long bytes = 0;
+    for (int i = 0; i < words.size(); i++) {
+      bytes += words.get(i).size();
+    }
+    return bytes;
+  }
+
+  @Override
+  public JobLimits limits() {
+    return context.limits();
+  }
+
+  /** Merely opening a large collection must not prolong an endless loop. */
+  @Override
+  public long dataBytes() {
+    return Math.min(context.dataBytes(), exchangedBytes + context.bytesTouched() - bytesBefore);
   }
 
   @Override

@@ -171,7 +171,7 @@ public final class FunctionCommands {
             function.declaration().name(),
             arguments.subList(3, 3 + keys),
             arguments.subList(3 + keys, arguments.size()),
-            new ContextHost(context, !writes));
+            new ContextHost(context, arguments, !writes));
   }
 
   private Reply load(CommandContext context, List<ByteString> arguments) {

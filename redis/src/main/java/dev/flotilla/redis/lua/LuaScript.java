@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua;
 
+import dev.flotilla.redis.view.RedisLimit;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.library.ScriptHost;
 import dev.flotilla.redis.lua.library.ScriptRun;
@@ -45,7 +46,9 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
   /** Tells the engine what it means if a script or a function passes a limit. */
   static Reply withinLimits(String name, ScriptHost host, Supplier<Reply> run) {
     try {
-      return run.get();
+      Reply reply = run.get();
+      host.limits().setScriptBytes(0);
+      return reply;
     } catch (ScriptLimitException e) {
       if (host.isDiscarded()) {
         throw NotReadYet.INSTANCE;
@@ -53,11 +56,13 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
       if (host.mustBeBrief()) {
         throw NeedsMoreTime.INSTANCE;
       }
-      throw new LimitExceeded(
-          "ERR the script passed the limit of "
-              + e.limit()
-              + " and had no effect. script: "
-              + name);
+      String error =
+          "ERR the script passed the limit of " + e.limit() + " and had no effect. script: " + name;
+      throw switch (e.resource()) {
+        case MEMORY -> host.limits().exceeded(error);
+        case STEPS -> new LimitExceeded(RedisLimit.TIME, error);
+        case DEPTH -> new LimitExceeded(error);
+      };
     }
   }
 

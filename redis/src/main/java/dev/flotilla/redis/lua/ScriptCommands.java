@@ -149,7 +149,7 @@ public final class ScriptCommands {
     return script.run(
         arguments.subList(3, 3 + keys),
         arguments.subList(3 + keys, arguments.size()),
-        new ContextHost(context, readOnly || script.shebang().noWrites()));
+        new ContextHost(context, arguments, readOnly || script.shebang().noWrites()));
   }
 
   static int keyCount(List<ByteString> arguments, String notANumber) {

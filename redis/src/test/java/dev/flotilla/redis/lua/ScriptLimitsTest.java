@@ -1,5 +1,10 @@
 package dev.flotilla.redis.lua;
 
+import java.util.stream.Stream;
+import java.util.Collections;
+import java.util.ArrayList;
+import java.util.List;
+import com.google.protobuf.ByteString;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.redis.engine.RedisFixture;
@@ -47,8 +52,7 @@ final class ScriptLimitsTest {
         LARGE + "local t = {[s:upper():lower()] = 1}; while t[s] do end",
         LARGE + "while true do redis.sha1hex(s) end",
         LARGE + "while true do tonumber(s) end",
-        LARGE + "while true do pcall(error, s) end",
-        LARGE + "redis.call('set', 'big', s); while true do redis.call('bitcount', 'big') end"
+        LARGE + "while true do pcall(error, s) end"
       })
   void endlessWorkEnds(String script) {
     assertEndsAt(STEPS, script);
@@ -79,6 +83,31 @@ final class ScriptLimitsTest {
       })
   void growingMemoryEnds(String script) {
     assertEndsAt(MEMORY, script);
+  }
+
+  @Test
+  void stepsGrowWithTheDataButNotWithItsRepeatedUse() {
+    redis.call("SET", "big", "a".repeat(1 << 20));
+    String sum = "local s, n = redis.call('get', 'big'), 0; for i = 1, #s do n = n + s:byte(i) + s:byte(-i) end; return n";
+    assertThat(redis.call("EVAL", sum, "0")).isEqualTo(Reply.integer(2 * 'a' << 20));
+    assertThat(error("redis.call('set', 'written', 1); while true do redis.call('bitcount', 'big') end"))
+        .matches("ERR the script passed the limit of 67\\d{6} steps and had no effect.*");
+    assertThat(redis.run("EXISTS written")).isEqualTo(Reply.ZERO);
+  }
+
+  @Test
+  void openingALargeCollectionEarnsNoSteps() {
+    redis.call("EVAL", "for i = 1, 3000 do redis.call('rpush', 'q', ('a'):rep(600)) end", "0");
+    assertEndsAt(STEPS, "redis.call('llen', 'q'); while true do end");
+  }
+
+  @Test
+  void argumentsAreNotHeldTwice() {
+    String script = "local n = #table.remove(ARGV); for _, v in pairs(ARGV) do n = n + #v end; return n";
+    List<ByteString> words = new ArrayList<>();
+    Stream.of("EVAL", script, "0").map(ByteString::copyFromUtf8).forEach(words::add);
+    words.addAll(Collections.nCopies(100, ByteString.copyFrom(new byte[1 << 20])));
+    assertThat(redis.run(words)).isEqualTo(Reply.integer(100 << 20));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua.library;
 
+import dev.flotilla.redis.view.JobLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
@@ -24,4 +25,13 @@ public interface ScriptHost {
 
   /** Whether the run shares its thread with others that must not wait for long. */
   boolean mustBeBrief();
+
+  default JobLimits limits() {
+    return JobLimits.ORDINARY;
+  }
+
+  /** The size of the data that the script works on, which earns it steps. It takes linear time. */
+  default long dataBytes() {
+    return 0;
+  }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua.library;
 
+import dev.flotilla.redis.view.JobLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.vm.LuaArguments;
 import dev.flotilla.redis.lua.vm.LuaBudget;
@@ -29,6 +30,9 @@ public final class ScriptRun extends LuaMachine {
 
   /** Some milliseconds, and at most 16 MiB of memory, because each 64 bytes take a step. */
   private static final long STEPS_OF_BRIEF_RUN = 250_000;
+
+  /** Arguments beyond so many bytes are copied only when read, so that they are not held twice. */
+  private static final int COPIED_ARGUMENT_BYTES = 8 << 20;
 
   private static final LuaTable STRING_METATABLE;
   private static final LuaTable GLOBALS;
@@ -90,7 +94,7 @@ public final class ScriptRun extends LuaMachine {
    */
   public static Reply run(
       LuaCode code, String sha, List<ByteString> keys, List<ByteString> values, ScriptHost host) {
-    LuaBudget budget = new LuaBudget(FIRST_ID);
+    LuaBudget budget = budgetOf(host);
     LuaTable globals =
         GLOBALS.with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(values, budget));
     ScriptRun run = begin(budget, globals, host);
@@ -141,16 +145,24 @@ public final class ScriptRun extends LuaMachine {
   }
 
   private static ScriptRun beginWithoutKeys(ScriptHost host) {
-    LuaBudget budget = new LuaBudget(FIRST_ID);
+    LuaBudget budget = budgetOf(host);
     return begin(
         budget, GLOBALS.with(budget, "_G", "KEYS", LuaValues.NIL, "ARGV", LuaValues.NIL), host);
   }
 
-  private static ScriptRun begin(LuaBudget budget, LuaTable globals, ScriptHost host) {
-    ScriptRun run = new ScriptRun(budget, globals, host);
+  private static LuaBudget budgetOf(ScriptHost host) {
+    LuaBudget budget = new LuaBudget(FIRST_ID);
+    budget.limitMemory(host.limits().maxScriptBytes(), host.limits().isLarge());
     if (host.mustBeBrief()) {
       budget.leaveAtMost(STEPS_OF_BRIEF_RUN);
+    } else {
+      budget.growStepsWith(host::dataBytes);
     }
+    return budget;
+  }
+
+  private static ScriptRun begin(LuaBudget budget, LuaTable globals, ScriptHost host) {
+    ScriptRun run = new ScriptRun(budget, globals, host);
     run.hurryIfDiscarded();
     return run;
   }
@@ -179,7 +191,10 @@ public final class ScriptRun extends LuaMachine {
   }
 
   Reply command(List<ByteString> command) {
+    JobLimits limits = host.limits();
+    limits.setScriptBytes(budget().bytes());
     Reply reply = host.call(command);
+    budget().limitMemory(limits.maxScriptBytes(), limits.isLarge());
     long steps = host.commandSteps();
     budget().step(steps - commandSteps);
     commandSteps = steps;
@@ -209,8 +224,13 @@ public final class ScriptRun extends LuaMachine {
 
   private static LuaTable listOf(List<ByteString> items, LuaBudget budget) {
     LuaTable list = new LuaTable(budget, items.size(), 0);
+    long bytes = 0;
     for (int i = 0; i < items.size(); i++) {
-      list.set(i + 1, ReplyConversion.text(items.get(i), budget));
+      ByteString item = items.get(i);
+      bytes += item.size();
+      // A huge argument is copied once, because each further copy would count until a measurement.
+      boolean copies = bytes <= COPIED_ARGUMENT_BYTES || item.size() > COPIED_ARGUMENT_BYTES;
+      list.set(i + 1, copies ? ReplyConversion.text(item, budget) : item);
     }
     return list;
   }

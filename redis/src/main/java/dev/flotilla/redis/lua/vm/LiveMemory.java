@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua.vm;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.IdentityHashMap;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,7 @@ final class LiveMemory {
     if (value == null
         || value == LuaValues.NIL
         || value instanceof Double
+        || value instanceof ByteString // an argument, which the job has paid for
         || value instanceof Boolean) {
       return;
     }

@@ -92,7 +92,7 @@ public final class LuaCompiler {
       throw new UncheckedIOException(e);
     } catch (RuntimeException | StackOverflowError e) {
       // LuaJ recurses once for each target of an assignment, and has no limit for them.
-      budget.step(e instanceof StackOverflowError ? LuaBudget.MAX_STEPS / 4 : 1000);
+      budget.step(e instanceof StackOverflowError ? LuaBudget.BASE_STEPS / 4 : 1000);
       int found = Arrays.binarySearch(starts, reading.position - 1);
       int last = found < 0 ? -found - 2 : found;
       throw last < 0 || last >= tokens.size()

@@ -1,5 +1,7 @@
 package dev.flotilla.redis.lua.vm;
 
+import java.nio.charset.StandardCharsets;
+import com.google.protobuf.ByteString;
 import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
 import static dev.flotilla.redis.lua.vm.LuaValues.NONE;
 
@@ -79,12 +81,12 @@ public final class LuaTable extends LuaObject {
   }
 
   public Object get(int index) {
-    return index > 0 && index <= array.length ? array[index - 1] : lookUp((double) index);
+    return index > 0 && index <= array.length ? loaded(array[index - 1]) : lookUp((double) index);
   }
 
   public Object get(Object key) {
     int index = arrayIndex(key);
-    return index > 0 && index <= array.length ? array[index - 1] : lookUp(key);
+    return index > 0 && index <= array.length ? loaded(array[index - 1]) : lookUp(key);
   }
 
   public void set(int index, Object value) {
@@ -147,7 +149,7 @@ public final class LuaTable extends LuaObject {
   public int advance(int position) {
     int end = array.length + entries;
     int at = position;
-    while (at < end && valueAt(at) == NIL) {
+    while (at < end && storedAt(at) == NIL) {
       at++;
     }
     charge(1 + (at - position) / 8);
@@ -169,6 +171,19 @@ public final class LuaTable extends LuaObject {
   }
 
   public Object valueAt(int position) {
+    return loaded(storedAt(position));
+  }
+
+  /** A value that was stored as a {@link ByteString} becomes a new string each time it is read. */
+  private Object loaded(Object stored) {
+    if (stored instanceof ByteString bytes) {
+      writable().allocateString(bytes.size());
+      return bytes.toString(StandardCharsets.ISO_8859_1);
+    }
+    return stored;
+  }
+
+  private Object storedAt(int position) {
     return position < array.length ? array[position] : values[position - array.length];
   }
 
@@ -181,7 +196,7 @@ public final class LuaTable extends LuaObject {
 
   private Object lookUp(Object key) {
     int entry = find(key);
-    return entry < 0 ? NIL : values[entry];
+    return entry < 0 ? NIL : loaded(values[entry]);
   }
 
   private int find(Object key) {
