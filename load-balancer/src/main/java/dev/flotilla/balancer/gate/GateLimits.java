@@ -64,4 +64,9 @@ public record GateLimits(
         Runtime.getRuntime().maxMemory() / HEAP_SHARE,
         maxTimeout);
   }
+
+  /** The heap that these limits are meant for. */
+  public long heapBytes() {
+    return HEAP_SHARE * maxMemoryBytes;
+  }
 }

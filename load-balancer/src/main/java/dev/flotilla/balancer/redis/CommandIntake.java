@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.redis;
 
+import java.util.concurrent.TimeUnit;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.RedisLimit;
+import dev.flotilla.redis.resp.InputLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.RequestKind;
@@ -17,6 +21,7 @@ final class CommandIntake {
       Reply.error("LOADING the balancer has not loaded the access rules yet");
   private static final Reply NO_MEMORY =
       Reply.error("TRYAGAIN the balancer has no memory for the command");
+  static final String NO_MEMORY_FOR_REPLY = "the balancer has no memory for the reply";
   private static final Reply NO_LIMIT =
       Reply.error("TRYAGAIN the balancer has not read the cluster's limit of a value yet");
   private static final Reply TOO_BUSY = Reply.error("TRYAGAIN too many operations are in flight");
@@ -25,6 +30,9 @@ final class CommandIntake {
   private static final int FIRST_WINDOW = 16;
   private static final int MAX_WINDOW = 512;
   static final int WINDOW_BYTES = 4 << 20;
+
+  /** The longest wait for memory, even while the commands ahead make progress. */
+  private static final long MAX_MEMORY_WAIT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   private final ClientConnection connection;
   private final RedisClients clients;
@@ -38,6 +46,14 @@ final class CommandIntake {
   private boolean heldPublish;
   private int window = FIRST_WINDOW;
   private long waitingSinceNanos;
+
+  /** When the wait began, or the connections ahead last made progress. */
+  private long progressNanos;
+
+  private long seenProgress;
+
+  /** Whether the next command is a read whose reply has found no memory. */
+  private boolean repeatsRead;
 
   CommandIntake(
       RedisClient client,
@@ -83,12 +99,24 @@ final class CommandIntake {
         Math.clamp(WINDOW_BYTES / Math.max(1, replyBytes), 1, Math.min(MAX_WINDOW, window + 1));
   }
 
+  /** Queues a read again, whose reply was dropped. No later command may have arrived. */
+  void repeat(ReceivedCommand read) {
+    reader.putBack(new Decoded.Words(read.words, (int) read.heapBytes));
+    repeatsRead = true;
+  }
+
+  /** Whether the connection waits for others' memory, so that its client is not to blame. */
+  boolean waitsForLoan(long now) {
+    return waitsForRoom && memory.needsLoan() && !hasTimedOut(now);
+  }
+
   boolean waitsForRoom() {
     return waitsForRoom;
   }
 
   void stop() {
     reader.clear();
+    memory.endRepeatedRead();
     setWaiting(false, 0);
   }
 
@@ -110,9 +138,9 @@ final class CommandIntake {
     switch (next) {
       case null -> {
         if (reader.isInsideCommand() && !hasMemory(inTurn)) {
-          return giveUp(NO_MEMORY, now);
+          return awaitMemory(now);
         }
-        reader.decode(client.identity.isAuthenticated(), now);
+        reader.decode(client.identity.isAuthenticated(), client.session.keptBytes(), now);
         // Decoding part of a command ends the wait. A complete one still needs admission.
         if (reader.peek() == null) {
           setWaiting(false, now);
@@ -122,11 +150,10 @@ final class CommandIntake {
         return submit(words, inTurn, now);
       }
       case Decoded.Oversized oversized -> {
-        if (!hasMemory(false)) {
+        if (!memory.tryHold() && !memory.needsLoan()) {
           return giveUp(oversized.error(), now);
         }
-        reader.take();
-        reject(null, oversized.error(), true, now);
+        rejectOversized(oversized, now);
       }
       case Decoded.Malformed malformed -> connection.fail(malformed.error(), CloseReason.NOT_REDIS);
       case Decoded.HttpLine _ -> connection.close(CloseReason.NOT_REDIS);
@@ -134,11 +161,37 @@ final class CommandIntake {
     return true;
   }
 
+  private void rejectOversized(Decoded.Oversized oversized, long now) {
+    List<ByteString> words = oversized.firstWords();
+    PortCommand command = words.isEmpty() ? null : service.find(words);
+    RedisLimit limit = oversized.byOneWord() ? RedisLimit.VALUE_SIZE : RedisLimit.MEMORY;
+    reportLimit(limit, command, words, oversized.error());
+    reader.take();
+    reject(command, oversized.error(), true, now);
+  }
+
+  void reportLimit(
+      RedisLimit limit, @Nullable PortCommand command, List<ByteString> words, Reply.Failure error) {
+    List<ByteString> keys = command == null ? List.of() : command.spec.keys(words);
+    ByteString key =
+        keys.isEmpty() ? ByteString.EMPTY : RedisKeys.of(client.session.database(), keys.getFirst());
+    String name = command == null ? "unknown" : command.spec.name();
+    clients.metrics().limitExceeded(limit, name, key, error.text().toStringUtf8());
+  }
+
   private boolean submit(Decoded.Words words, boolean inTurn, long now) {
     PortCommand command = service.find(words.words());
     var _ = client.identity.permit(); // the right caller pays
-    if (!hasMemory(inTurn)) {
-      return giveUp(NO_MEMORY, now);
+    if ((repeatsRead && !memory.mayRepeatRead(inTurn)) || !hasMemory(inTurn)) {
+      return awaitMemory(now);
+    }
+    InputLimits limits = clients.spare().inputLimits;
+    if (command != null
+        && words.words().size() > limits.maxKeys()
+        && command.spec.keys(words.words()).size() > limits.maxKeys()) {
+      Reply.Failure error = Reply.error(limits.tooManyKeys("a command may have"));
+      rejectOversized(new Decoded.Oversized(error, words.words(), false), now);
+      return true;
     }
     if (command != null && awaitsValueLimit(command.spec, words.words())) {
       return giveUp(NO_LIMIT, now);
@@ -147,6 +200,7 @@ final class CommandIntake {
       return giveUp(TOO_BUSY, now);
     }
     reader.take();
+    repeatsRead = false;
     setWaiting(false, now);
 
     // The memory of the queued MULTI and the watched keys is now charged to EXEC.
@@ -186,7 +240,17 @@ final class CommandIntake {
   }
 
   private boolean hasMemory(boolean inTurn) {
-    return memory.tryHold() || (connection.isQuiet() && memory.mayBorrow(inTurn));
+    return memory.tryHold() || memory.mayBorrow(inTurn);
+  }
+
+  /** Like {@link #giveUp}, but the timeout restarts while the connections ahead make progress. */
+  private boolean awaitMemory(long now) {
+    long progress = memory.progressOfOthers(repeatsRead);
+    if (progress != seenProgress && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
+      seenProgress = progress;
+      progressNanos = now;
+    }
+    return giveUp(repeatsRead ? Reply.error("TRYAGAIN " + NO_MEMORY_FOR_REPLY) : NO_MEMORY, now);
   }
 
   /**
@@ -216,6 +280,7 @@ final class CommandIntake {
     if (command != null && command.spec.action().changesSubscriptions()) {
       connection.finish(CloseReason.NO_ROOM); // after an error its client would not ask again
     } else if (!mayChangeConnection(command) && reader.dropCommand()) {
+      repeatsRead = false;
       reject(command, error, false, now);
     } else {
       connection.fail(error, CloseReason.NO_ROOM);
@@ -225,8 +290,11 @@ final class CommandIntake {
 
   /** Whether the wait has timed out, with no command or reply of this connection pending. */
   private boolean hasWaitedInVain(long now) {
-    long maxNanos = clients.host().gate().limits().maxTimeout().toNanos();
-    return waitsForRoom && now - waitingSinceNanos >= maxNanos && connection.isQuiet();
+    return waitsForRoom && hasTimedOut(now) && connection.isQuiet();
+  }
+
+  private boolean hasTimedOut(long now) {
+    return now - progressNanos >= clients.host().gate().limits().maxTimeout().toNanos();
   }
 
   private @Nullable PortCommand nextCommand() {
@@ -245,6 +313,7 @@ final class CommandIntake {
     if (waits != waitsForRoom) {
       waitsForRoom = waits;
       waitingSinceNanos = now;
+      progressNanos = now;
       client.loop.setWaiting(connection, waits);
     }
   }

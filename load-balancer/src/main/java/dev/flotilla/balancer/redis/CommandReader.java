@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.redis.resp.InputLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Decoded;
 import dev.flotilla.redis.resp.RespDecoder;
@@ -25,7 +26,7 @@ final class CommandReader {
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long NANOS_PER_BYTE = TimeUnit.SECONDS.toNanos(1) / (16 << 10);
 
-  private final RespDecoder decoder = new RespDecoder();
+  private final RespDecoder decoder;
   private final Queue<ByteBuf> buffers = new ArrayDeque<>(1);
 
   /** What remains of the first buffer; null before its first byte. */
@@ -40,6 +41,10 @@ final class CommandReader {
 
   /** When the command that is arriving becomes too slow. */
   private long deadlineNanos;
+
+  CommandReader(InputLimits limits) {
+    decoder = new RespDecoder(limits);
+  }
 
   void add(ByteBuf bytes) {
     receivedBytes += bytes.readableBytes();
@@ -90,14 +95,20 @@ final class CommandReader {
     next = null;
   }
 
+  /** Makes a command the next one again. The reader must be between commands. */
+  void putBack(Decoded.Words command) {
+    next = command;
+  }
+
   /** Decodes up to the end of a command or of one buffer. The reader must not be empty. */
-  void decode(boolean authenticated, long nowNanos) {
+  void decode(boolean authenticated, long keptBytes, long nowNanos) {
     ByteBuffer bytes = unread == null ? buffers.element().nioBuffer() : unread;
     int before = bytes.remaining();
     if (!decoder.isInsideCommand()) {
       extendDeadline(nowNanos);
     }
     decoder.setAuthenticated(authenticated);
+    decoder.setKeptBytes(keptBytes);
     next = decoder.next(bytes);
     int taken = before - bytes.remaining();
 

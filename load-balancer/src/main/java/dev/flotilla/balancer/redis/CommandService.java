@@ -64,7 +64,7 @@ final class CommandService {
                 workers,
                 host.watches()),
             host.gate()::certainValueBytes,
-            LargeJobOptions.forHeap(Runtime.getRuntime().maxMemory()),
+            clients.spare().largeJobs,
             clients.metrics());
     clients.loops().forEach(loop -> sessions.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);

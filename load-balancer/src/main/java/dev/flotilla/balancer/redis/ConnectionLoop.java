@@ -25,6 +25,9 @@ final class ConnectionLoop implements IoLoop {
   /** Admission control is polled, because other protocols free its capacity without notice. */
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
+  /** Keeps the polling of thousands of connections from taking most of the loop's time. */
+  private static final long POLL_NANOS_PER_CONNECTION = TimeUnit.MICROSECONDS.toNanos(5);
+
   // Writes are collected over so many polls of the sockets, but a busy loop stops sooner.
   private static final int GROUP_COMMIT_POLLS = 3;
   private static final long GROUP_COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -104,7 +107,8 @@ final class ConnectionLoop implements IoLoop {
   private void pollSoon() {
     if (!polling && !waiting.isEmpty() && !eventLoop.isShuttingDown()) {
       polling = true;
-      var _ = eventLoop.schedule(this::poll, POLL_NANOS, TimeUnit.NANOSECONDS);
+      long nanos = Math.max(POLL_NANOS, POLL_NANOS_PER_CONNECTION * waiting.size());
+      var _ = eventLoop.schedule(this::poll, nanos, TimeUnit.NANOSECONDS);
     }
   }
 

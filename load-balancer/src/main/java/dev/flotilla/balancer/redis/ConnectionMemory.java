@@ -1,9 +1,13 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.net.Network;
 
 /** Reserves a connection's memory with admission control, and tracks use beyond that. */
 final class ConnectionMemory {
+  /** What large commands leave of their caller's share, for small ones and for other protocols. */
+  private static final int HEADROOM_BYTES = 8 << 20;
+
   /** The memory of the commands in the session's queue. */
   long unansweredBytes;
 
@@ -11,50 +15,159 @@ final class ConnectionMemory {
   private final GateShare share;
   private final SpareMemory spare;
   private final CommandReader reader;
+  private final MemoryLoans.Loan smallInput;
+  private final MemoryLoans.Loan largeInput;
+  private final MemoryLoans.Loan largeReply;
+  private final MemoryLoans.Loan repeatedRead;
   private long overdraftBytes;
+  private long receivedAtLastCheck;
 
   ConnectionMemory(RedisClient client, GateShare share, SpareMemory spare, CommandReader reader) {
     this.client = client;
     this.share = share;
     this.spare = spare;
     this.reader = reader;
+    this.smallInput = spare.smallInputs.newLoan();
+    this.largeInput = spare.largeInput.newLoan();
+    this.largeReply = spare.largeReply.newLoan();
+    this.repeatedRead = spare.repeatedRead.newLoan();
   }
 
   long usedBytes() {
-    long input = reader.backlogBytes() + reader.commandBytes() + unansweredBytes;
-    return input + client.session.keptBytes() + client.connection.unreadBytes();
+    return reader.backlogBytes() + inputBytes() + client.connection.unreadBytes();
+  }
+
+  private long inputBytes() {
+    return unfinishedBytes() + unansweredBytes;
+  }
+
+  /** The memory that only further input can free. */
+  private long unfinishedBytes() {
+    return reader.commandBytes() + client.session.keptBytes();
+  }
+
+  private long unlentBytes() {
+    return usedBytes() - smallInput.bytes() - largeInput.bytes() - largeReply.bytes();
+  }
+
+  private boolean hasLargeInput() {
+    return unfinishedBytes() > SpareMemory.SMALL_LOAN_BYTES;
   }
 
   /** Commands count twice: one that is arriving grows, and one that is running is forwarded. */
   boolean tryHold() {
-    return share.tryHold(usedBytes() + reader.commandBytes() + unansweredBytes);
+    long bytes = usedBytes() + reader.commandBytes() + unansweredBytes;
+    return share.tryHold(bytes, hasLargeInput() ? HEADROOM_BYTES : 0);
   }
 
   /**
-   * Whether the connection may finish one command without a memory reservation.
+   * Whether waiting for the connection's own replies would free little. A client may write a whole
+   * MULTI before it reads the first QUEUED.
+   */
+  boolean needsLoan() {
+    return unansweredBytes + client.connection.unreadBytes() <= unfinishedBytes() / 3;
+  }
+
+  /**
+   * Whether the connection may finish a command or MULTI without a memory reservation.
    *
    * @param inTurn whether all connections that have waited longer have just been retried
    */
   boolean mayBorrow(boolean inTurn) {
-    return inTurn ? spare.tryBorrow(this) : spare.isBorrower(this);
+    if (!needsLoan()) {
+      return false;
+    }
+    if (largeInput.isHeld()) {
+      return !spare.isCrowded();
+    }
+    MemoryLoans.Loan loan = hasLargeInput() ? largeInput : smallInput;
+    return loan.isHeld() || (inTurn && loan.tryAcquire());
   }
 
-  /** Whether {@link #settle} would close no connection. */
-  boolean fits() {
-    return tryHold() || spare.hasRoom(usedBytes() - share.heldBytes() - overdraftBytes);
+  /** Whether a read whose reply was dropped may run again. */
+  boolean mayRepeatRead(boolean inTurn) {
+    return (repeatedRead.isHeld() || (inTurn && repeatedRead.tryAcquire()))
+        && spare.largeReply.isAvailable();
+  }
+
+  void endRepeatedRead() {
+    repeatedRead.release();
+  }
+
+  /** Finds memory for the reply that was just added. If not, {@link #settle} closes connections. */
+  boolean tryKeepReply(long bytes, boolean isRepeatable) {
+    resizeLoans();
+    if (tryHold() || spare.hasRoom(unlentBytes() - share.heldBytes() - overdraftBytes)) {
+      return true;
+    }
+    boolean inTurn = !isRepeatable || repeatedRead.isHeld() || spare.repeatedRead.isAvailable();
+    if (!inTurn || largeReply.bytes() + bytes > spare.maxReplyBytes() || !largeReply.tryAcquire()) {
+      return false;
+    }
+    largeReply.resize(largeReply.bytes() + bytes);
+    return true;
+  }
+
+  /** A number that rises while the loans that this connection may be waiting for make progress. */
+  long progressOfOthers(boolean repeatsRead) {
+    if (repeatsRead) {
+      return spare.largeReply.progress() + spare.repeatedRead.progress();
+    }
+    long input = spare.largeInput.progress() + (hasLargeInput() ? 0 : spare.smallInputs.progress());
+    return input + (spare.isCrowded() ? spare.largeReply.progress() : 0);
+  }
+
+  /** Tells the waiting connections unless this one is idle. Call it once per second. */
+  void reportProgress() {
+    boolean isBusy = !client.connection.isQuiet() && !client.connection.isBlocked();
+    if (isBusy || reader.receivedBytes() != receivedAtLastCheck) {
+      largeInput.noteProgress();
+      largeReply.noteProgress();
+      repeatedRead.noteProgress();
+    }
+    receivedAtLastCheck = reader.receivedBytes();
+    if (smallInput.isHeld() || largeInput.isHeld()) {
+      settle(); // an idle connection returns its loan once a reservation is possible
+    }
   }
 
   boolean isOverdrawn() {
-    return overdraftBytes > 0;
+    return overdraftBytes > 0 || largeReply.isHeld();
+  }
+
+  private void resizeLoans() {
+    long input = inputBytes();
+    if (input <= SpareMemory.SMALL_LOAN_BYTES) {
+      largeInput.release();
+    }
+    if (input == 0 || largeInput.isHeld()) {
+      smallInput.release();
+    }
+    largeInput.resize(input);
+    smallInput.resize(Math.min(input, SpareMemory.SMALL_LOAN_BYTES));
+    largeReply.resize(Math.min(largeReply.bytes(), client.connection.unreadBytes()));
+    if (largeReply.bytes() <= Gate.SMALL_BYTES) {
+      largeReply.release();
+    }
+  }
+
+  private void releaseLoans() {
+    smallInput.release();
+    largeInput.release();
+    largeReply.release();
   }
 
   /** Adjusts the reservation to the current use. An excess may close this or other connections. */
   void settle() {
     long overdraft = 0;
     if (tryHold()) {
-      spare.stopBorrowing(this);
+      releaseLoans();
     } else {
-      overdraft = Math.max(0, usedBytes() - share.heldBytes());
+      resizeLoans();
+      if (unlentBytes() < usedBytes()) {
+        var _ = share.tryHold(unlentBytes(), 0); // frees the share of what is lent
+      }
+      overdraft = Math.max(0, unlentBytes() - share.heldBytes());
     }
     if (overdraft != overdraftBytes) {
       overdraftBytes = overdraft;
@@ -71,7 +184,8 @@ final class ConnectionMemory {
   }
 
   void close() {
-    spare.stopBorrowing(this);
+    releaseLoans();
+    repeatedRead.release();
     spare.setOverdraft(this, 0);
     share.close();
   }

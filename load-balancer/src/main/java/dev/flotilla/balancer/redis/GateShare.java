@@ -39,15 +39,19 @@ final class GateShare {
     }
   }
 
-  /** Resizes the memory reservation. Returns false, without a change, if there is no room. */
-  boolean tryHold(long bytes) {
+  /**
+   * Resizes the memory reservation. Returns false, without a change, if there is no room.
+   *
+   * @param headroomBytes what a growing reservation must leave free for others
+   */
+  boolean tryHold(long bytes, long headroomBytes) {
     long steps = Math.ceilDiv(Math.max(0, bytes - Gate.SMALL_BYTES), STEP_BYTES);
     long missing = steps * STEP_BYTES - reservedBytes;
-    if (missing > 0 && !permit.bodies().tryAdd(missing)) {
+    if (missing > 0 && !permit.bodies().tryAdd(missing + headroomBytes)) {
       return false;
     }
-    if (missing < 0) {
-      permit.bodies().release(-missing);
+    if (missing != 0) {
+      permit.bodies().release(missing < 0 ? -missing : headroomBytes);
     }
     reservedBytes += missing;
     return true;

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.redis.view.RedisLimit;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
@@ -53,8 +54,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   /** How much more a client may send before it reads why its connection is closed. */
   private static final long MAX_DISCARDED_BYTES = 128 << 20;
 
-  private static final String NO_MEMORY_FOR_REPLY = "the balancer has no memory for the reply";
-
   private enum State {
     OPEN,
     /** Takes no more commands, and answers those that it has taken. */
@@ -90,7 +89,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private final CommandRecords records;
   private final GateShare share;
   private final RedisClient client;
-  private final CommandReader reader = new CommandReader();
+  private final CommandReader reader;
   private final ReplyWriter writer;
   private final ConnectionMemory memory;
   private final CommandIntake intake;
@@ -124,6 +123,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     this.clients = clients;
     this.service = service;
     this.share = new GateShare(gate, RedisClients.hostOf(channel));
+    this.reader = new CommandReader(clients.spare().inputLimits);
     this.writer = new ReplyWriter(channel, clients, this::workSoon);
     this.refused = new RefusedPipeline(channel.eventLoop(), reader, this::workSoon);
     this.closeNotify = tls ? new CloseNotifyDelay(this::owesReplies) : null;
@@ -266,7 +266,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     setReading(
         reader.isEmpty()
             || isBlocked()
-            || (!reader.isFull() && intake.waitsForRoom() && !writer.isEmpty()));
+            || (!reader.isFull() && intake.waitsForRoom() && !writer.isEmpty() && !intake.waitsForLoan(now)));
   }
 
   /** Libraries send all of a pipeline again if its end is not answered. */
@@ -346,7 +346,16 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     long bytes = client.wants(reply) ? writer.add(client.version, reply, now) : 0;
     intake.answered(oldest, bytes);
     boolean large = bytes > Gate.SMALL_BYTES;
-    Reply sent = large && oldest.onlyReads() && !memory.fits() ? refuseReply() : reply;
+    boolean isDropped = large && !keepsReply(oldest, bytes);
+    memory.endRepeatedRead();
+    // A second run would be out of order after a later command, and might escape client tracking.
+    boolean isLast = state == State.OPEN && !wasAheadOfReply && client.session.unanswered() == 0;
+    if (isDropped && isLast && client.session.tracking().mode() == null) {
+      writer.removeLast();
+      intake.repeat(oldest);
+      return;
+    }
+    Reply sent = isDropped ? refuseReply() : reply;
     if (oldest.commandOutcome().isRefusal()) {
       refused.begin();
     }
@@ -362,10 +371,20 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
   }
 
+  private boolean keepsReply(ReceivedCommand answered, long bytes) {
+    long maxBytes = clients.spare().maxReplyBytes();
+    if (bytes > maxBytes) {
+      Reply.Failure error = ReplyWriter.tooLarge(maxBytes); // the writer has kept only this
+      intake.reportLimit(RedisLimit.MEMORY, answered.command, answered.words, error);
+      return true;
+    }
+    return memory.tryKeepReply(bytes, answered.onlyReads()) || !answered.onlyReads();
+  }
+
   /** After TRYAGAIN, a library may send the later commands again, so none of them may write. */
   private Reply refuseReply() {
     boolean mayRepeat = client.session.refuseRestIfReadOnly();
-    Reply error = Reply.error((mayRepeat ? "TRYAGAIN " : "ERR ") + NO_MEMORY_FOR_REPLY);
+    Reply error = Reply.error((mayRepeat ? "TRYAGAIN " : "ERR ") + CommandIntake.NO_MEMORY_FOR_REPLY);
     writer.replaceLast(client.version, error);
     if (mayRepeat) {
 
@@ -474,6 +493,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     } else if (isBlocked() || now - graceSinceNanos > LOGIN_NANOS) {
       close(isBlocked() ? CloseReason.LOGIN_ENDED : CloseReason.NO_LOGIN);
       return;
+    }
+    memory.reportProgress();
+    if (intake.waitsForLoan(now)) {
+      writer.extendDeadline(now); // the client may be stuck writing
     }
     boolean costly =
         intake.waitsForRoom()

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
@@ -46,7 +47,7 @@ final class ReplyWriter implements ChannelFutureListener {
     if (isEmpty()) {
       extendDeadline(nowNanos);
     }
-    long maxBytes = clients.spare().maxBytes();
+    long maxBytes = clients.spare().maxReplyBytes();
     long bytes = encoder.add(version, reply);
     if (bytes > maxBytes) {
       replaceLast(version, tooLarge(maxBytes));
@@ -60,11 +61,15 @@ final class ReplyWriter implements ChannelFutureListener {
     encoder.add(version, reply);
   }
 
-  private static Reply tooLarge(long maxBytes) {
+  void removeLast() {
+    encoder.removeLast();
+  }
+
+  static Reply.Failure tooLarge(long maxBytes) {
     return Reply.error(
         "ERR the command has run, but its reply takes more than "
             + maxBytes
-            + " bytes; ask for less at a time");
+            + " bytes" + InputLimits.REMEDY);
   }
 
   boolean isEmpty() {

@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.redis.resp.InputLimits;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.balancer.gate.GateLimits;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,17 +15,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory that connections use beyond what admission control has granted. Thread-safe.
- * There are two such uses:
  *
  * <ul>
- *   <li>Replies. Beyond the limit, the reply to a read becomes an error. Other replies cannot be
- *       dropped, so the connections that use the most are closed, and those with NO-EVICT last.
- *   <li>Large commands that have each arrived in part, and wait for each other's memory. One at a
- *       time may then finish without a reservation.
+ *   <li>Commands that have each arrived in part could wait for each other's memory forever. So some
+ *       small ones, and one of any size, may finish on a <i>loan</i>. The others are not read
+ *       meanwhile.
+ *   <li>Replies exist before their size is known, so they become an <i>overdraft</i>. One that
+ *       exceeds the limit of overdrafts gets a loan. If that is taken, a read drops its reply, and
+ *       runs again in its turn. Other replies cannot be dropped, so the connections that use the
+ *       most are closed, and those with NO-EVICT last.
  * </ul>
  */
 final class SpareMemory {
-  /** Fits the largest command after the largest MULTI. */
+  static final int SMALL_LOAN_BYTES = 256 << 10;
+
   private static final long MIN_BYTES = 32 << 20;
 
   private static final Comparator<Map.Entry<ConnectionMemory, Long>> SOONER_CLOSED =
@@ -31,21 +36,40 @@ final class SpareMemory {
               entry -> !entry.getKey().isSpared())
           .thenComparing(Map.Entry.comparingByValue());
 
+  final MemoryLoans smallInputs;
+  final MemoryLoans largeInput = new MemoryLoans(1);
+  final MemoryLoans largeReply = new MemoryLoans(1);
+
+  /** The turn to run a read again. Its holder has the first right to {@link #largeReply}. */
+  final MemoryLoans repeatedRead = new MemoryLoans(1);
+
+  final LargeJobOptions largeJobs;
+  final InputLimits inputLimits;
+
   private final long maxBytes;
   private final Map<ConnectionMemory, Long> overdrafts = new LinkedHashMap<>();
   private long usedBytes;
-  private final AtomicReference<@Nullable ConnectionMemory> borrower = new AtomicReference<>();
 
   SpareMemory(GateLimits limits) {
     this.maxBytes = Math.max(MIN_BYTES, limits.maxMemoryBytes() / 2);
+    this.smallInputs = new MemoryLoans((int) (maxBytes / 3 / SMALL_LOAN_BYTES));
+    this.largeJobs = LargeJobOptions.forHeap(Math.max(2 * MIN_BYTES, limits.heapBytes()));
+    this.inputLimits = InputLimits.forJobsOf(largeJobs.memoryBytes());
   }
 
-  long maxBytes() {
-    return maxBytes;
+  long maxReplyBytes() {
+    return largeJobs.memoryBytes();
   }
 
+  /** Whether the large input must stop growing until the large reply has been sent. */
+  boolean isCrowded() {
+    return largeReply.lentBytes() > 0
+        && largeInput.lentBytes() + largeReply.lentBytes() > largeJobs.memoryBytes();
+  }
+
+  /** Large overdrafts leave some room for small ones. */
   synchronized boolean hasRoom(long bytes) {
-    return usedBytes + bytes <= maxBytes;
+    return usedBytes + bytes <= maxBytes - (bytes > SMALL_LOAN_BYTES ? maxBytes / 8 : 0);
   }
 
   /** Records what a connection uses beyond its reservation. This may close it, or others. */
@@ -65,20 +89,5 @@ final class SpareMemory {
       evicted.add(largest);
     }
     return evicted;
-  }
-
-  /** Makes this the connection that may finish its command, unless another one is. */
-  boolean tryBorrow(ConnectionMemory connection) {
-    return borrower.compareAndSet(null, connection) || isBorrower(connection);
-  }
-
-  boolean isBorrower(ConnectionMemory connection) {
-    return borrower.get() == connection;
-  }
-
-  void stopBorrowing(ConnectionMemory connection) {
-    if (isBorrower(connection)) {
-      borrower.set(null);
-    }
   }
 }

@@ -36,6 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "{0} event loops")
 @ValueSource(ints = {1, 4})
 final class RedisConnectionTest {
+  private static final String LONG_ARGUMENT =
+      "a command may have at most 8388608 bytes in one argument, and limits.value-bytes in a value";
   private static final String MEBIBYTE = "v".repeat(1 << 20);
 
   private final TestRedisPort port;
@@ -108,7 +110,7 @@ final class RedisConnectionTest {
   void anOversizedCommandIsRefusedBeforeItArrives() throws IOException {
     RespSocket client = port.connect();
     assertThat(client.write("*2\r\n$4\r\necho\r\n$" + (9 << 20) + "\r\n").read())
-        .isEqualTo("-ERR a command may have at most 8388608 bytes");
+        .isEqualTo("-ERR " + LONG_ARGUMENT);
     client.write(MEBIBYTE.repeat(9) + "\r\n");
     assertThat(client.call("PING")).isEqualTo("+PONG");
   }
@@ -123,7 +125,7 @@ final class RedisConnectionTest {
     client.write(MEBIBYTE.repeat(9) + "\r\n");
     assertThat(client.call("EXEC"))
         .isEqualTo(
-            "-EXECABORT Transaction discarded because of: a command may have at most 8388608 bytes");
+            "-EXECABORT Transaction discarded because of: " + LONG_ARGUMENT);
     assertThat(port.requests).isEmpty();
   }
 
@@ -209,18 +211,22 @@ final class RedisConnectionTest {
   }
 
   @Test
-  void aReadWhoseReplyFindsNoMemoryIsRefusedAndClosesNobody() throws IOException {
+  void aReadWhoseReplyFindsNoMemoryWaitsOrIsRefusedAndClosesNobody() throws IOException {
     port.large = ByteString.copyFrom(new byte[12 << 20]);
     try (Permit _ = fillTheGate()) {
-      List<RespSocket> unread = List.of(narrow(), narrow());
+      List<RespSocket> unread = List.of(narrow(), narrow(), narrow());
       for (RespSocket client : unread) {
         client.write("get large\r\n");
         await(() -> client.socket().getInputStream().available() > 0);
       }
-      String third = narrow().call("GET large");
-      assertThat(third.substring(0, Math.min(80, third.length())))
+      String pipelined = narrow().write("get large\r\nget a\r\n").read();
+      assertThat(pipelined.substring(0, Math.min(80, pipelined.length())))
           .isEqualTo("-TRYAGAIN the balancer has no memory for the reply");
-      assertThat(unread.getFirst().read().length()).isGreaterThan(12 << 20);
+      RespSocket alone = narrow().write("get large\r\n");
+      await(() -> !port.port().clients().spare().repeatedRead.isAvailable());
+      for (RespSocket client : List.of(unread.getLast(), alone, unread.getFirst())) {
+        assertThat(client.read().length()).isGreaterThan(12 << 20);
+      }
       assertThat(port.dropped("memory")).isZero();
       port.pass(11);
       assertThat(port.dropped("slow")).as("the one that still has not read").isEqualTo(1);
@@ -265,7 +271,7 @@ final class RedisConnectionTest {
         halves.add(threads.submit(() -> client.write(whole.substring(0, cut))));
         clients.add(client);
       }
-      await(() -> port.gate().memoryBytes() > 31 << 20);
+      await(() -> !port.port().clients().spare().largeInput.isAvailable());
       List<Future<String>> replies = new ArrayList<>();
       for (Future<RespSocket> half : halves) {
         replies.add(threads.submit(() -> half.get().write(whole.substring(cut)).read()));
@@ -283,9 +289,9 @@ final class RedisConnectionTest {
       // A MULTI that keeps what it has borrowed.
       RespSocket borrower = port.connect();
       borrower.call("MULTI");
-      assertThat(borrower.call("ECHO " + "v".repeat(100_000))).isEqualTo("+QUEUED");
+      assertThat(borrower.call("ECHO " + MEBIBYTE)).isEqualTo("+QUEUED");
       RespSocket client = port.connect();
-      Future<String> reply = threads.submit(() -> client.call("ECHO " + "v".repeat(100_000)));
+      Future<String> reply = threads.submit(() -> client.call("ECHO " + MEBIBYTE));
       await(() -> {
         port.pass(1);
         return reply.isDone();
@@ -301,10 +307,10 @@ final class RedisConnectionTest {
     try (Permit _ = fillTheGate()) {
       RespSocket borrower = port.connect();
       borrower.call("MULTI");
-      assertThat(borrower.call("ECHO " + "v".repeat(100_000))).isEqualTo("+QUEUED");
+      assertThat(borrower.call("ECHO " + MEBIBYTE)).isEqualTo("+QUEUED");
       RespSocket client = port.connect();
       Future<String> reply =
-          threads.submit(() -> client.call("WATCH" + (" " + "k".repeat(4_000)).repeat(25)));
+          threads.submit(() -> client.call("WATCH" + (" " + "k".repeat(4_000)).repeat(250)));
       await(() -> {
         port.pass(1);
         return reply.isDone();

@@ -77,6 +77,10 @@ final class TestRedisPort implements AutoCloseable {
   int maxOperations = 64;
   int maxConnections = 400;
   boolean followsValueLimit;
+
+  /** By default the least: 32 MiB in the gate, and as much to spare. */
+  long memoryBytes = 1;
+
   Set<String> proxies = Set.of();
 
   /** The value of the key {@code large}. */
@@ -169,11 +173,10 @@ final class TestRedisPort implements AutoCloseable {
       ThreadTimer timer = new ThreadTimer("test-timer");
       open.push(trail);
       open.push(timer::close);
-      // The least memory: 32 MiB in the gate, and as much to spare.
       int valueBytes = followsValueLimit ? 4 << 20 : 1 << 20;
       GateLimits limits =
           new GateLimits(
-              4_096, valueBytes, followsValueLimit, maxOperations, 1, Duration.ofSeconds(5));
+              4_096, valueBytes, followsValueLimit, maxOperations, memoryBytes, Duration.ofSeconds(5));
       Cluster cluster = new Cluster();
       gate = new Gate(cluster, limits, access, trail, registry);
       RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));

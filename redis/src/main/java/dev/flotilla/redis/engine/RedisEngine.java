@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
@@ -33,6 +34,7 @@ public final class RedisEngine {
   private final CommandTable table;
   private final EngineEnvironment environment;
   private final IntSupplier maxValueBytes;
+  private final InputLimits inputLimits;
   private final EngineEvents events;
   private final DatabaseListing listing;
   private final Waiters waiters;
@@ -57,11 +59,12 @@ public final class RedisEngine {
     this.table = table;
     this.environment = environment;
     this.maxValueBytes = maxValueBytes;
+    this.inputLimits = InputLimits.forJobsOf(largeJobs.memoryBytes());
     this.events = events;
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
     listing = new DatabaseListing(router, environment.router(), environment.loop());
     waiters = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
-    broker = new Broker(router, environment.watches(), tasks, RedisKeys.ALL_DATABASES);
+    broker = new Broker(router, environment.watches(), tasks, RedisKeys.ALL_DATABASES, largeJobs.memoryBytes() / 3);
     trackedKeys = new TrackedKeys(environment.watches(), tasks);
     laneContext =
         new LaneContext(
@@ -94,6 +97,8 @@ public final class RedisEngine {
     return new SessionContext(
         table,
         maxValueBytes,
+        inputLimits,
+        events,
         environment,
         link,
         new ReadPath(cache, laneContext, events, newRandom()),

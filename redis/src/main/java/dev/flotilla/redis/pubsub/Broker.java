@@ -22,13 +22,17 @@ public final class Broker {
   final TaskLoop loop;
   private final MessageFeed messages;
   private final MessageFeed shardedMessages;
+  /** The memory of all subscriptions. One connection may have a quarter. */
+  final long maxSubscriptionBytes;
+
   private final NotificationSetting notifications;
   private final KeyEvents keyEvents;
 
   /**
    * @param keys of all databases
    */
-  public Broker(KvService router, Watches watches, TaskLoop loop, KeyInterval keys) {
+  public Broker(KvService router, Watches watches, TaskLoop loop, KeyInterval keys, long subscriptionBytes) {
+    this.maxSubscriptionBytes = Math.max(64 << 20, subscriptionBytes);
     this.loop = loop;
     this.subscriptions = new Subscriptions(router, loop);
     this.messages = new MessageFeed(router, watches, loop, subscriptions, false);

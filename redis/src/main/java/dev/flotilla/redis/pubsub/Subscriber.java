@@ -1,5 +1,6 @@
 package dev.flotilla.redis.pubsub;
 
+import dev.flotilla.redis.resp.InputLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
@@ -24,8 +25,6 @@ public final class Subscriber {
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final long MAX_BYTES = 16 << 20;
-  private static final long MAX_BYTES_OF_ALL = 64 << 20;
 
   /** Why a subscriber is disconnected. */
   public enum Fault {
@@ -227,11 +226,11 @@ public final class Subscriber {
       }
       more += topics.contains(topic) ? 0 : topic.bytes();
     }
-    if (bytes + more > MAX_BYTES) {
-      return Reply.error("ERR the subscriptions exceed the limit of 16 MiB for one connection");
+    if (bytes + more > broker.maxSubscriptionBytes / 4) {
+      return tooMany(broker.maxSubscriptionBytes / 4, "connection");
     }
-    if (broker.subscriptions.bytes() + more > MAX_BYTES_OF_ALL) {
-      return Reply.error("ERR the subscriptions exceed the limit of 64 MiB for one balancer");
+    if (broker.subscriptions.bytes() + more > broker.maxSubscriptionBytes) {
+      return tooMany(broker.maxSubscriptionBytes, "balancer");
     }
     return null;
   }
@@ -312,5 +311,10 @@ public final class Subscriber {
     closed = true;
 
     List.copyOf(topics).forEach(this::remove);
+  }
+
+  private static Reply tooMany(long maxBytes, String owner) {
+    String limit = (maxBytes >> 20) + " MiB for one " + owner;
+    return Reply.error("ERR the subscriptions exceed the limit of " + limit + InputLimits.REMEDY);
   }
 }

@@ -13,8 +13,14 @@ public sealed interface Decoded {
    */
   record Words(List<ByteString> words, int heapBytes) implements Decoded {}
 
-  /** A command beyond the limits. It is refused at once, and the decoder skips the rest of it. */
-  record Oversized(Reply.Failure error) implements Decoded {}
+  /**
+   * A command beyond the limits. It is refused at once, and the decoder skips the rest of it.
+   *
+   * @param firstWords the few words from its beginning that have arrived
+   * @param byOneWord whether a single argument is too long, whatever the memory
+   */
+  record Oversized(Reply.Failure error, List<ByteString> firstWords, boolean byOneWord)
+      implements Decoded {}
 
   /** Bytes that are not RESP. The connection gets the error and is closed. */
   record Malformed(Reply.Failure error) implements Decoded {}

@@ -15,18 +15,19 @@ import org.jspecify.annotations.Nullable;
  * announced, and between commands the decoder holds none.
  */
 public final class RespDecoder {
-  /** The most bytes in the words of one command. */
-  public static final int MAX_COMMAND_BYTES = 8 << 20;
+  /** Twice the largest value. Commands copy and parse their words without counting that memory. */
+  static final int MAX_WORD_BYTES = 8 << 20;
 
-  /** The most words in one command. */
-  public static final int MAX_WORDS = 1 << 17;
+  /** The commands whose words may be longer from the fourth on, as they can hold many values. */
+  private static final List<String> WITH_PAYLOAD =
+      List.of("restore", "eval", "evalsha", "fcall", "eval_ro", "evalsha_ro", "fcall_ro");
 
   /** What a word takes in memory besides its bytes. */
   static final int WORD_OVERHEAD_BYTES = 48;
 
   static final int MAX_LINE_BYTES = 64 << 10;
 
-  /** Redis's own limit. The rest of a larger command is not worth skipping. */
+  /** Redis's limit of a word. A command that is too large by more is not worth skipping. */
   private static final int MAX_SKIPPED_BYTES = 512 << 20;
 
   // Redis's limits before AUTH.
@@ -49,6 +50,8 @@ public final class RespDecoder {
     BROKEN
   }
 
+  private final InputLimits limits;
+  private long roomBytes;
   private State state = State.BETWEEN_COMMANDS;
   private boolean authenticated = true;
 
@@ -76,6 +79,16 @@ public final class RespDecoder {
   private int digits;
   private boolean negative;
   private boolean sawCr;
+
+  public RespDecoder(InputLimits limits) {
+    this.limits = limits;
+    this.roomBytes = limits.maxBytes();
+  }
+
+  /** Deducts an open MULTI and the watched keys from the limit, but always leaves room for EXEC. */
+  public void setKeptBytes(long bytes) {
+    roomBytes = Math.max(MAX_WORD_BYTES, limits.maxBytes() - bytes);
+  }
 
   /** A client that has yet to authenticate may send only small commands. */
   public void setAuthenticated(boolean value) {
@@ -261,7 +274,7 @@ public final class RespDecoder {
   }
 
   private @Nullable Decoded beginWords(long count) {
-    if (count == INVALID || count > MAX_SKIPPED_BYTES / WORD_OVERHEAD_BYTES) {
+    if (count == INVALID || count > (MAX_SKIPPED_BYTES + limits.maxBytes()) / WORD_OVERHEAD_BYTES) {
       return malformed("invalid multibulk length");
     }
     if (count <= 0) {
@@ -273,9 +286,6 @@ public final class RespDecoder {
     state = State.BEFORE_WORD;
     wordsLeft = (int) count;
     commandBytes = 0;
-    if (count > MAX_WORDS) {
-      return oversized(MAX_WORDS + " arguments");
-    }
     words = new ArrayList<>(Math.min(wordsLeft, 16));
     return null;
   }
@@ -287,7 +297,7 @@ public final class RespDecoder {
   }
 
   private @Nullable Decoded beginWord(long length) {
-    if (length < 0 || length > MAX_SKIPPED_BYTES - commandBytes) {
+    if (length < 0 || length > MAX_SKIPPED_BYTES - Math.max(0, commandBytes - limits.maxBytes())) {
       return malformed("invalid bulk length");
     }
     if (length > MAX_STRANGER_WORD_BYTES && !authenticated) {
@@ -296,8 +306,23 @@ public final class RespDecoder {
     state = State.WORD;
     wordLength = (int) length;
     commandBytes += length;
-    return commandBytes > MAX_COMMAND_BYTES && skipCommand()
-        ? oversized(MAX_COMMAND_BYTES + " bytes")
+    return words == null ? null : checkSize(words);
+  }
+
+  private @Nullable Decoded checkSize(List<ByteString> before) {
+    if (wordLength > MAX_WORD_BYTES
+        && (before.size() < 3
+            || WITH_PAYLOAD.stream().noneMatch(name -> isWord(before.getFirst(), name)))) {
+      String error =
+          "ERR a command may have at most "
+              + MAX_WORD_BYTES
+              + " bytes in one argument, and limits.value-bytes in a value";
+      return oversized(error, before, true);
+    }
+    // The refusal waits for the command's name and key, which the balancer's status shows.
+    long bytes = (long) wordsHeapBytes + wordLength + (long) WORD_OVERHEAD_BYTES * wordsLeft;
+    return bytes > roomBytes && before.size() >= 2
+        ? oversized(limits.tooManyBytes("a command or MULTI may have"), before, false)
         : null;
   }
 
@@ -329,7 +354,12 @@ public final class RespDecoder {
   private void append(ByteBuffer in, int bytes, int maxBytes) {
     int needed = pieceBytes + bytes;
     if (needed > piece.length) {
-      piece = Arrays.copyOf(piece, Math.clamp(2L * piece.length, needed, maxBytes));
+      // Halving the final size, instead of doubling the first, keeps the last copy small.
+      int capacity = maxBytes;
+      while (capacity / 2 >= needed) {
+        capacity /= 2;
+      }
+      piece = Arrays.copyOf(piece, piece.length == 0 ? needed : capacity);
     }
     in.get(piece, pieceBytes, bytes);
     pieceBytes = needed;
@@ -366,8 +396,11 @@ public final class RespDecoder {
     piece = NO_BYTES;
   }
 
-  private static Decoded oversized(String limit) {
-    return new Decoded.Oversized(Reply.error("ERR a command may have at most " + limit));
+  private Decoded oversized(String error, List<ByteString> before, boolean byOneWord) {
+    forgetWords();
+    List<ByteString> first =
+        before.stream().limit(4).takeWhile(word -> word.size() <= MAX_STRANGER_WORD_BYTES).toList();
+    return new Decoded.Oversized(Reply.error(error), first, byOneWord);
   }
 
   private Decoded unterminated() {

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.session;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.resp.Reply;
@@ -12,14 +13,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands between MULTI and EXEC. */
 final class MultiQueue {
-  private static final long MAX_BYTES = 16 << 20;
-
-  /** The approximate heap overhead of one argument. */
+  // The approximate heap overheads.
+  private static final int COMMAND_BYTES = 144;
   private static final int ARGUMENT_BYTES = 48;
+  private static final int KEY_BYTES = 96;
 
-  static final String FULL = "ERR a MULTI may queue at most " + EngineErrors.mebibytes(MAX_BYTES);
+  /** The stored name of a longer key shares the bytes of its argument. */
+  private static final int COPIED_KEY_BYTES = 128;
 
-  private final List<Invocation> commands = new ArrayList<>();
+  private List<Invocation> commands = new ArrayList<>();
   private int database;
   private long bytes;
   private @Nullable Reply abort;
@@ -35,16 +37,19 @@ final class MultiQueue {
   }
 
   long bytes() {
-    return Math.min(bytes, MAX_BYTES);
+    return bytes;
   }
 
   /** Returns false if the command would exceed the MULTI's size limit. */
-  boolean add(Invocation command) {
+  boolean add(Invocation command, long maxBytes) {
     if (abort != null) {
       return true;
     }
-    bytes += command.bytes() + (long) ARGUMENT_BYTES * command.arguments().size();
-    if (bytes > MAX_BYTES) {
+    bytes += COMMAND_BYTES + command.bytes() + (long) ARGUMENT_BYTES * command.arguments().size();
+    for (ByteString key : command.keys()) {
+      bytes += KEY_BYTES + Math.min(key.size(), COPIED_KEY_BYTES);
+    }
+    if (bytes > maxBytes) {
       return false;
     }
     commands.add(command);
@@ -60,7 +65,8 @@ final class MultiQueue {
   /** Makes EXEC fail, because a command was rejected. The first error is kept. */
   void spoil(Reply error) {
     abort = abort == null ? error : abort;
-    commands.clear();
+    commands = new ArrayList<>();
+    bytes = 0;
   }
 
   /** The error that EXEC must return, or null if no command was rejected. */

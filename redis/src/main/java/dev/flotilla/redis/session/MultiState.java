@@ -1,5 +1,8 @@
 package dev.flotilla.redis.session;
 
+import dev.flotilla.redis.view.RedisLimit;
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.resp.InputLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
@@ -24,7 +27,14 @@ final class MultiState {
   record Exec(MultiQueue queue, Map<ByteString, Long> watched, @Nullable Reply abort) {}
 
   private final WatchedKeys watched = new WatchedKeys();
+  private final InputLimits limits;
+  private final EngineEvents events;
   private @Nullable MultiQueue queue;
+
+  MultiState(InputLimits limits, EngineEvents events) {
+    this.limits = limits;
+    this.events = events;
+  }
 
   boolean isOpen() {
     return queue != null;
@@ -58,10 +68,20 @@ final class MultiState {
 
   /** Queues the command, or throws {@link CommandError} if the MULTI is full. */
   Reply add(Invocation command) {
-    if (!Objects.requireNonNull(queue).add(command)) {
-      throw new CommandError(MultiQueue.FULL);
+    MultiQueue open = Objects.requireNonNull(queue);
+    if (!open.add(command, limits.maxBytes() - watched.heapBytes())) {
+      String error = limits.tooManyBytes("a MULTI may queue");
+      Invocation first = open.commands().isEmpty() ? command : open.commands().getFirst();
+      open.spoil(abortBecauseOf(Reply.error(error)));
+      throw exceeded("exec", first, error);
     }
     return Reply.QUEUED;
+  }
+
+  private CommandError exceeded(String name, Invocation command, String error) {
+    ByteString key = command.keys().isEmpty() ? ByteString.EMPTY : command.keys().getFirst();
+    events.limitExceeded(RedisLimit.MEMORY, name, key, error);
+    return new CommandError(error);
   }
 
   Exec exec() {
@@ -92,7 +112,10 @@ final class MultiState {
     if (queue != null) {
       throw new CommandError("ERR WATCH inside MULTI is not allowed");
     }
-    watched.checkRoomFor(watch);
+    String error = watched.refusalOf(watch, limits);
+    if (error != null) {
+      throw exceeded("watch", watch, error);
+    }
   }
 
   void watch(Map<ByteString, Long> revisions) {
@@ -134,7 +157,10 @@ final class MultiState {
    * size. redis-py would copy the whole command into the text of an earlier error. Celery stores
    * that text, which is too large again, and its worker exits.
    */
-  Reply rejectOversized(Reply.Failure error) {
+  Reply rejectOversized(@Nullable CommandSpec spec, Reply.Failure error) {
+    if (spec != null) {
+      noteFailureOf(spec);
+    }
     if (queue == null) {
       return error;
     }

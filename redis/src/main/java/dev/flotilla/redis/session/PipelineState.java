@@ -20,6 +20,9 @@ final class PipelineState {
   /** How long a pipeline's MULTIs may wait at a rate limit. Redisson resends them after 3 s. */
   private static final long MAX_MULTI_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** A MULTI of so many commands may wait like a blocking command, or it could never pass. */
+  private static final int LONG_MULTI_COMMANDS = 10_000;
+
   private boolean hasUsedKeys;
 
   // The state of the current pipeline.
@@ -56,11 +59,14 @@ final class PipelineState {
   /**
    * Whether a rate-limited command retries after a pause; if so, counts the pause. Queue workers
    * exit when a pop or a MULTI fails, and subscribers stop listening.
+   *
+   * @param queued the commands in the open MULTI, or -1 if there is none
    */
-  boolean pauses(CommandSpec command, boolean inMulti) {
+  boolean pauses(CommandSpec command, int queued) {
     boolean expectsToWait =
         command.has(CommandFlag.BLOCKING) || command.action().changesSubscriptions();
-    long maxNanos = inMulti ? MAX_MULTI_PAUSE_NANOS : expectsToWait ? MAX_BLOCKING_PAUSE_NANOS : 0;
+    boolean waitsLong = queued < 0 ? expectsToWait : queued >= LONG_MULTI_COMMANDS;
+    long maxNanos = waitsLong ? MAX_BLOCKING_PAUSE_NANOS : queued < 0 ? 0 : MAX_MULTI_PAUSE_NANOS;
     if (pausedNanos >= maxNanos) {
       return false;
     }

@@ -22,7 +22,7 @@ public final class RedisSession {
   private final SessionContext context;
   private final SessionPeer peer;
   private final JobSource source = new JobSource();
-  private final MultiState multi = new MultiState();
+  private final MultiState multi;
   private final CommandQueue queue;
   private final SessionSubscriptions subscriptions;
   private final SessionTracking tracking;
@@ -42,6 +42,7 @@ public final class RedisSession {
       SessionContext context, SessionPeer peer, Supplier<KeyRights> rights, boolean readsStale) {
     this.context = context;
     this.peer = peer;
+    this.multi = new MultiState(context.inputLimits(), context.events());
     this.queue = new CommandQueue(peer, this::advance);
     Supplier<PushChannel> channels = () -> new PushChannel(context.link(), peer, queue, rights);
     this.subscriptions = new SessionSubscriptions(context, queue, channels);
@@ -194,7 +195,7 @@ public final class RedisSession {
     }
     queue.start(command);
     if (command.isOversized && dropError instanceof Reply.Failure failure) {
-      queue.answer(command, multi.rejectOversized(failure), CommandOutcome.REJECTED);
+      queue.answer(command, multi.rejectOversized(spec, failure), CommandOutcome.REJECTED);
     } else if (dropError != null) {
       reject(command, null, dropError);
     } else {
@@ -255,7 +256,7 @@ public final class RedisSession {
     if (!EngineErrors.isTransient(error) || queue.pipeline.refuses(spec)) {
       return false;
     }
-    if (!source.hasEndedInput() && queue.pipeline.pauses(spec, multi.isOpen())) {
+    if (!source.hasEndedInput() && queue.pipeline.pauses(spec, multi.queued())) {
       Runnable release = hold(command);
       Runnable retry =
           () -> {

@@ -1,5 +1,7 @@
 package dev.flotilla.redis.session;
 
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.LaneScheduler;
@@ -23,6 +25,8 @@ import java.util.function.Supplier;
 public record SessionContext(
     CommandTable table,
     IntSupplier maxValueBytes,
+    InputLimits inputLimits,
+    EngineEvents events,
     EngineEnvironment environment,
     LoopLink link,
     ReadPath reads,

@@ -1,5 +1,7 @@
 package dev.flotilla.redis.session;
 
+import dev.flotilla.redis.resp.InputLimits;
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.lane.Invocation;
@@ -17,16 +19,14 @@ final class WatchedKeys {
   private long nameBytes;
   private boolean failed;
 
-  /** Throws {@link CommandError} if this WATCH would exceed the limits on watched keys. */
-  void checkRoomFor(Invocation watch) {
-    if (revisions.size() + watch.keys().size() > TxnLimits.MAX_OPS
-        || nameBytes + watch.bytes() > TxnLimits.EARLIER_MAX_BYTES) {
-      throw new CommandError(
-          "ERR a connection may watch at most "
-              + TxnLimits.MAX_OPS
-              + " keys, with "
-              + EngineErrors.mebibytes(TxnLimits.EARLIER_MAX_BYTES));
+  /** The error if this WATCH would exceed the limits on watched keys, or else null. */
+  @Nullable String refusalOf(Invocation watch, InputLimits limits) {
+    if (revisions.size() + watch.keys().size() > limits.maxKeys()) {
+      return limits.tooManyKeys("a connection may watch");
     }
+    return heapBytes() + watch.bytes() + KEY_BYTES * watch.keys().size() > limits.maxBytes()
+        ? limits.tooManyBytes("a connection may watch")
+        : null;
   }
 
   void add(ByteString key, long changeRevision) {

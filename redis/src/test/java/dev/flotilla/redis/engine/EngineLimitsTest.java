@@ -104,20 +104,20 @@ class EngineLimitsTest {
   }
 
   @Test
-  void aMultiQueuesAtMostSixteenMebibytes() {
+  void aMultiQueuesAtMostAThirdOfTheHeap() {
     redis.run("MULTI");
-    for (int i = 0; i < 15; i++) {
+    for (int i = 0; i < 127; i++) {
       assertThat(redis.call("SET", "k", LARGEST)).isEqualTo(QUEUED);
     }
-    assertThat(textOf(redis.call("SET", "k", LARGEST))).contains("16 MiB");
-    assertThat(textOf(redis.run("EXEC"))).startsWith("EXECABORT");
+    assertThat(textOf(redis.call("SET", "k", LARGEST))).contains("128 MiB", "-Xmx");
+    assertThat(textOf(redis.run("EXEC"))).startsWith("EXECABORT").contains("128 MiB");
   }
 
   @Test
-  void aConnectionWatchesAtMost16384Keys() {
-    String[] watch = new String[16_386];
+  void theLimitOfWatchedKeysFollowsTheHeap() {
+    String[] watch = new String[524_290];
     Arrays.setAll(watch, i -> i == 0 ? "WATCH" : "k" + i);
-    assertThat(textOf(redis.call(watch))).contains("16384 keys");
+    assertThat(textOf(redis.call(watch))).contains("524288 keys", "-Xmx");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import java.util.Collections;
 import static dev.flotilla.redis.engine.ScriptedCommands.textOf;
 import static dev.flotilla.redis.resp.Reply.NULL;
 import static dev.flotilla.redis.resp.Reply.OK;
@@ -155,6 +156,14 @@ class RefusedPipelineTest {
     assertThat(redis.now() - start)
         .as("Redisson sends it again after three seconds")
         .isLessThan(2_500);
+  }
+
+  @Test
+  void aMultiOfManyCommandsWaitsLongerForItsRate() {
+    client.run("MULTI");
+    client.pipeline(Collections.nCopies(10_000, "GET " + a).toArray(String[]::new));
+    limitRate("INCR", 500);
+    assertThat(client.run("INCR " + a)).isEqualTo(Reply.QUEUED);
   }
 
   /** Celery's worker exits after TRYAGAIN. The whole MULTI may be repeated, as LOADING invites. */

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.pubsub;
 
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -360,7 +361,9 @@ class PubSubTest {
         Stream.concat(Stream.of("SUBSCRIBE"), IntStream.range(0, 4000).mapToObj(i -> i + many))
             .map(ByteString::copyFromUtf8)
             .toList();
-    assertThat(ReplyText.of(client.run(command))).contains("16 MiB");
+    assertThat(ReplyText.of(client.run(command))).contains("16 MiB", "-Xmx");
+    redis.largeJobs = LargeJobOptions.forHeap(1 << 30);
+    assertThat(ReplyText.of(redis.addBalancer().connect().run(command))).endsWith("4000]");
     assertThat(run(client, "MULTI", "SUBSCRIBE c"))
         .endsWith("-ERR Command not allowed inside a transaction");
   }

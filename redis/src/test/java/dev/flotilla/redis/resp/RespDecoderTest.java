@@ -15,9 +15,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class RespDecoderTest {
+  private static final String TOO_LARGE =
+      "skips: ERR a command or MULTI may have at most 16 MiB, including overhead" + InputLimits.REMEDY;
   private static final String PING = "*1\r\n$4\r\nPING\r\n";
 
-  private final RespDecoder decoder = new RespDecoder();
+  private final RespDecoder decoder = new RespDecoder(InputLimits.LEAST);
 
   /** Feeds pieces of the given size, and describes what the decoder finds. */
   private static List<String> decode(RespDecoder decoder, byte[] input, int pieceBytes) {
@@ -46,7 +48,7 @@ final class RespDecoderTest {
     return switch (decoded) {
       case Decoded.Words(List<ByteString> words, _) ->
           words.stream().map(word -> word.toString(ISO_8859_1)).collect(Collectors.joining("|"));
-      case Decoded.Oversized(Reply.Failure error) -> "skips: " + error.text().toStringUtf8();
+      case Decoded.Oversized(Reply.Failure error, _, _) -> "skips: " + error.text().toStringUtf8();
       case Decoded.Malformed(Reply.Failure error) -> "closes: " + error.text().toStringUtf8();
       case Decoded.HttpLine _ -> "http";
     };
@@ -104,7 +106,7 @@ final class RespDecoderTest {
   void theBodyOfAnHttpRequestIsNeverDecoded() {
     assertThat(decode("POST / HTTP/1.1\r\n\r\nflushall\r\n")).containsExactly("http");
     byte[] put = "PUT / HTTP/1.1\r\nhost: a\r\n\r\nflushall\r\n".getBytes(ISO_8859_1);
-    assertThat(decode(new RespDecoder(), put, 3)).containsExactly("PUT|/|HTTP/1.1", "http");
+    assertThat(decode(new RespDecoder(InputLimits.LEAST), put, 3)).containsExactly("PUT|/|HTTP/1.1", "http");
   }
 
   @Test
@@ -115,9 +117,9 @@ final class RespDecoderTest {
 
   @Test
   void anOversizedCommandIsRefusedAtOnceAndSkipped() {
-    int size = RespDecoder.MAX_COMMAND_BYTES;
+    int size = RespDecoder.MAX_WORD_BYTES + 1;
     assertThat(decode("*3\r\n$3\r\nset\r\n$" + size + "\r\n"))
-        .containsExactly("skips: ERR a command may have at most 8388608 bytes");
+        .containsExactly("skips: ERR a command may have at most 8388608 bytes in one argument, and limits.value-bytes in a value");
     assertThat(decode("x".repeat(size))).isEmpty();
     assertThat(decoder.heapBytes()).isZero();
     assertThat(decode("\r\n$1\r\nv\r\n" + PING)).containsExactly("PING");
@@ -125,9 +127,18 @@ final class RespDecoderTest {
 
   @Test
   void soIsOneWithTooManyWords() {
-    int count = RespDecoder.MAX_WORDS + 1;
+    int count = InputLimits.LEAST.maxBytes() / RespDecoder.WORD_OVERHEAD_BYTES + 1;
     assertThat(decode("*" + count + "\r\n" + "$0\r\n\r\n".repeat(count) + PING))
-        .containsExactly("skips: ERR a command may have at most 131072 arguments", "PING");
+        .containsExactly(TOO_LARGE, "PING");
+  }
+
+  @Test
+  void aPayloadMayTakeAllMemoryThatAnOpenMultiLeaves() {
+    String restore = "*4\r\n$7\r\nRESTORE\r\n$1\r\nk\r\n$1\r\n0\r\n$" + (9 << 20) + "\r\n";
+    assertThat(decode(restore)).isEmpty();
+    assertThat(decode("x".repeat(9 << 20) + "\r\n")).hasSize(1);
+    decoder.setKeptBytes(7 << 20);
+    assertThat(decode(restore)).containsExactly(TOO_LARGE);
   }
 
   @Test
@@ -146,7 +157,7 @@ final class RespDecoderTest {
     decoder.setAuthenticated(false);
     assertThat(decode("*2\r\n$4\r\nauth\r\n$16385\r\n"))
         .containsExactly("closes: ERR Protocol error: unauthenticated bulk length");
-    RespDecoder other = new RespDecoder();
+    RespDecoder other = new RespDecoder(InputLimits.LEAST);
     other.setAuthenticated(false);
     assertThat(decode(other, "*11\r\n".getBytes(ISO_8859_1), 1))
         .containsExactly("closes: ERR Protocol error: unauthenticated multibulk length");
@@ -180,9 +191,9 @@ final class RespDecoderTest {
             "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
         .inputs(5_000)
         .run(input -> {
-          List<String> whole = decode(new RespDecoder(), input, Integer.MAX_VALUE);
-          assertThat(decode(new RespDecoder(), input, 1)).isEqualTo(whole);
-          assertThat(decode(new RespDecoder(), input, 7)).isEqualTo(whole);
+          List<String> whole = decode(new RespDecoder(InputLimits.LEAST), input, Integer.MAX_VALUE);
+          assertThat(decode(new RespDecoder(InputLimits.LEAST), input, 1)).isEqualTo(whole);
+          assertThat(decode(new RespDecoder(InputLimits.LEAST), input, 7)).isEqualTo(whole);
         });
   }
 }

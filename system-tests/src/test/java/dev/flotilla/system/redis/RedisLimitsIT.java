@@ -169,8 +169,8 @@ final class RedisLimitsIT {
         .containsExactly("-ERR Protocol error: invalid multibulk length");
     assertThat(connect().write("*2\r\n$3\r\nGET\r\n$99999999999\r\n").readAll())
         .containsExactly("-ERR Protocol error: invalid bulk length");
-    assertThat(connect().write("*1000000\r\n$3\r\nDEL\r\n").read())
-        .startsWith("-ERR a command may have at most");
+    assertThat(connect().write("*5000000\r\n$3\r\nDEL\r\n$1\r\na\r\n$1\r\n").read())
+        .startsWith("-ERR a command or MULTI may have at most");
   }
 
   @Test
@@ -179,7 +179,7 @@ final class RedisLimitsIT {
         8,
         socket -> {
           assertThat(call(socket, "MULTI")).isEqualTo("+OK");
-          for (int i = 0; i < 64; i++) {
+          for (int i = 0; i < 160; i++) {
             call(socket, "SET", "queued", MEBIBYTE);
           }
           assertThat(call(socket, "EXEC")).startsWith("-EXECABORT");
