@@ -52,6 +52,9 @@ final class CommandIntake {
 
   private long seenProgress;
 
+  /** The place among the waiting connections, kept for a whole command or MULTI; 0 = none. */
+  private long ticket;
+
   /** Whether the next command is a read whose reply has found no memory. */
   private boolean repeatsRead;
 
@@ -202,6 +205,7 @@ final class CommandIntake {
     reader.take();
     repeatsRead = false;
     setWaiting(false, now);
+    ticket = client.session.queuedInMulti() < 0 ? 0 : ticket;
 
     // The memory of the queued MULTI and the watched keys is now charged to EXEC.
     boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
@@ -246,7 +250,7 @@ final class CommandIntake {
   /** Like {@link #giveUp}, but the timeout restarts while the connections ahead make progress. */
   private boolean awaitMemory(long now) {
     long progress = memory.progressOfOthers(repeatsRead);
-    if (progress != seenProgress && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
+    if ((progress != seenProgress || memory.isLargeInputPaused()) && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
       seenProgress = progress;
       progressNanos = now;
     }
@@ -314,7 +318,8 @@ final class CommandIntake {
       waitsForRoom = waits;
       waitingSinceNanos = now;
       progressNanos = now;
-      client.loop.setWaiting(connection, waits);
+      ticket = waits && ticket == 0 ? client.loop.nextTicket() : ticket;
+      client.loop.setWaiting(ticket, connection, waits);
     }
   }
 }

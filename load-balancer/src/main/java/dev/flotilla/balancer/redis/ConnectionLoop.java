@@ -1,5 +1,7 @@
 package dev.flotilla.balancer.redis;
 
+import java.util.TreeMap;
+import java.util.Map;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.net.Network;
@@ -38,8 +40,10 @@ final class ConnectionLoop implements IoLoop {
   private final LongSupplier nanoTime;
   private final Set<ClientConnection> all = new LinkedHashSet<>();
 
-  /** The connections that wait for admission, the oldest first. */
-  private final Set<ClientConnection> waiting = new LinkedHashSet<>();
+  /** The connections that wait for admission, by their tickets. */
+  private final Map<Long, ClientConnection> waiting = new TreeMap<>();
+
+  private long lastTicket;
 
   /** The connections that write at the end of this iteration, so one write carries many replies. */
   private List<ClientConnection> due = new ArrayList<>();
@@ -96,10 +100,14 @@ final class ConnectionLoop implements IoLoop {
     }
   }
 
-  void setWaiting(ClientConnection connection, boolean waits) {
+  long nextTicket() {
+    return ++lastTicket;
+  }
+
+  void setWaiting(long ticket, ClientConnection connection, boolean waits) {
     if (!waits) {
-      waiting.remove(connection);
-    } else if (waiting.add(connection)) {
+      waiting.remove(ticket);
+    } else if (waiting.put(ticket, connection) == null) {
       pollSoon();
     }
   }
@@ -113,7 +121,7 @@ final class ConnectionLoop implements IoLoop {
   }
 
   private void poll() {
-    List.copyOf(waiting).forEach(connection -> guarded(connection, ClientConnection::retry));
+    List.copyOf(waiting.values()).forEach(connection -> guarded(connection, ClientConnection::retry));
     polling = false;
     pollSoon();
   }

@@ -78,7 +78,7 @@ final class ConnectionMemory {
       return false;
     }
     if (largeInput.isHeld()) {
-      return !spare.isCrowded();
+      return !isLargeInputPaused();
     }
     MemoryLoans.Loan loan = hasLargeInput() ? largeInput : smallInput;
     return loan.isHeld() || (inTurn && loan.tryAcquire());
@@ -87,7 +87,7 @@ final class ConnectionMemory {
   /** Whether a read whose reply was dropped may run again. */
   boolean mayRepeatRead(boolean inTurn) {
     return (repeatedRead.isHeld() || (inTurn && repeatedRead.tryAcquire()))
-        && spare.largeReply.isAvailable();
+        && spare.largeReply.lentBytes() == 0;
   }
 
   void endRepeatedRead() {
@@ -100,8 +100,10 @@ final class ConnectionMemory {
     if (tryHold() || spare.hasRoom(unlentBytes() - share.heldBytes() - overdraftBytes)) {
       return true;
     }
-    boolean inTurn = !isRepeatable || repeatedRead.isHeld() || spare.repeatedRead.isAvailable();
-    if (!inTurn || largeReply.bytes() + bytes > spare.maxReplyBytes() || !largeReply.tryAcquire()) {
+    long lent = spare.largeReply.lentBytes();
+    boolean inTurn =
+        lent == largeReply.bytes() && (repeatedRead.isHeld() || spare.repeatedRead.isAvailable());
+    if ((isRepeatable && !inTurn) || lent + bytes > spare.maxReplyBytes() || !largeReply.tryAcquire()) {
       return false;
     }
     largeReply.resize(largeReply.bytes() + bytes);
@@ -113,8 +115,12 @@ final class ConnectionMemory {
     if (repeatsRead) {
       return spare.largeReply.progress() + spare.repeatedRead.progress();
     }
-    long input = spare.largeInput.progress() + (hasLargeInput() ? 0 : spare.smallInputs.progress());
-    return input + (spare.isCrowded() ? spare.largeReply.progress() : 0);
+    return spare.largeInput.progress() + (hasLargeInput() ? 0 : spare.smallInputs.progress());
+  }
+
+  /** Whether the large input waits for a job or a reply, which have timeouts of their own. */
+  boolean isLargeInputPaused() {
+    return client.session.pausesInput(spare.largeInput.lentBytes());
   }
 
   /** Tells the waiting connections unless this one is idle. Call it once per second. */
@@ -169,6 +175,7 @@ final class ConnectionMemory {
       }
       overdraft = Math.max(0, unlentBytes() - share.heldBytes());
     }
+    client.session.holdLargeMemory(largeInput.bytes(), largeReply.bytes());
     if (overdraft != overdraftBytes) {
       overdraftBytes = overdraft;
       spare.setOverdraft(this, overdraft);
@@ -185,6 +192,7 @@ final class ConnectionMemory {
 
   void close() {
     releaseLoans();
+    client.session.holdLargeMemory(0, 0);
     repeatedRead.release();
     spare.setOverdraft(this, 0);
     share.close();

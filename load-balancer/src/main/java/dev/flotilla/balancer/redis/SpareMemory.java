@@ -38,7 +38,9 @@ final class SpareMemory {
 
   final MemoryLoans smallInputs;
   final MemoryLoans largeInput = new MemoryLoans(1);
-  final MemoryLoans largeReply = new MemoryLoans(1);
+
+  /** A read gets one only if none is lent. The others are for replies that cannot be dropped. */
+  final MemoryLoans largeReply = new MemoryLoans(4);
 
   /** The turn to run a read again. Its holder has the first right to {@link #largeReply}. */
   final MemoryLoans repeatedRead = new MemoryLoans(1);
@@ -59,12 +61,6 @@ final class SpareMemory {
 
   long maxReplyBytes() {
     return largeJobs.memoryBytes();
-  }
-
-  /** Whether the large input must stop growing until the large reply has been sent. */
-  boolean isCrowded() {
-    return largeReply.lentBytes() > 0
-        && largeInput.lentBytes() + largeReply.lentBytes() > largeJobs.memoryBytes();
   }
 
   /** Large overdrafts leave some room for small ones. */

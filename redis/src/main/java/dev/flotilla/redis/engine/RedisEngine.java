@@ -98,6 +98,7 @@ public final class RedisEngine {
         table,
         maxValueBytes,
         inputLimits,
+        laneContext.largeMemory,
         events,
         environment,
         link,

@@ -113,7 +113,7 @@ final class BatchWorkspace {
     this.tier = job.tier;
     this.memory =
         new LargeJobMemory(
-            context.largeJobs.memoryBytes(),
+            job.maxLargeBytes,
             () -> locking.heapBytes() + writtenBytesBeyond(sharedBytes));
     this.writes = new WriteBuffer(memory);
     this.waitsForPages = waitsForPages;

@@ -53,6 +53,9 @@ public final class Job {
 
   ExecutionTier tier;
 
+  /** The memory that the job may hold as a large transaction. */
+  long maxLargeBytes;
+
   /** The result of the latest run. */
   JobResult result;
 

@@ -2,7 +2,7 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 
-/** A connection as the lanes see it. The connection's loop sets only the cancellation flags. */
+/** A connection as the lanes see it. The connection's loop sets only volatile fields. */
 public final class JobSource {
   final Lane.Assignment assignment = new Lane.Assignment(ByteString.EMPTY);
 
@@ -14,6 +14,9 @@ public final class JobSource {
 
   /** Marks the connection's changes for CLIENT TRACKING NOLOOP; 0 = no mark. */
   long origin;
+
+  /** The part of the memory for large jobs that the connection's commands take already. */
+  public volatile long largeInputBytes;
 
   private volatile boolean inputEnded;
   private volatile boolean closed;

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.redis.runtime.LargeMemory;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.Persistence;
@@ -30,6 +31,7 @@ public final class LaneContext {
   final CommandTable table;
   final IntSupplier maxValueBytes;
   final LargeJobOptions largeJobs;
+  public final LargeMemory largeMemory;
   final EngineEnvironment environment;
   final EngineEvents events;
   final DatabaseListing listing;
@@ -59,6 +61,7 @@ public final class LaneContext {
     this.router = router;
     this.table = table;
     this.largeJobs = largeJobs;
+    this.largeMemory = new LargeMemory(largeJobs.memoryBytes());
     this.maxValueBytes = maxValueBytes;
     this.environment = environment;
     this.events = events;

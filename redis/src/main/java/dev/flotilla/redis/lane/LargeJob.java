@@ -158,8 +158,8 @@ final class LargeJob {
       }
       if (!run.workspace.isDiscarded()) {
         commit = new LargeCommit(attempt, run);
-      } else if (reader.heapBytes() > context.largeJobs.memoryBytes()) {
-        throw LargeJobMemory.beyond(context.largeJobs.memoryBytes());
+      } else if (reader.heapBytes() > job.maxLargeBytes) {
+        throw LargeJobMemory.beyond(job.maxLargeBytes);
       }
     }
 

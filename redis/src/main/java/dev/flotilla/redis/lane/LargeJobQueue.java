@@ -1,16 +1,33 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.redis.runtime.CommandOutcome;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.view.RedisLimit;
+import dev.flotilla.redis.view.LimitExceeded;
+import java.util.concurrent.TimeUnit;
 import dev.flotilla.redis.runtime.Handover;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 
-/** Runs the large jobs of a balancer one at a time, because each may take half of its heap. */
+/**
+ * Runs the large jobs of a balancer one at a time, because each may take half of its heap. While
+ * other connections hold much of that memory, a job waits briefly, and then tries with the rest. If
+ * that is too little, it waits for all of it.
+ */
 final class LargeJobQueue {
+  private static final long BRIEF_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private record Waiting(LaneBatch batch, Job job, boolean needsAllMemory) {}
+
   private final LaneContext context;
 
-  /** The first is running. Each holds its connection, so the connections limit their number. */
-  private final Deque<LaneBatch> batches = new ArrayDeque<>();
+  /** Each holds its connection, so the connections limit their number. */
+  private final Deque<Waiting> queue = new ArrayDeque<>();
+
+  private boolean isActive;
 
   LargeJobQueue(LaneContext context) {
     this.context = context;
@@ -19,26 +36,59 @@ final class LargeJobQueue {
   /** Takes over a batch of one job, and ends it. */
   void add(LaneBatch batch) {
     batch.leaveLane();
-    batches.addLast(batch);
-    if (batches.size() == 1) {
-      run(batch);
-    } else {
+    queue.addLast(new Waiting(batch, batch.jobs().getFirst(), false));
+    if (isActive) {
       batch.deadline.noteFailure(); // a client that leaves during a long wait cancels its job
+    } else {
+      runNext(context.nanoTime());
     }
   }
 
-  private void run(LaneBatch batch) {
+  private void runNext(long idleSinceNanos) {
+    isActive = !queue.isEmpty();
+    long idleNanos = context.nanoTime() - idleSinceNanos;
+    for (Waiting next : queue) {
+      next.job.maxLargeBytes = context.largeMemory.availableToJob(next.job.source.largeInputBytes);
+      if (hasAllMemory(next.job)
+          || idleNanos >= (next.needsAllMemory ? MAX_WAIT_NANOS : BRIEF_WAIT_NANOS)) {
+        queue.remove(next);
+        run(next);
+        return;
+      }
+    }
+    if (isActive) {
+      context.after(POLL_NANOS, () -> runNext(idleSinceNanos));
+    }
+  }
+
+  private boolean hasAllMemory(Job job) {
+    return job.maxLargeBytes == context.largeJobs.memoryBytes();
+  }
+
+  private void run(Waiting next) {
+    LaneBatch batch = next.batch;
+    context.largeMemory.setJobRuns(true);
     CompletableFuture<?> done =
         batch.dropCancelled() ? CompletableFuture.allOf() : new LargeJob(context, batch).run();
-    var _ =
-        Handover.toLoop(done, context.environment.loop())
-            .whenComplete((_, _) -> {
-              batches.removeFirst();
-              if (!batches.isEmpty()) {
-                run(batches.getFirst());
-              }
-              context.events.batchEnded(batch.jobs().size(), 1);
-              batch.end();
-            });
+    var _ = Handover.toLoop(done, context.environment.loop()).whenComplete((_, _) -> end(next));
+  }
+
+  private void end(Waiting ran) {
+    context.largeMemory.setJobRuns(false);
+    // The pause lets the connection account for the reply before the next job takes its memory.
+    context.after(POLL_NANOS, () -> runNext(context.nanoTime()));
+    LimitExceeded exceeded = ran.job.result.exceeded;
+    if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && !hasAllMemory(ran.job)) {
+      ran.job.answer(
+          EngineErrors.tryAgain("other connections hold the memory for large commands"),
+          CommandOutcome.REFUSED);
+      if (!ran.needsAllMemory) {
+        ran.batch.deadline.noteFailure();
+        queue.addFirst(new Waiting(ran.batch, ran.job, true));
+        return;
+      }
+    }
+    context.events.batchEnded(ran.batch.jobs().size(), 1);
+    ran.batch.end();
   }
 }

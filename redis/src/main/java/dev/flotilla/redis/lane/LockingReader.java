@@ -39,6 +39,7 @@ final class LockingReader {
   private final LargeAttempt attempt;
   private final long argumentBytes;
   private final int keyBytes;
+  private final long maxBytes;
 
   LockingReader(LaneContext context, LargeAttempt attempt, Job job) {
     this.context = context;
@@ -46,9 +47,10 @@ final class LockingReader {
     this.reads = new ReadSet(context.cache);
     this.argumentBytes = job.heapBytes();
     boolean isTraced = context.notifications.wantsNotes() || job.source.tracksKeys;
+    this.maxBytes = job.maxLargeBytes;
     this.keyBytes = KEY_OVERHEAD_BYTES + (isTraced ? TRACED_KEY_OVERHEAD_BYTES : 0);
-    if (argumentBytes + (long) keyBytes * job.keys.size() > context.largeJobs.memoryBytes()) {
-      throw LargeJobMemory.beyond(context.largeJobs.memoryBytes());
+    if (argumentBytes + (long) keyBytes * job.keys.size() > job.maxLargeBytes) {
+      throw LargeJobMemory.beyond(job.maxLargeBytes);
     }
     reads.dropUnwantedValues();
     reads.wantDeclaredKeys(job);
@@ -75,7 +77,6 @@ final class LockingReader {
   }
 
   private CompletableFuture<Boolean> readSome() {
-    long maxBytes = context.largeJobs.memoryBytes();
     if (heapBytes() > maxBytes) {
       throw LargeJobMemory.beyond(maxBytes);
     }

@@ -133,7 +133,7 @@ public final class DumpCommands {
     RdbPayload payload =
         RdbPayload.check(bytes)
             .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"));
-    RdbInput in = payload.body();
+    RdbInput in = context.limits().isLarge() ? payload.largeBody() : payload.body();
     RdbValueReader reader =
         new RdbValueReader(in, payload.version(), limits(context), context.now());
     int code = in.u8();
@@ -148,6 +148,9 @@ public final class DumpCommands {
                 context.charge(element.bytes() + ELEMENT_WORK);
                 // The first is limited as an element.
                 context.limits().requireWritable(elements.isEmpty() ? 0 : size[0]);
+                if (context.limits().isLarge()) {
+ context.limits().requireElements(elements.size(), 0);
+}
               }
               elements.add(element);
             });

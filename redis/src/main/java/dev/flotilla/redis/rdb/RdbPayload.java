@@ -60,4 +60,9 @@ public final class RdbPayload {
   public RdbInput body() {
     return RdbInput.of(body, MAX_EXPANDED_BYTES);
   }
+
+  /** The same for a reader that limits the memory of what it keeps. */
+  RdbInput largeBody() {
+    return RdbInput.of(body, Integer.MAX_VALUE);
+  }
 }

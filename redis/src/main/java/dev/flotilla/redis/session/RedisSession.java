@@ -28,6 +28,8 @@ public final class RedisSession {
   private final SessionTracking tracking;
   private final CommandDispatcher dispatcher;
 
+  private long largeBytes;
+
   /** Guards {@link #advance} against its own callbacks. */
   private boolean advancing;
 
@@ -146,6 +148,20 @@ public final class RedisSession {
   /** The approximate memory of the open MULTI and of the watched keys. */
   public long keptBytes() {
     return multi.heapBytes();
+  }
+
+  /** Reports what the connection holds of the memory for large jobs. */
+  public void holdLargeMemory(long inputBytes, long replyBytes) {
+    if (inputBytes + replyBytes + largeBytes > 0) {
+      source.largeInputBytes = inputBytes;
+      context.largeMemory().addConnectionBytes(inputBytes + replyBytes - largeBytes);
+      largeBytes = inputBytes + replyBytes;
+    }
+  }
+
+  /** Whether a command or MULTI of this size must wait for a large job or reply. */
+  public boolean pausesInput(long bytes) {
+    return context.largeMemory().pausesInput(bytes);
   }
 
   public int unanswered() {

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.session;
 
+import dev.flotilla.redis.runtime.LargeMemory;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.command.CommandTable;
@@ -26,6 +27,7 @@ public record SessionContext(
     CommandTable table,
     IntSupplier maxValueBytes,
     InputLimits inputLimits,
+    LargeMemory largeMemory,
     EngineEvents events,
     EngineEnvironment environment,
     LoopLink link,

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lua;
 
+import dev.flotilla.proto.level.Levels;
 import java.util.stream.Stream;
 import java.util.Collections;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ final class ScriptLimitsTest {
   private static final String LARGE = "local s = ('a'):rep(2^20); ";
 
   private final RedisFixture redis = new RedisFixture();
+  private RedisFixture.Client client = redis.connect();
 
   @ParameterizedTest
   @ValueSource(
@@ -82,7 +84,17 @@ final class ScriptLimitsTest {
         "cjson.decode('[' .. ('[],'):rep(2^20) .. '1]')"
       })
   void growingMemoryEnds(String script) {
+    client = redis.addBalancerAtLevel(Levels.V0_5).connect();
     assertEndsAt(MEMORY, script);
+  }
+
+  @Test
+  void aScriptThatNeedsMoreMemoryRunsAsALargeJob() {
+    String script = LARGE + "local t = {}; for i = 1, %d do t[i] = s .. i end; return #t";
+    assertThat(redis.call("EVAL", script.formatted(100), "0")).isEqualTo(Reply.integer(100));
+    assertThat(error("redis.call('set', 'written', 1); " + script.formatted(200)))
+        .contains("192 MiB", "-Xmx");
+    assertThat(redis.run("EXISTS written")).isEqualTo(Reply.ZERO);
   }
 
   @Test
@@ -125,6 +137,7 @@ final class ScriptLimitsTest {
 
   @Test
   void aReplyCountsAsMemory() {
+    client = redis.addBalancerAtLevel(Levels.V0_5).connect();
     assertThat(error(LARGE + "local t = {}; for i = 1, 100 do t[i] = s end; return t"))
         .contains(MEMORY);
     assertThat(error("local t = {}; t[1] = t; t[2] = t; return t")).contains("passed the limit");
@@ -163,7 +176,7 @@ final class ScriptLimitsTest {
   }
 
   private String error(String script) {
-    Reply reply = redis.call("EVAL", script, "0");
+    Reply reply = client.call("EVAL", script, "0");
     assertThat(reply).isInstanceOf(Reply.Failure.class);
     return ((Reply.Failure) reply).text().toStringUtf8();
   }

@@ -204,7 +204,8 @@ public final class ScriptRun extends LuaMachine {
 
   private void hurryIfDiscarded() {
     if (host.isDiscarded()) {
-      budget().leaveAtMost(STEPS_ONCE_DISCARDED);
+      // A large job must find hundreds of thousands of keys in a few runs.
+      budget().leaveAtMost(host.limits().isLarge() ? LuaBudget.BASE_STEPS : STEPS_ONCE_DISCARDED);
     }
   }
 
