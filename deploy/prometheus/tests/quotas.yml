@@ -68,3 +68,28 @@ tests:
               runbook_url: docs/operate/runbook.md#flotillaquotafull
       - eval_time: 15m
         alertname: FlotillaQuotaFull
+
+  - name: keys without a TTL fill a quota that evicts only the others
+    interval: 1m
+    input_series:
+      - series: flotilla_quota_limit_bytes{job="flotilla-balancer", instance="b1:8080", quota="tags/"}
+        values: 100+0x14
+      - series: flotilla_quota_used_bytes{job="flotilla-balancer", instance="b1:8080", quota="tags/"}
+        values: 95+0x14
+      - series: flotilla_quota_unevictable_bytes{job="flotilla-balancer", instance="b1:8080", quota="tags/"}
+        values: 10+0x6 85+0x7
+      - series: flotilla_quota_evicts{job="flotilla-balancer", instance="b1:8080", quota="tags/"}
+        values: 1+0x14
+      - series: flotilla_quota_full{job="flotilla-balancer", instance="b1:8080", quota="tags/"}
+        values: 0+0x14
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: FlotillaQuotaNearlyFull
+      - eval_time: 13m
+        alertname: FlotillaQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: {severity: warning, quota: tags/}
+            exp_annotations:
+              summary: The quota on 'tags/' is nearly full.
+              description: 85% of the quota on 'tags/' are used. When it is full, it refuses writes.
+              runbook_url: docs/operate/runbook.md#flotillaquotanearlyfull

@@ -42,6 +42,30 @@ tests:
               summary: A transaction keeps keys of group g1 locked.
               description: >-
                 The oldest lock in g1 is 1m 10s old. Requests for its key wait, and fail at their deadline.
+                Either a large Redis command is still running, or the transaction is stuck.
               runbook_url: docs/operate/runbook.md#flotillalockstuck
       - eval_time: 4m
         alertname: FlotillaLockStuck
+
+  - name: one balancer refuses one command, and the other has refused none since its restart
+    interval: 1m
+    input_series:
+      - series: flotilla_redis_limit_exceeded_total{job="flotilla-balancer", instance="b1:8080", limit="memory"}
+        values: 0+0x10 1+0x12
+      - series: flotilla_redis_limit_exceeded_total{job="flotilla-balancer", instance="b2:8080", limit="time"}
+        values: 7+0x5 0+0x17
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: FlotillaLimitExceeded
+      - eval_time: 12m
+        alertname: FlotillaLimitExceeded
+        exp_alerts:
+          - exp_labels: {severity: warning, limit: memory}
+            exp_annotations:
+              summary: Redis commands exceed the limit 'memory'.
+              description: >-
+                The limit 'memory' refused commands, 1 in the last ten minutes.
+                `flotilla status` names the command, the key and the remedy.
+              runbook_url: docs/operate/runbook.md#flotillalimitexceeded
+      - eval_time: 22m
+        alertname: FlotillaLimitExceeded

@@ -225,12 +225,13 @@ groups:
             reads work.
           runbook_url: docs/operate/runbook.md#flotilladiskfull
 
-      # A quota that evicts is meant to be nearly full. Every balancer shows the same figures.
+      # A quota that evicts is meant to be nearly full, so only the bytes that it cannot evict count. The second
+      # operand of "or" is for balancers of release 0.5. Every balancer shows the same figures.
       - alert: FlotillaQuotaNearlyFull
         expr: |
           max by (quota) (
-            flotilla_quota_used_bytes / flotilla_quota_limit_bytes
-            and (flotilla_quota_evicts == 0)
+            (flotilla_quota_unevictable_bytes or (flotilla_quota_used_bytes and (flotilla_quota_evicts == 0)))
+            / flotilla_quota_limit_bytes
             and (flotilla_quota_full == 0)
           ) >= 0.8
         for: 5m
@@ -254,6 +255,19 @@ groups:
           summary: The quota on '{{ $labels.quota }}' is full.
           description: Writes that add bytes under '{{ $labels.quota }}' are refused, {{ $value | printf "%.0f" }} in the last two minutes. Reads, deletes and all other keys work.
           runbook_url: docs/operate/runbook.md#flotillaquotafull
+
+      # Libraries swallow these errors, so one refusal is enough. `flotilla status` shows it for the same ten minutes.
+      - alert: FlotillaLimitExceeded
+        expr: sum by (limit) (increase(flotilla_redis_limit_exceeded_total[10m])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Redis commands exceed the limit '{{ $labels.limit }}'.
+          description: >-
+            The limit '{{ $labels.limit }}' refused commands, {{ $value | printf "%.0f" }} in the last ten minutes.
+            `flotilla status` names the command, the key and the remedy.
+          runbook_url: docs/operate/runbook.md#flotillalimitexceeded
 
       # Kubernetes compacts every five minutes, and stays far below this.
       - alert: FlotillaHistoryLong
@@ -408,7 +422,7 @@ groups:
           summary: A transaction keeps keys of group {{ $labels.group }} locked.
           description: >-
             The oldest lock in {{ $labels.group }} is {{ $value | humanizeDuration }} old. Requests for its key wait, and
-            fail at their deadline.
+            fail at their deadline. Either a large Redis command is still running, or the transaction is stuck.
           runbook_url: docs/operate/runbook.md#flotillalockstuck
 
       # An urgent step waits although none runs; or one step has run for half an hour; or steps keep failing.

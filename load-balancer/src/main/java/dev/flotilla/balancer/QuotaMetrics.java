@@ -27,6 +27,10 @@ final class QuotaMetrics {
         "A quota's limit, including any allowance.",
         QuotaStatus::effectiveLimitBytes);
     all.gauge("used_bytes", "The bytes under a quota, in all groups.", QuotaStatus::usedBytes);
+    all.gauge(
+        "unevictable_bytes",
+        "The bytes under a quota that eviction cannot free.",
+        QuotaStatus::unevictableBytes);
     all.gauge("evicts", "Whether a quota evicts keys.", quota -> quota.evicts() ? 1 : 0);
     all.gauge("full", "Whether a quota refuses writes.", quota -> quota.full() ? 1 : 0);
     all.counter(

@@ -17,6 +17,7 @@ import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.load.v1.LimitRefusal;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param events since the previous view, ascending by time
  * @param overview the wanted state and the progress towards it; null until {@link #with} adds it
  * @param quotas empty until {@link #withQuotas} adds them
+ * @param refusals empty until {@link #withRefusals} adds those that one reader may see
  */
 public record ClusterView(
     long atMillis,
@@ -45,10 +47,11 @@ public record ClusterView(
     List<Node> nodes,
     List<ClusterEvent> events,
     @Nullable Overview overview,
-    List<QuotaStatus> quotas) {
+    List<QuotaStatus> quotas,
+    List<LimitRefusal> refusals) {
 
   public static final ClusterView EMPTY =
-      new ClusterView(0, "", List.of(), List.of(), List.of(), null, List.of());
+      new ClusterView(0, "", List.of(), List.of(), List.of(), null, List.of(), List.of());
 
   public ClusterView {
     groups = List.copyOf(groups);
@@ -104,11 +107,16 @@ public record ClusterView(
                         || removedNodes.contains(event.node())))
             .toList(),
         Overview.of(state, reports(), atMillis),
-        quotas);
+        quotas,
+        refusals);
   }
 
   public ClusterView withQuotas(List<QuotaStatus> found) {
-    return new ClusterView(atMillis, cluster, groups, nodes, events, overview, found);
+    return new ClusterView(atMillis, cluster, groups, nodes, events, overview, found, refusals);
+  }
+
+  public ClusterView withRefusals(List<LimitRefusal> recent) {
+    return new ClusterView(atMillis, cluster, groups, nodes, events, overview, quotas, recent);
   }
 
   /** The status of the nodes that answer. */
@@ -199,7 +207,8 @@ public record ClusterView(
             nodes,
             events,
             overview,
-            quotas);
+            quotas,
+            refusals);
   }
 
   public Optional<Group> group(int id) {

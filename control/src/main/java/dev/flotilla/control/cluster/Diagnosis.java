@@ -108,6 +108,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       findings.addAll(MaintenanceFindings.of(view));
       findings.addAll(SiteFindings.of(view));
       findings.addAll(QuotaFindings.of(view));
+      findings.addAll(LimitFindings.of(view));
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =
           Comparator.comparing(Finding::severity).reversed().thenComparing(Finding::runbook);
@@ -164,7 +165,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Phrase.plain("a transaction has kept keys locked for 10 s or more"),
               down.isEmpty()
                   ? Phrase.of(
-                      "check that {its leader reaches|their leaders reach} the leaders of all other groups")
+                      "check that {its leader reaches|their leaders reach} the leaders of all other groups,"
+                          + " unless a large Redis command is still running, which can take minutes")
                   : Phrase.plain(
                       "bring back " + list(down, "and") + ", which may have to decide it"),
               List.of(),

@@ -79,6 +79,7 @@ public record Finding(
     TIME_AHEAD("FlotillaTimeAhead"),
     QUOTA_FULL("FlotillaQuotaFull"),
     QUOTA_NEARLY_FULL("FlotillaQuotaNearlyFull"),
+    LIMIT_EXCEEDED("FlotillaLimitExceeded"),
     BACKUP_OLD("FlotillaBackupOld"),
     TASK_FAILING("FlotillaTaskFailing");
 

@@ -39,12 +39,14 @@ public final class LoadBoard {
   private final SequencedMap<String, Posted> posts = new LinkedHashMap<>();
 
   private final SlowEntries slow = new SlowEntries();
+  private final RecentRefusals refusals;
 
   private @Nullable List<HotSlotReport> hotSlots;
   private long hotSlotsNanos;
 
   public LoadBoard(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
+    this.refusals = new RecentRefusals(nanoTime);
   }
 
   public synchronized LoadPostReply post(LoadPost post) {
@@ -60,6 +62,7 @@ public final class LoadBoard {
       }
       newestSlowId = continues ? Math.max(newestSlowId, entry.getId()) : newestSlowId;
     }
+    post.getRefusalsList().forEach(refusals::add);
     LoadOfBalancers others = others(post.getBalancer(), LoadPost::getLatest).build();
     if (!post.getLeaving()) {
       if (posts.size() == MAX_BALANCERS) {
@@ -73,10 +76,14 @@ public final class LoadBoard {
         .addAllReporting(others.getReportingList())
         .addAllMissing(others.getMissingList())
         .setNewestSlowId(newestSlowId)
+        .addAllRefusals(refusals.list())
         .build();
   }
 
   public synchronized LoadOfBalancers read(LoadQuery query) {
+    if (query.getOnlyRefusals()) {
+      return LoadOfBalancers.newBuilder().addAllRefusals(refusals.list()).build();
+    }
     return others(query.getBalancer(), LoadPost::getWindow)
         .addAllSlow(slow.oldestFirst())
         .setSlowGeneration(slow.generation())

@@ -477,7 +477,9 @@ final class DiagnosisTest {
         .satisfies(finding -> {
           assertThat(finding.runbook()).isEqualTo(Finding.Runbook.LOCK_STUCK);
           assertThat(finding.sinceMillis()).isEqualTo(atMillis - 10_000);
-          assertThat(finding.remedy()).startsWith("check that its leader reaches");
+          assertThat(finding.remedy())
+              .startsWith("check that its leader reaches")
+              .contains("a large Redis command");
         });
 
     answer(1, 2, 3);

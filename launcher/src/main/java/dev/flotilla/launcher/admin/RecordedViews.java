@@ -4,11 +4,18 @@ import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.load.GrpcLoadBoards;
+import dev.flotilla.control.load.RecentRefusals;
 import dev.flotilla.control.quota.QuotaSurvey;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.proto.load.v1.LimitRefusal;
+import dev.flotilla.proto.load.v1.LoadOfBalancers;
+import dev.flotilla.proto.load.v1.LoadQuery;
 import dev.flotilla.server.layout.FileLayout;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -19,15 +26,40 @@ import org.jspecify.annotations.Nullable;
 final class RecordedViews implements AutoCloseable {
   private final ClusterConnection cluster;
   private final Duration timeout;
+  private final GrpcLoadBoards boards;
   private @Nullable MetaConnection meta;
 
   RecordedViews(ClusterConnection cluster, Duration timeout) {
     this.cluster = cluster;
     this.timeout = timeout;
+    this.boards = new GrpcLoadBoards(cluster.network());
   }
 
   ClusterView fetch() {
     ClusterView view = cluster.fetchView();
+    // A node that has just restarted has lost its board, so all members are asked.
+    List<CompletableFuture<List<LimitRefusal>>> refusals =
+        view.groups().stream()
+            .filter(group -> GroupView.isMeta(group.name(), group.kind()))
+            .flatMap(group -> group.voters().stream())
+            .map(ClusterView.Member::node)
+            .filter(ClusterView.Node::answers)
+            .map(node -> readRefusals(node.address(), view.cluster()))
+            .toList();
+    return withRecords(view)
+        .withRefusals(
+            RecentRefusals.merge(refusals.stream().map(CompletableFuture::join).toList()));
+  }
+
+  private CompletableFuture<List<LimitRefusal>> readRefusals(String address, String clusterId) {
+    return boards
+        .read(address, LoadQuery.newBuilder().setClusterId(clusterId).setOnlyRefusals(true).build())
+        .thenApply(LoadOfBalancers::getRefusalsList)
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .exceptionally(_ -> List.of());
+  }
+
+  private ClusterView withRecords(ClusterView view) {
     if (view.groups().stream()
         .noneMatch(group -> GroupView.isMeta(group.name(), group.kind()) && group.takesWrites())) {
       return view;
@@ -46,6 +78,7 @@ final class RecordedViews implements AutoCloseable {
 
   @Override
   public void close() {
+    boards.close();
     if (meta != null) {
       meta.close();
     }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.load;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.client.routing.GroupView;
@@ -10,10 +11,12 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.load.LoadBoardCalls;
 import dev.flotilla.control.load.LoadSources;
 import dev.flotilla.control.load.LoadTable;
+import dev.flotilla.control.load.RecentRefusals;
 import dev.flotilla.control.load.SlowEntries;
 import dev.flotilla.control.load.SlowReport;
 import dev.flotilla.control.load.TopReport;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.load.v1.LimitRefusal;
 import dev.flotilla.proto.load.v1.LoadKind;
 import dev.flotilla.proto.load.v1.LoadOfBalancers;
 import dev.flotilla.proto.load.v1.LoadPost;
@@ -45,6 +48,9 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   /** The overview's history asks every five seconds. */
   private static final int RECENT_SECONDS = 6;
 
+  private static final int MAX_COMMAND_CHARS = 40;
+  private static final int MAX_ERROR_CHARS = 300;
+
   private record Second(long atNanos, LoadTable totals) {}
 
   final LoadCounter counter;
@@ -55,6 +61,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private final PeriodicTask posts;
   private final BoardLinks boards;
   private final SlowLogSettings settings;
+  private final RecentRefusals refusals;
   private final long incarnation;
 
   /** Both are empty until it starts, because only then is its port known. */
@@ -85,6 +92,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     this.slow = new SlowLog(() -> name, clock);
     this.boards = new BoardLinks(calls, environment.ticker()::nanoTime);
     this.settings = new SlowLogSettings(slow, meta, () -> cluster.layout().level());
+    this.refusals = new RecentRefusals(environment.ticker()::nanoTime);
     this.incarnation = environment.random().nextLong();
   }
 
@@ -96,6 +104,27 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   public void ended(OperationRecord operation) {
     counter.ended(operation);
     slow.ended(operation);
+  }
+
+  /** Records a Redis command that was refused because it exceeded a limit. */
+  public void limitExceeded(String limit, String command, ByteString key, String error) {
+    refusals.add(
+        LimitRefusal.newBuilder()
+            .setLimit(limit)
+            .setCommand(command.substring(0, Math.min(command.length(), MAX_COMMAND_CHARS)))
+            .setKey(LoadTable.cut(key))
+            .setError(error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS)))
+            .setBalancer(name)
+            .build());
+  }
+
+  /** The recent refusals of all balancers, as the reader may see them. Never waits. */
+  public List<LimitRefusal> refusals(Permissions reader) {
+    List<LimitRefusal> shared =
+        boards.latest().map(LoadPostReply::getRefusalsList).orElse(List.of());
+    return RecentRefusals.merge(List.of(shared, refusals.list())).stream()
+        .map(refusal -> KeyNames.redact(reader, refusal))
+        .toList();
   }
 
   public SlowLogSettings settings() {
@@ -181,6 +210,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
         .setBalancer(id)
         .setName(name)
         .setIncarnation(incarnation)
+        .addAllRefusals(refusals.list())
         .setSettings(log.settings());
     return boards.post(BoardLinks.addresses(layout), post.build(), log.entries());
   }

@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.control.load.LoadTable;
 import dev.flotilla.control.load.ShownKey;
+import dev.flotilla.proto.load.v1.LimitRefusal;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.util.Base64;
@@ -29,6 +30,18 @@ public final class KeyNames {
   /** A name that was cut may go on in any way. */
   public static boolean mayRead(Permissions reader, ByteString name) {
     return isCut(name) ? reader.mayRead(KeyInterval.ofPrefix(name)) : reader.mayRead(name);
+  }
+
+  /** Hides what the reader may not see. An error can quote any of the command's keys. */
+  static LimitRefusal redact(Permissions reader, LimitRefusal refusal) {
+    LimitRefusal.Builder shown = refusal.toBuilder();
+    if (!refusal.getKey().isEmpty() && !mayRead(reader, refusal.getKey())) {
+      shown.clearKey();
+    }
+    if (!reader.mayRead(KeyInterval.ofPrefix(ByteString.EMPTY))) {
+      shown.clearError();
+    }
+    return shown.build();
   }
 
   private static boolean isCut(ByteString name) {

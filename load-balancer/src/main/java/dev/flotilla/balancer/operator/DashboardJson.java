@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
 import dev.flotilla.balancer.view.Feed;
@@ -26,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** The dashboard's data as JSON without line breaks, as server-sent events require. */
 record DashboardJson(KvService service, OperatorServices operator) {
 
-  byte[] of(Snapshot snapshot) {
+  byte[] of(Snapshot snapshot, Permissions reader) {
     ObjectNode json =
         JsonBody.object()
             .put("at", snapshot.cluster().atMillis())
@@ -48,7 +49,12 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.set("hotSlots", JsonBody.of(HotSlot.in(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.callers().sources())));
-    Diagnosis diagnosis = snapshot.diagnosis();
+    // Refusals name keys, so they are not in the snapshot that all readers share.
+    var refusals = operator.load().refusals(reader);
+    Diagnosis diagnosis =
+        refusals.isEmpty()
+            ? snapshot.diagnosis()
+            : snapshot.cluster().withRefusals(refusals).diagnosis();
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
     json.set("findings", findings(diagnosis));

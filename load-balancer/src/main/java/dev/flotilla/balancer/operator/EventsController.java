@@ -79,7 +79,7 @@ public final class EventsController {
         watcher
             .next()
             .filter(_ -> gate.permits(caller, Level.OBSERVE))
-            .map(this::messages)
+            .map(update -> messages(update, caller))
             .ifPresentOrElse(sink::next, sink::complete);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -88,14 +88,14 @@ public final class EventsController {
     });
   }
 
-  private byte[] messages(ClusterWatch.Update update) {
+  private byte[] messages(ClusterWatch.Update update, Caller caller) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (Feed.Item item : update.items()) {
       event(out, "event: feed\nid: " + item.id(), DashboardJson.of(item));
     }
     ClusterWatch.Snapshot snapshot = update.snapshot();
     if (snapshot != null) {
-      event(out, "event: cluster", json.of(snapshot));
+      event(out, "event: cluster", json.of(snapshot, gate.uncounted(caller).permissions()));
     }
     return out.toByteArray();
   }

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.operator;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.compat.SingleGroupStatus;
 import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.BackupTarget;
@@ -44,7 +45,7 @@ public final class StatusController {
 
   /** Groups with leader, term and members, from the nodes' current status. */
   @GetMapping("/api/status")
-  ObjectNode status() {
+  ObjectNode status(WebRequest request) {
     ClusterView cluster = KvCalls.await(operator.watch().fetchView(operator.monitor()));
     ObjectNode json =
         JsonBody.object()
@@ -67,7 +68,8 @@ public final class StatusController {
     if (operator.staleReadsMillis() != null) {
       json.put("staleReadsMillis", operator.staleReadsMillis().getAsLong());
     }
-    json.set("findings", DashboardJson.findings(cluster.diagnosis()));
+    var refusals = operator.load().refusals(request.permit().permissions());
+    json.set("findings", DashboardJson.findings(cluster.withRefusals(refusals).diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {
       SingleGroupStatus.addTo(json, group(sharded.getFirst()));

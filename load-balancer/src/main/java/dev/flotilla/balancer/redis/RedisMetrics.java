@@ -1,11 +1,13 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.view.QuotaWatch;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.view.RedisLimit;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -70,10 +72,15 @@ final class RedisMetrics implements EngineEvents {
   private final Counter runs;
   private final Counter yields;
   private final Counter splits;
+  private final Map<RedisLimit, Counter> exceeded = new EnumMap<>(RedisLimit.class);
+  private final Timer largeSucceeded;
+  private final Timer largeFailed;
 
   private final QuotaWatch quotas;
+  private final ClusterLoad load;
 
-  RedisMetrics(MeterRegistry registry, QuotaWatch quotas) {
+  RedisMetrics(MeterRegistry registry, QuotaWatch quotas, ClusterLoad load) {
+    this.load = load;
     this.quotas = quotas;
     this.registry = registry;
     for (CommandGroup group : CommandGroup.values()) {
@@ -81,11 +88,13 @@ final class RedisMetrics implements EngineEvents {
     }
     unknown = outcomes("unknown");
     for (Dropped reason : Dropped.values()) {
-      String text = reason.name().toLowerCase(Locale.ROOT);
       dropped.put(
           reason,
           counter(
-              "dropped_connections", "Connections that the Redis port closed.", "reason", text));
+              "dropped_connections",
+              "Connections that the Redis port closed.",
+              "reason",
+              label(reason)));
     }
     Gauge.builder("flotilla_redis_connections", connections, AtomicInteger::get)
         .description("Open connections of the Redis port.")
@@ -103,6 +112,25 @@ final class RedisMetrics implements EngineEvents {
     conflicts = counter("conflicts", "Batches that began again because a key had changed.");
     yields = counter("yields", "Times that a batch waited for the claim of an older one.");
     splits = counter("splits", "Batches that a group refused, and that were tried in pieces.");
+    // Every series starts at 0, because the alert's increase() would miss a first refusal.
+    for (RedisLimit limit : RedisLimit.values()) {
+      exceeded.put(
+          limit,
+          counter("limit_exceeded", "Redis commands that a limit refused.", "limit", label(limit)));
+    }
+    largeSucceeded = largeTransactions("ok");
+    largeFailed = largeTransactions("error");
+  }
+
+  private static String label(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+
+  private Timer largeTransactions(String outcome) {
+    return Timer.builder("flotilla_redis_large_transaction_duration")
+        .description("How long attempts of large transactions held their locks.")
+        .tag("outcome", outcome)
+        .register(registry);
   }
 
   private Outcomes outcomes(String family) {
@@ -176,6 +204,17 @@ final class RedisMetrics implements EngineEvents {
   @Override
   public void refusedForQuota(ByteString prefix, int commands) {
     quotas.countRefused(prefix, commands);
+  }
+
+  @Override
+  public void limitExceeded(RedisLimit limit, String command, ByteString key, String error) {
+    Objects.requireNonNull(exceeded.get(limit)).increment();
+    load.limitExceeded(label(limit), command, key, error);
+  }
+
+  @Override
+  public void largeTransactionEnded(boolean succeeded, long nanos) {
+    (succeeded ? largeSucceeded : largeFailed).record(nanos, TimeUnit.NANOSECONDS);
   }
 
   @Override

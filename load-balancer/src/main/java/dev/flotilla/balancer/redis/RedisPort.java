@@ -77,7 +77,8 @@ public final class RedisPort implements AutoCloseable {
     this.host = host;
     this.loop = loops.getFirst().loop();
     this.clients =
-        new RedisClients(options, host, loops, new RedisMetrics(registry, host.quotas()));
+        new RedisClients(
+            options, host, loops, new RedisMetrics(registry, host.quotas(), host.load()));
     Credentials credentials = options.either().credentials();
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
     try {

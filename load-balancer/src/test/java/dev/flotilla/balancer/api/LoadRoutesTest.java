@@ -2,11 +2,18 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.balancer.load.FakeOperation;
 import dev.flotilla.proto.access.v1.Level;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.URI;
+import java.net.URLConnection;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -59,6 +66,36 @@ final class LoadRoutesTest {
     }
     assertThat(call("anna", "GET", "/api/top", "").body())
         .contains("A key that you may not read is hot");
+  }
+
+  @Test
+  void theStatusAndTheDashboardNameARefusedKeyOnlyToItsReaders() throws IOException {
+    api.operator.lone.load.limitExceeded(
+        "memory", "del", ByteString.copyFromUtf8("app/mine"), "ERR at secret");
+
+    assertThat(statusAndSnapshot("admin"))
+        .allSatisfy(json -> assertThat(json).contains("app/mine", "ERR at secret"));
+    assertThat(statusAndSnapshot("anna"))
+        .allSatisfy(json -> assertThat(json).contains("app/mine").doesNotContain("secret"));
+    assertThat(statusAndSnapshot("bert"))
+        .allSatisfy(
+            json -> assertThat(json).contains("DEL", "-Xmx").doesNotContain("app/mine", "secret"));
+  }
+
+  private List<String> statusAndSnapshot(String user) throws IOException {
+    URLConnection events =
+        URI.create("http://127.0.0.1:" + api.server.port() + "/api/events")
+            .toURL()
+            .openConnection();
+    events.setRequestProperty("Authorization", "Bearer " + user);
+    events.setReadTimeout(30_000);
+    try (var in =
+        new BufferedReader(
+            new InputStreamReader(events.getInputStream(), StandardCharsets.UTF_8))) {
+      return List.of(
+          call(user, "GET", "/api/status", "").body(),
+          in.lines().filter(line -> line.contains("\"findings\"")).findFirst().orElseThrow());
+    }
   }
 
   @Test

@@ -11,6 +11,9 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.Diagnosis;
+import dev.flotilla.control.cluster.Finding;
 import dev.flotilla.control.load.LoadBoard;
 import dev.flotilla.control.load.LoadSources;
 import dev.flotilla.control.load.SlowReport;
@@ -19,6 +22,7 @@ import dev.flotilla.proto.health.v1.HotSlotReport;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.load.v1.LoadQuery;
 import dev.flotilla.slot.Slots;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -137,6 +141,59 @@ final class ClusterLoadTest {
     boards.running.remove("n2");
     assertThat(top().total().calls()).isEqualTo(1);
     assertThat(top().sources().warning()).contains("no node of meta has answered");
+  }
+
+  private static void refuse(LoneLoad balancer, String limit, String command, String key) {
+    balancer.load.limitExceeded(
+        limit, command, ByteString.copyFrom(key, StandardCharsets.ISO_8859_1), "ERR no");
+  }
+
+  private List<String> warnings(Permissions reader) {
+    Diagnosis diagnosis = ClusterView.EMPTY.withRefusals(one.load.refusals(reader)).diagnosis();
+    assertThat(diagnosis.isServing()).isTrue();
+    return diagnosis.findings().stream().map(Finding::text).toList();
+  }
+
+  @Test
+  void aRefusalIsShownForTenMinutesEvenIfItsBalancerStops() {
+    refuse(two, "memory", "eval", "jobs");
+    pass(300, two, one);
+    two.load.close();
+    pass(299, one);
+    assertThat(warnings(Permissions.ALL))
+        .containsExactly(
+            "the Redis port: EVAL on the key \"jobs\" exceeded a limit at two in the last 10 minutes"
+                + " (ERR no); give the balancers more memory, with -Xmx in FLOTILLA_JAVA_OPTS");
+
+    pass(1, one);
+    assertThat(warnings(Permissions.ALL)).isEmpty();
+  }
+
+  @Test
+  void aRefusedKeyIsEscapedShortenedAndHiddenFromOtherReaders() {
+    refuse(one, "transaction_size", "del", "\377\033\"{a|b}" + "x".repeat(100_000));
+
+    assertThat(one.load.refusals(Permissions.ALL).getFirst().getSerializedSize()).isLessThan(1_000);
+    assertThat(warnings(Permissions.ALL).getFirst())
+        .contains("\"\\xff\\x1b\\\"{a|b}xx", "x\"... exceeded");
+    assertThat(warnings(Permissions.NONE).getFirst())
+        .contains("DEL on a key that you may not read", "flotilla upgrade finalize")
+        .doesNotContain("xx", "ERR");
+  }
+
+  @Test
+  void refusalsAreBoundedAndRepeatsOfOneCommandHideNoOther() {
+    for (int i = 0; i < 20; i++) {
+      refuse(one, "other", "command" + i, "");
+      pass(1, two, one);
+    }
+    IntStream.range(0, 1_000).forEach(i -> refuse(two, "value_size", "set", "k" + i));
+    pass(1, two, one);
+
+    assertThat(warnings(Permissions.ALL))
+        .hasSize(8)
+        .anyMatch(text -> text.contains("COMMAND19 exceeded"))
+        .anyMatch(text -> text.contains("SET on the key \"k999\""));
   }
 
   @Test

@@ -56,7 +56,7 @@ final class MethodAccess implements ServerInterceptor {
           row(ControlGrpc.getExchangeMethod(), NODE),
           row(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
           row(LoadBoardsGrpc.getPostMethod(), BALANCER),
-          row(LoadBoardsGrpc.getReadMethod(), BALANCER),
+          row(LoadBoardsGrpc.getReadMethod(), BALANCER, ADMIN),
           row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           // The driver asks for the status and moves replicas.
           row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.control.v1.ControlGrpc;
+import dev.flotilla.proto.load.v1.LoadBoardsGrpc;
 import dev.flotilla.tls.CertificateIdentity;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -51,6 +52,12 @@ final class MethodAccessTest {
     assertThat(MethodAccess.ROLES.get(AdminGrpc.getBootstrapMethod().getFullMethodName()))
         .contains(CertificateIdentity.Role.BALANCER)
         .doesNotContain(CertificateIdentity.Role.CLIENT);
+  }
+
+  @Test
+  void theBoardsNameKeysSoOnlyBalancersAndOperatorsReadThem() {
+    assertThat(MethodAccess.ROLES.get(LoadBoardsGrpc.getReadMethod().getFullMethodName()))
+        .containsOnly(CertificateIdentity.Role.BALANCER, CertificateIdentity.Role.ADMIN);
   }
 
   @Test
