@@ -58,13 +58,15 @@ public final class QuotaSurvey {
     }
 
     /**
-     * The bytes of keys without a TTL, if the quota spares those and they are counted; otherwise 0.
+     * The bytes of keys without a TTL, under a quota that spares those. Until they are counted, the
+     * estimate keeps the quota as it is: all bytes if it is full, and otherwise none.
      */
     long persistentBytes(ByteString prefix) {
       QuotaUse use = use(prefix);
-      return use.hasVolatileBytes() && !use.getCounting()
-          ? use.getBytes() - use.getVolatileBytes()
-          : 0;
+      if (use.hasVolatileBytes() && !use.getCounting()) {
+        return use.getBytes() - use.getVolatileBytes();
+      }
+      return use.getRule().getFullMillis() > 0 ? use.getBytes() : 0;
     }
   }
 
@@ -239,7 +241,7 @@ public final class QuotaSurvey {
         counting,
         silentNames,
         quota.getOnlyVolatile(),
-        persistent,
+        quota.getOnlyVolatile() ? persistent : 0,
         quota.getAllowanceBytes());
   }
 }

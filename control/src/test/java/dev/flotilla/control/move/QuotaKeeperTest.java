@@ -351,6 +351,22 @@ class QuotaKeeperTest {
     assertThat(write("c/")).isEqualTo(Status.STATUS_INVALID);
   }
 
+  @Test
+  void aFullQuotaStaysFullWhileItCountsItsVolatileKeys() {
+    setLevel(Levels.V0_6);
+    write("c/", 20);
+    Quota refusing = quota("c/", 10, false).toBuilder().setExactSizes(true).build();
+    setQuotas(refusing);
+    pass(3);
+
+    setQuotas(refusing.toBuilder().setEvicts(true).setOnlyVolatile(true).build());
+
+    for (int tenth = 0; tenth < 30; tenth++) {
+      assertThat(write("c/")).isEqualTo(Status.STATUS_INVALID);
+      scene.cluster.pass(Duration.ofMillis(100));
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({"7, 149, false", "7, 150, true", "6, 300, false"})
   void fromLevel7AQuotaIsOverfullAtOneAndAHalfTimesItsLimit(int level, int keys, boolean overfull) {
