@@ -293,7 +293,7 @@ final class ServerInfo {
     counts.put(
         "rejected_connections", (long) metrics.dropped(RedisMetrics.Dropped.TOO_MANY).count());
     keyspace.expiredKeys().ifPresent(keys -> counts.put("expired_keys", keys));
-    counts.put("evicted_keys", evictedKeys());
+    counts.put("evicted_keys", host.quotas().evictedKeysUnder(RedisKeys.ROOT.toStringUtf8()));
     counts.put("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count());
     counts.put("keyspace_hits", (long) metrics.hits.count());
     counts.put("keyspace_misses", (long) metrics.misses.count());
@@ -301,13 +301,6 @@ final class ServerInfo {
     counts.put("flotilla_batches", (long) metrics.batches.count());
     counts.put("flotilla_conflicts", (long) metrics.conflicts.count());
     return counts;
-  }
-
-  private long evictedKeys() {
-    return host.quotas().last().stream()
-        .filter(quota -> quota.prefix().startsWith(RedisKeys.ROOT.toStringUtf8()))
-        .mapToLong(QuotaStatus::evictedKeys)
-        .sum();
   }
 
   private static void replication(Lines out) {

@@ -40,8 +40,16 @@ public final class QuotaWatch implements AutoCloseable {
   private @Nullable ClusterState parsed;
   private long quotasRevision;
   private final Map<ByteString, Integer> unreported = new HashMap<>();
+  private final Map<String, Evictions> evictionsByPrefix = new HashMap<>();
   private boolean polling;
   private boolean closed;
+
+  /** A quota's counter starts again when the quota is removed and set anew, but its total does not. */
+  private record Evictions(long counter, long total) {
+    Evictions followedBy(Evictions next) {
+      return new Evictions(next.counter, total + Math.max(0, next.counter - counter));
+    }
+  }
 
   public QuotaWatch(GroupCalls groups, RouterEnvironment environment) {
     this.groups = groups;
@@ -57,6 +65,14 @@ public final class QuotaWatch implements AutoCloseable {
   /** As of the last poll, ascending by prefix. It never waits. */
   public List<QuotaStatus> last() {
     return last;
+  }
+
+  /** The keys that quotas under this prefix have evicted, including quotas that are removed now. */
+  public synchronized long evictedKeysUnder(String prefix) {
+    return evictionsByPrefix.entrySet().stream()
+        .filter(quota -> quota.getKey().startsWith(prefix))
+        .mapToLong(quota -> quota.getValue().total)
+        .sum();
   }
 
   /** The quota whose prefix the name begins with. */
@@ -109,6 +125,10 @@ public final class QuotaWatch implements AutoCloseable {
 
   private synchronized void publish() {
     last = survey.statuses(state());
+    for (QuotaStatus quota : last) {
+      Evictions now = new Evictions(quota.evictedKeys(), quota.evictedKeys());
+      evictionsByPrefix.merge(quota.prefix(), now, Evictions::followedBy);
+    }
   }
 
   private void poll() {

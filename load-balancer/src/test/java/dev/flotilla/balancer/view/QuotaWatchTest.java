@@ -59,6 +59,7 @@ final class QuotaWatchTest implements GroupCalls {
           .state();
 
   private long usedBytes;
+  private long evictedKeys;
 
   @Override
   public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
@@ -69,7 +70,7 @@ final class QuotaWatchTest implements GroupCalls {
   @Override
   public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
     QuotaResult.Builder result = QuotaResult.newBuilder();
-    result.addUsesBuilder().setBytes(usedBytes).getRuleBuilder().setPrefix(PREFIX);
+    result.addUsesBuilder().setBytes(usedBytes).setEvictedKeys(evictedKeys).getRuleBuilder().setPrefix(PREFIX);
     return CompletableFuture.completedFuture(result.build().toByteString());
   }
 
@@ -116,6 +117,22 @@ final class QuotaWatchTest implements GroupCalls {
     assertThat(findings())
         .containsExactly(
             "the quota on 't/': at least 80 % of it are used; delete keys, or raise it");
+  }
+
+  @Test
+  void theTotalOfEvictedKeysOutlivesAQuota() {
+    evictedKeys = 7;
+    setOne();
+    set();
+    timers.remove().run();
+    assertThat(watch.evictedKeysUnder("t")).isEqualTo(7);
+
+    evictedKeys = 0;
+    setOne();
+    evictedKeys = 2;
+    timers.remove().run();
+    assertThat(watch.evictedKeysUnder("t")).isEqualTo(9);
+    assertThat(watch.evictedKeysUnder("other")).isZero();
   }
 
   @Test
