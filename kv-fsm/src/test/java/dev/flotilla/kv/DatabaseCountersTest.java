@@ -1,5 +1,12 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.raft.fsm.AppliedPosition;
+import org.junit.jupiter.params.provider.CsvSource;
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.engine.KvEngine;
+import java.util.Optional;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.flotilla.raft.env.SimulatedDisk;
 import static dev.flotilla.kv.Commands.delete;
 import static dev.flotilla.kv.Commands.put;
 import static dev.flotilla.kv.Commands.putFor;
@@ -127,6 +134,31 @@ class DatabaseCountersTest {
     restart();
     applyEach(100, i -> put("redis/0/new" + i, "v"));
     assertThat(size(replica)).isEqualTo(400);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aRestoreKeepsTheCounts(boolean reusesFiles, boolean isOfEarlierRelease) {
+    applyEach(50, i -> putFor("redis/0/" + i, "v", 10_000));
+    replica.apply(TxnSteps.txn(TypedSteps.create("redis/0/h", "root", TypedSteps.contents(2, "p"))));
+    if (isOfEarlierRelease) {
+      upgrade();
+    }
+    long shiftMillis = reusesFiles ? 0 : 5_000;
+    KvRestore restore =
+        new KvRestore(new AppliedPosition(100, 1), 2, KvSettings.DEFAULT, List.of(KvReplica.ALL_SLOTS), shiftMillis, 0);
+    KvEngine engine = reusesFiles ? replica.engine : new InMemoryEngine(new SimulatedDisk(), "state");
+
+    if (reusesFiles) {
+      restore.reuse(engine);
+    } else {
+      KvCopy old = new KvCopy(replica.engine);
+      restore.build(engine, _ -> Optional.of(old), _ -> {});
+    }
+    replica = new KvReplica(engine, KvOptions.unassigned());
+
+    assertThat(size(replica)).isEqualTo(51);
+    assertThat(countAll().getDatabases(0).getTtlSeconds()).isEqualTo(50 * (10 + shiftMillis / 1_000));
   }
 
   @Test

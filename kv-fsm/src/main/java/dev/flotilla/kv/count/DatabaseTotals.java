@@ -4,12 +4,12 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
 
-/** For each database: its keys, those with a TTL, and the sum of their deadlines. */
+/** Counts each database's keys and its keys with a TTL, and sums the deadlines of the latter. */
 final class DatabaseTotals {
   private final long[] keys = new long[Databases.COUNT];
   private final long[] keysWithTtl = new long[Databases.COUNT];
 
-  /** A sum of milliseconds would overflow at five million keys. */
+  /** Deadlines are summed in seconds, because milliseconds would overflow at five million keys. */
   private final long[] deadlineSeconds = new long[Databases.COUNT];
 
   /**
@@ -51,7 +51,7 @@ final class DatabaseTotals {
         .build();
   }
 
-  /** Fixed widths accept any value, so even a wrong count cannot stop a replica. */
+  /** Writes the totals in fixed widths, which accept any value, so that even a wrong count cannot stop a replica. */
   void writeTo(RecordWriter writer) {
     for (int database = 0; database < Databases.COUNT; database++) {
       if (keys[database] != 0) {
@@ -61,7 +61,7 @@ final class DatabaseTotals {
     }
   }
 
-  /** Reads to the end of the record. */
+  /** Reads the totals that {@link #writeTo} wrote. They must be the last part of the record. */
   void readFrom(RecordReader reader) {
     while (!reader.atEnd()) {
       int database = reader.readByte();

@@ -20,13 +20,13 @@ final class DatabaseSizeClient {
   private boolean idle = true;
   private int nextKey;
 
-  /** Acknowledged since the last flush began. */
+  /** The number of keys whose writes were acknowledged since the last flush began. */
   private int certainKeys;
 
-  /** Left to a flush that has failed. The next successful flush deletes them. */
+  /** The number of keys that failed flushes may have left. A successful flush deletes them. */
   private int unflushedKeys;
 
-  /** Of writes with an unknown outcome, which may take effect at any later time. */
+  /** The number of keys in writes with an unknown outcome, which may take effect at any time. */
   private int uncertainKeys;
 
   DatabaseSizeClient(World world, SplittableRandom random, List<SimulatedPort> ports) {
@@ -97,7 +97,7 @@ final class DatabaseSizeClient {
         });
   }
 
-  /** The reply is empty if the connection broke. */
+  /** Sends a command through a random balancer. The reply is empty if the connection broke. */
   private void send(String command, Consumer<String> onReply) {
     idle = false;
     SimulatedPort.Link link = ports.get(random.nextInt(ports.size())).connectForLong(false);
