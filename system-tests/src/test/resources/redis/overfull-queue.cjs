@@ -10,7 +10,7 @@ const KINDS = [
   ['prioritized', { priority: 5 }],
   ['delayed', { delay: 1 }],
   ['flaky', { attempts: 2, backoff: 1 }],
-  ['broken', { attempts: 2 }],
+  ['broken', { attempts: 5, priority: 9 }],
 ];
 const JOBS = Array(10).fill(KINDS).flat().map(([name, opts]) => ({ name, data: {}, opts }));
 
@@ -24,10 +24,11 @@ async function work(job) {
 async function drain() {
   let completed = 0;
   let failed = 0;
+  // A worker that dies with a job. Only the check for stalled jobs brings that job back.
+  assert.ok(await new Worker('mail', null, { connection, lockDuration: 1 }).getNextJob('token'));
   await new Promise((resolve) => {
     const check = () => completed + failed === JOBS.length && resolve();
-    // The check for stalled jobs adds a key, so any full quota refuses it. No other step may fail.
-    new Worker('mail', work, { connection, concurrency: 4, skipStalledCheck: true })
+    new Worker('mail', work, { connection, concurrency: 4, stalledInterval: 100 })
       .on('error', assert.ifError)
       .on('completed', () => {
         completed++;

@@ -13,6 +13,7 @@ import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Deletes;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
@@ -220,6 +221,9 @@ final class TxnAttempt {
       return commit.setFailure(failure);
     }
     commit.setPart(plan.message(local, router.level())).addAllLocks(locks);
+    if (commit.getPart().getDeletes() == Deletes.DELETES_ELSEWHERE && !results.hasDeletedKey()) {
+      commit.getPartBuilder().setDeletes(Deletes.DELETES_HERE); // only these can still find a key
+    }
     if (claim != null && !inDoubt) {
       commit.setClaim(claim);
     }

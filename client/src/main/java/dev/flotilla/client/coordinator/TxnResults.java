@@ -70,6 +70,17 @@ final class TxnResults {
     return bytes;
   }
 
+  /** Whether a delete of the parts that have been added has found its key. */
+  boolean hasDeletedKey() {
+    for (int op = 0; op < results.length; op++) {
+      CommandResult result = results[op];
+      if (result != null && result.getExisted() && plan.ops().get(op).hasDelete()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** The answer of a snapshot whose parts have all been added. */
   KvAnswer ofSnapshot(StepAnswer anchor) {
     CommandResult excess = excess();

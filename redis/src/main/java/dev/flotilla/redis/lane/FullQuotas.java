@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.redis.quota.QueueFlows;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -25,6 +26,8 @@ final class FullQuotas {
   }
 
   private record Refusal(Fill fill, long nanos) {}
+
+  final QueueFlows flows = new QueueFlows();
 
   /** By prefix, the oldest first. */
   private final LinkedHashMap<ByteString, Refusal> refusals = new LinkedHashMap<>();

@@ -58,7 +58,14 @@ final class QuotaJudge {
   }
 
   private static @Nullable Item itemOf(BatchKey key, BatchKey.@Nullable Version version) {
-    return version == null || !version.valueChanged() ? key.stored : version.item();
+    if (version == null || !version.valueChanged()) {
+      return key.stored;
+    }
+    // The commit turns a TTL into a deadline. Here it only matters that the key has one.
+    Item item = version.item();
+    return item == null || version.ttlMillis() == 0
+        ? item
+        : new Item(item.type(), item.value(), Long.MAX_VALUE);
   }
 
   /**
@@ -85,7 +92,7 @@ final class QuotaJudge {
             growth.add(prefix, key.name, itemOf(key, before), unread, itemOf(key, key.version));
           }
         });
-    ByteString refusing = growth.refusingQuota();
+    ByteString refusing = growth.refusingQuota(workspace.context.fullQuotas.flows);
     if (refusing != null) {
       refused.merge(refusing, 1, Integer::sum);
       throw new LimitExceeded(EngineErrors.outOfMemory(QuotaLimits.reason(refusing)));

@@ -25,11 +25,20 @@ import org.jspecify.annotations.Nullable;
  * whatever it stores besides: producers are refused, so there is only so much to consume. Any other
  * removal, such as trimming a list after pushing to it, can be repeated for ever. It therefore
  * excuses growth only until the quota is overfull.
+ *
+ * <p>A move on a cycle of queues ({@link QueueFlows}) can be repeated for ever too. But any queue
+ * that retries its jobs has such a cycle, so this move may still add a worker's bookkeeping.
  */
 public final class JobGrowth {
   /** The groups whose commands remove whole keys rather than elements. */
   private static final Set<CommandGroup> ON_WHOLE_KEYS =
       EnumSet.of(CommandGroup.GENERIC, CommandGroup.STRING, CommandGroup.SERVER);
+
+  /** What a job may add for each element that it moves on a cycle. */
+  private static final int BOOKKEEPING_BYTES = 2 << 10;
+
+  private static final int MAX_LOCK_BYTES = 256;
+  private static final ByteString STALLED_CHECK = ByteString.copyFromUtf8(":stalled-check");
 
   private boolean removes;
 
@@ -42,9 +51,23 @@ public final class JobGrowth {
   /** By key, the overhead that reordering has added, as when rotating a list splits a page. */
   private final Map<ByteString, Long> reorderedBytes = new LinkedHashMap<>();
 
-  // By the prefix of the quota.
-  private final Map<ByteString, QuotaGrowth> growth = new LinkedHashMap<>();
-  private final Set<ByteString> draining = new LinkedHashSet<>();
+  /** Whether the job has deleted a string with a TTL, as a worker does with the lock of its job. */
+  private boolean releasesLock;
+
+  /** By the prefix of the quota, and then by key. */
+  private final Map<ByteString, Map<ByteString, Change>> changes = new LinkedHashMap<>();
+
+  /** What the whole job has added to one key. The numbers are negative if it has removed more. */
+  private record Change(@Nullable Item after, long keys, long bytes, long elements) {
+    /** Whether a string has grown that is neither a lock nor a counter. */
+    boolean storesValue() {
+      return bytes > 0
+          && after != null
+          && after.type() == KeyType.STRING
+          && !isLock(after)
+          && (after.value().size() > MAX_LOCK_BYTES || !after.value().toStringUtf8().matches("\\d{1,19}"));
+    }
+  }
 
   /** Records what a command that makes room has done to a key. Null stands for an absent key. */
   public void noteRemoval(
@@ -53,6 +76,7 @@ public final class JobGrowth {
       return;
     }
     removes = true;
+    releasesLock |= after == null && isLock(before);
     if (before == null || ON_WHOLE_KEYS.contains(command.group())) {
       return;
     }
@@ -85,30 +109,82 @@ public final class JobGrowth {
     long keys = (after == null ? 0 : 1) - (before == null ? 0 : 1);
     long bytes =
         bytesOf(after) - bytesOf(before) - unreadBytes - reorderedBytes.getOrDefault(key, 0L);
-    growth.merge(
-        prefix,
-        QuotaGrowth.newBuilder()
-            .setKeys(keys)
-            .setNameBytes(keys * key.size())
-            .setContentBytes(bytes)
-            .build(),
-        QuotaRules::sum);
-    if (consumedStreams.contains(key)
-        || (shortened.contains(key) && lengthOf(after) < lengthOf(before))) {
-      draining.add(prefix);
-    }
+    changes
+        .computeIfAbsent(prefix, _ -> new LinkedHashMap<>())
+        .put(key, new Change(after, keys, bytes, lengthOf(after) - lengthOf(before)));
   }
 
   /** The prefix of the first quota that refuses the job; null if the job passes. */
-  public @Nullable ByteString refusingQuota() {
-    for (Map.Entry<ByteString, QuotaGrowth> quota : growth.entrySet()) {
-      if (QuotaRules.addsBytes(quota.getValue())
-          && !QuotaRules.onlyRenames(quota.getValue())
-          && !draining.contains(quota.getKey())) {
+  public @Nullable ByteString refusingQuota(QueueFlows flows) {
+    for (var quota : changes.entrySet()) {
+      Map<ByteString, Change> counted = withoutStalledCheck(quota.getValue());
+      QuotaGrowth growth = sumOf(counted);
+      // The flows must also learn of the moves that add nothing.
+      if (!isWorkerStep(counted, growth, flows)
+          && QuotaRules.addsBytes(growth)
+          && !QuotaRules.onlyRenames(growth)) {
         return quota.getKey();
       }
     }
     return null;
+  }
+
+  /**
+   * Bull and BullMQ recover the jobs of dead workers with a script that takes a lock, and copies
+   * the IDs of the active jobs into a set. Only the two names tell that from a producer's write.
+   */
+  private static Map<ByteString, Change> withoutStalledCheck(Map<ByteString, Change> all) {
+    Map<ByteString, Change> rest = new LinkedHashMap<>(all);
+    all.forEach((key, change) -> {
+      if (key.endsWith(STALLED_CHECK) && isLock(change.after)) {
+        rest.remove(key);
+        rest.remove(key.substring(0, key.size() - "-check".length()));
+      }
+    });
+    return rest;
+  }
+
+  private static QuotaGrowth sumOf(Map<ByteString, Change> counted) {
+    QuotaGrowth.Builder sum = QuotaGrowth.newBuilder();
+    counted.forEach((key, change) ->
+        sum.setKeys(sum.getKeys() + change.keys)
+            .setNameBytes(sum.getNameBytes() + change.keys * key.size())
+            .setContentBytes(sum.getContentBytes() + change.bytes));
+    return sum.build();
+  }
+
+  /** Whether the job drains a queue, or adds only bookkeeping while it moves elements on a cycle. */
+  private boolean isWorkerStep(Map<ByteString, Change> counted, QuotaGrowth growth, QueueFlows flows) {
+    Set<ByteString> targets = new LinkedHashSet<>();
+    counted.forEach((key, change) -> {
+      if (change.elements > 0 || (change.elements == 0 && shortened.contains(key))) {
+        targets.add(key);
+      }
+    });
+    boolean drains = false;
+    long allowedBytes = 0;
+    for (var each : counted.entrySet()) {
+      Change change = each.getValue();
+      boolean isShorter = change.elements < 0 && shortened.contains(each.getKey());
+      if (isShorter || consumedStreams.contains(each.getKey())) {
+        drains |= !flows.addAndFindCycle(each.getKey(), targets);
+      }
+      if (isShorter) {
+        // An element doubles in a sorted set, which stores it in two trees.
+        allowedBytes -= BOOKKEEPING_BYTES * change.elements + 2 * change.bytes;
+      }
+    }
+    // The end of an attempt stores a result or a stack trace, which may have any size.
+    boolean endsAttempt = releasesLock && shortened.stream().anyMatch(counted::containsKey);
+    boolean fits = endsAttempt || growth.getNameBytes() + growth.getContentBytes() <= allowedBytes;
+    return drains || (fits && counted.values().stream().noneMatch(Change::storesValue));
+  }
+
+  private static boolean isLock(@Nullable Item item) {
+    return item != null
+        && item.type() == KeyType.STRING
+        && item.expiresAtMillis() != 0
+        && item.value().size() <= MAX_LOCK_BYTES;
   }
 
   private static @Nullable ByteString valueOf(@Nullable Item item) {

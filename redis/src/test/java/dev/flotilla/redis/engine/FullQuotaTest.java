@@ -1,5 +1,11 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.proto.kv.v1.Command;
+import java.util.stream.IntStream;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -62,6 +68,7 @@ final class FullQuotaTest {
         "XREADGROUP GROUP workers ann STREAMS stream >;XCLAIM stream workers bob 0 1;XACK stream workers 1",
         "MULTI;LPOP list;HSET job result done;EXEC",
         "EVAL \"redis.call('incr', 'id') redis.call('lpop', 'list')\" 0",
+        "MULTI;SET q:stalled-check 1700000000000 PX 30000;SADD q:stalled 1 2;EXEC",
         "PUBLISH news 1;EVAL 'return 1' 0",
         "SELECT 1;RPUSH list d;SELECT 0"
       })
@@ -100,6 +107,8 @@ final class FullQuotaTest {
         "RPUSH list d",
         "RPUSH long d",
         "COPY list other",
+        "SADD q:stalled 1",
+        "MULTI;SET q:stalled-check 1 PX 30000;SADD other 1;EXEC",
         "XADD stream MAXLEN 2 3 a longer",
         "MULTI;EXPIRE list 5;HDEL hash absent;DEL absent;RPUSH list d;EXEC",
         "MULTI;SELECT 1;SET other 1;SELECT 0;SET new 1;EXEC",
@@ -125,6 +134,7 @@ final class FullQuotaTest {
         "MULTI;SET temporary data;RENAME temporary upload;EXEC",
         "EVAL \"redis.call('set', 'upload', 1) redis.call('sadd', 's', 1) redis.call('spop', 's')\" 0",
         "SELECT 1;RPUSH other a;MULTI;LPOP other;SELECT 0;SET upload data;EXEC",
+        "MULTI;SET q:stalled-check 1;SADD q:stalled 1;DEL text;EXEC",
         "SELECT 1;SET upload data;MOVE upload 0"
       })
   void anIncidentalRemovalHelpsOnlyUntilTheQuotaIsOverfull(String lines) {
@@ -134,6 +144,70 @@ final class FullQuotaTest {
     assertThat(overfull.pipeline(lines.split(";")).getLast()).isEqualTo(OOM);
     String[] reads = ("SELECT 0" + CONTENT).split(";");
     assertThat(overfull.pipeline(reads)).isEqualTo(filled().pipeline(reads));
+  }
+
+  /** Runs the lines once for each number, which replaces {@code #}. Returns all replies. */
+  private static List<Reply> repeat(RedisFixture redis, int times, String lines) {
+    return IntStream.rangeClosed(1, times)
+        .mapToObj(i -> redis.pipeline(lines.replace("#", "" + i).split(";")))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "MULTI;RPOPLPUSH list b;SET x# data;EXEC;MULTI;RPOPLPUSH b list;SET y# data;EXEC",
+        "MULTI;RPOPLPUSH list b;SET x# data;EXEC;RPOPLPUSH b c;RPOPLPUSH c list",
+        "MULTI;RPOPLPUSH list b;COPY long x#;EXEC;RPOPLPUSH b list",
+        "MULTI;RPOPLPUSH list b;COPY large x#;EXPIRE x# 1000;EXEC;RPOPLPUSH b list"
+      })
+  void circulatingElementsOpenNoWayAroundAnOverfullQuota(String lines) {
+    RedisFixture overfull = overfull();
+    assertThat(repeat(redis, 10, lines)).doesNotContain(OOM);
+    assertThat(repeat(overfull, 10, lines)).contains(OOM);
+    assertThat(overfull.run("EXISTS x4 y4 x10 y10")).isEqualTo(Reply.ZERO);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "RPOPLPUSH long active;MULTI;RPOPLPUSH active done;COPY large result#;EXEC",
+        "MULTI;RPOPLPUSH list active;SET lock token EX 30;INCR tries#;XADD events * a 1;EXEC;"
+            + "MULTI;DEL lock;RPOPLPUSH active list;COPY long trace#;EXEC"
+      })
+  void workersTakeFinishAndRetryJobsUnderAnOverfullQuota(String lines) {
+    assertThat(repeat(overfull(), 10, lines)).doesNotHaveAnyElementsOfTypes(Reply.Failure.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTransactionsDeleteInAnotherGroupHelpsOnlyIfItFindsItsKey(boolean exists) {
+    RedisFixture cluster = new RedisFixture();
+    String added = cluster.groups.keyIn(1, "added");
+    String deleted = cluster.groups.keyIn(2, "deleted");
+    cluster.run(exists ? "SET " + deleted + " 1" : "PING");
+    cluster.groups.setQuota(PREFIX, 60_000);
+    Command.Builder put = Command.newBuilder();
+    put.getPutBuilder()
+        .setKey(ByteString.copyFromUtf8(PREFIX + added))
+        .setValue(ByteString.copyFrom(new byte[100]));
+    Command.Builder delete = Command.newBuilder();
+    delete.getDeleteBuilder().setKey(ByteString.copyFromUtf8(PREFIX + deleted));
+
+    var answer = cluster.balancer().router.execute(new KvRequest.Txn(List.of(put.build(), delete.build())), CallOptions.DEFAULT);
+    cluster.loop.runUntil(answer::isDone);
+
+    assertThat(answer.join()).isInstanceOf(exists ? KvAnswer.Committed.class : KvAnswer.OpFailed.class);
+  }
+
+  @Test
+  void acknowledgingAnEntryDoesNotPayForAddingOneToTheSameStream() {
+    String lines =
+        "XREADGROUP GROUP workers ann STREAMS stream >;MULTI;XACK stream workers #;XADD stream * a %s;EXEC".formatted("v".repeat(200));
+
+    assertThat(repeat(redis, 1, lines)).doesNotContain(OOM);
+    assertThat(repeat(overfull(), 1, lines)).endsWith(OOM);
   }
 
   @Test
