@@ -288,7 +288,7 @@ final class ClientRuntime implements AutoCloseable {
       throw new NotAppliedException(
           Outcome.Reason.INVALID, "a delete by prefix is many writes, so it takes no identity");
     }
-    RangeDelete deletes = new RangeDelete(path.keys(), path);
+    RangeDelete deletes = new RangeDelete(path.keys(), path, System::nanoTime, timer);
     Progress progress = Progress.start(keys);
     while (!progress.isOver()) {
       Progress before = progress;
@@ -296,7 +296,7 @@ final class ClientRuntime implements AutoCloseable {
           awaitSteps(
               () -> {
                 CompletableFuture<Progress> step =
-                    deletes.step(before, RangeDelete.MAX_STEP_KEYS, options.timeoutNanos());
+                    deletes.next(before, new CallOptions(options.timeoutNanos(), null));
                 return untilClosed(true, step, closing -> step.complete(before.failed(closing)));
               },
               message ->

@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import java.nio.charset.StandardCharsets;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.engine.KvEngine;
@@ -38,6 +39,12 @@ final class KeyListing {
   /** A record without a summary is read with its value, whether the value is listed or not. */
   private static final int MAX_READ_BYTES = 8 << 20;
 
+  /** A page ends after skipping this many keys that lack the list's infix. */
+  private static final int MAX_SKIPPED_KEYS = 4_096;
+
+  /** The start of a longer infix is selective enough, and bounds the work for each key. */
+  private static final int MAX_INFIX_BYTES = 32;
+
   /** After this many records, their size tells how many more the page will read. */
   private static final int SAMPLE_KEYS = 8;
 
@@ -48,6 +55,7 @@ final class KeyListing {
   private final Query query;
   private final List list;
   private final KeyInterval range;
+  private final String infix;
   private final QueryResult.Builder result;
 
   /** User keys in the range. If {@code truncated}, the last one starts the next page. */
@@ -56,6 +64,7 @@ final class KeyListing {
   /** The keys of all records whose expiry is due; null if the page reads each of its records. */
   private @Nullable Set<ByteString> due;
 
+  private int skippedKeys;
   private long nameBytes;
   private boolean truncated;
   private long pageBytes;
@@ -69,6 +78,8 @@ final class KeyListing {
     this.nowMillis = nowMillis;
     this.query = query;
     this.list = query.getList();
+    ByteString wanted = list.getInfix();
+    this.infix = wanted.substring(0, Math.min(wanted.size(), MAX_INFIX_BYTES)).toString(StandardCharsets.ISO_8859_1);
     this.range = new KeyInterval(list.getFrom(), list.getTo().isEmpty() ? null : list.getTo());
     this.result =
         QueryExecutor.result(state, Status.STATUS_OK, nowMillis)
@@ -188,12 +199,21 @@ final class KeyListing {
 
   /** Collects keys only: a scan visitor must not read records. */
   private boolean collect(byte[] key) {
+    if (!hasInfix(key) && ++skippedKeys <= MAX_SKIPPED_KEYS) {
+      return true;
+    }
     ByteString name = KeyCodec.orderedKey(key);
     names.add(name);
     nameBytes += name.size();
     truncated =
         names.size() > 1 && (names.size() > list.getLimit() || nameBytes > list.getMaxBytes());
+    truncated |= skippedKeys > MAX_SKIPPED_KEYS;
     return !truncated;
+  }
+
+  /** Latin-1 maps each byte to one character, and the search in strings is vectorized. */
+  private boolean hasInfix(byte[] key) {
+    return infix.isEmpty() || new String(key, StandardCharsets.ISO_8859_1).contains(infix);
   }
 
   /** Adds a key unless it has expired or its slot is not served. False if the page is full. */

@@ -115,7 +115,7 @@ public final class AnswerFormat {
   }
 
   private static KeyList.Builder list(KvAnswer.Keys page) {
-    KeyList.Builder list = KeyList.newBuilder();
+    KeyList.Builder list = KeyList.newBuilder().setMessagesPerDelete(page.messagesPerDelete());
     for (KvAnswer.Key key : page.keys()) {
       KeyInfo.Builder info =
           KeyInfo.newBuilder()
@@ -157,7 +157,7 @@ public final class AnswerFormat {
           group,
           term,
           list.getKeysList().stream().map(AnswerFormat::key).toList(),
-          list.hasNext() ? list.getNext() : null);
+          list.hasNext() ? list.getNext() : null, 1, false, list.getMessagesPerDelete());
     }
     KeyResult key = answer.getKey();
     long revision = key.getRevision();

@@ -203,6 +203,11 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   @Override
+  public boolean combinesWrites(CallOptions options) {
+    return false; // the balancer runs each call alone
+  }
+
+  @Override
   public Layout layout() {
     return Objects.requireNonNull(layout, "no balancer has described the cluster");
   }

@@ -68,7 +68,7 @@ public final class CallFormat {
               ScanKeys.newBuilder()
                   .setRange(range(scan.range()))
                   .setLimit(scan.limit())
-                  .setWithValues(scan.maxValueBytes() > 0)
+                  .setWithValues(scan.maxValueBytes() > 0).setNamesOnly(scan.namesOnly())
                   .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
       case KvRequest.Probe unused -> throw noCall(request);
@@ -123,7 +123,7 @@ public final class CallFormat {
         if (scan.getLimit() < 1 || scan.getLimit() > MAX_SCAN_KEYS) {
           throw new IllegalArgumentException("a page has 1 to " + MAX_SCAN_KEYS + " keys");
         }
-        yield new KvRequest.Scan(keys(scan.getRange()), scan.getLimit(), scan.getWithValues());
+        yield scan.getNamesOnly() ? KvRequest.Scan.names(keys(scan.getRange()), scan.getLimit()) : new KvRequest.Scan(keys(scan.getRange()), scan.getLimit(), scan.getWithValues());
       }
       default -> throw new IllegalArgumentException("this balancer does not know the operation");
     };

@@ -38,7 +38,7 @@ final class PrefixDeleteApi {
 
   PrefixDeleteApi(KvCalls calls) {
     this.calls = calls;
-    this.deletes = RangeDelete.batched(calls.service(), System::nanoTime, KvCalls::after);
+    this.deletes = new RangeDelete(calls.service(), System::nanoTime, KvCalls::after);
   }
 
   Route route() {
@@ -123,9 +123,9 @@ final class PrefixDeleteApi {
 
     /** Not a chain of futures, which would grow with the number of steps. */
     void continueAfter(Progress before) {
+      CallOptions options = new CallOptions(timeoutNanos, null);
       var _ =
-          deletes
-              .step(before, limit.orElse(RangeDelete.MAX_STEP_KEYS), timeoutNanos)
+          (limit.isPresent() ? deletes.step(before, limit.get(), options) : deletes.next(before, options))
               .thenAccept(this::onStep)
               .exceptionally(bug -> {
                 end.completeExceptionally(bug);

@@ -311,7 +311,7 @@ final class MovingSlotsTest {
   }
 
   private CompletableFuture<Progress> deleteStep(Progress before) {
-    return new RangeDelete(cluster.router, lists).step(before, 2, 0);
+    return new RangeDelete(cluster.router, lists, () -> 0, (_, _) -> { throw new AssertionError("nobody watches, so no step is throttled"); }).step(before, 2, CallOptions.DEFAULT);
   }
 
   @Test
@@ -333,7 +333,7 @@ final class MovingSlotsTest {
     }
     CompletableFuture<KvAnswer> left = list();
     pass(100);
-    assertThat(progress).isEqualTo(new Progress(KEYS.size(), null, null));
+    assertThat(progress).isEqualTo(new Progress(KEYS.size(), null));
     assertThat(((KvAnswer.Keys) left.join()).keys()).isEmpty();
   }
 

@@ -43,7 +43,7 @@ final class ListedKeys implements DatabaseKeys {
             cursor,
             limit,
             false,
-            null);
+            null, maxBytes());
     DatabaseListing.Result listed = ask(question, false);
     return new Page(listed.cursor(), names(question, listed));
   }
@@ -64,7 +64,7 @@ final class ListedKeys implements DatabaseKeys {
     // One list is enough, unless this batch has deleted keys of it.
     for (long asked = limit; found.size() < limit && !rest.isEmpty(); asked *= 2) {
       Question question =
-          new Question(access.rights.user(), base, ANY, null, 0, asked, false, rest);
+          new Question(access.rights.user(), base, ANY, null, 0, asked, false, rest, maxBytes());
       DatabaseListing.Result listed = ask(question, false);
       if (workspace.reads.listing(question) == null) {
         throw NotReadYet.INSTANCE;
@@ -90,8 +90,7 @@ final class ListedKeys implements DatabaseKeys {
   @Override
   public void clear() {
     Question question = all(ANY, false);
-    DatabaseView view = new DatabaseView(workspace, RedisKeys.prefix(database), access);
-    names(question, ask(question, true)).forEach(view::erase);
+    names(question, ask(question, true)).forEach(view()::erase);
   }
 
   private Question all(ByteString pattern, boolean countOnly) {
@@ -103,7 +102,16 @@ final class ListedKeys implements DatabaseKeys {
         0,
         Long.MAX_VALUE,
         countOnly,
-        null);
+        null, maxBytes());
+  }
+
+  /** A large job's listing is bounded only by the memory of that job. */
+  private long maxBytes() {
+    return view().limits().isLarge() ? Long.MAX_VALUE : ReadSet.MAX_BYTES;
+  }
+
+  private DatabaseView view() {
+    return new DatabaseView(workspace, RedisKeys.prefix(database), access);
   }
 
   private DatabaseListing.Result ask(Question question, boolean write) {
@@ -115,7 +123,8 @@ final class ListedKeys implements DatabaseKeys {
     }
     Reply.Failure error = listed.error();
     if (error != null) {
-      throw new LimitExceeded(error.text().toStringUtf8());
+      String text = error.text().toStringUtf8();
+      throw listed.isTooLarge() ? view().limits().exceeded(text) : new LimitExceeded(text);
     }
     return listed;
   }

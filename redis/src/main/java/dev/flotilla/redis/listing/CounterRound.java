@@ -139,21 +139,21 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
       }
       if (count.hasOldestLockMillis() && count.getOldestLockMillis() <= awaitsLocksUntilMillis) {
         awaitLocks();
-      } else if (count.getState() == KeyspaceCount.State.STATE_SCANNING && hasTimeToScan()) {
+      } else if (count.getState() == KeyspaceCount.State.STATE_SCANNING && hasTime()) {
         environment.timer().after(MIN_PAUSE_NANOS, this::send);
       } else {
         result.complete(answer);
       }
     }
 
-    /** A long scan must end the round with an answer, not a timeout, so that the caller lists. */
-    private boolean hasTimeToScan() {
+    /** A long scan or lock must end the round before its timeout, which would hide the cause. */
+    private boolean hasTime() {
       return elapsedNanos() < options.timeoutNanos() / 2;
     }
 
     private void awaitLocks() {
       long pauseNanos = Math.clamp(elapsedNanos() / 4, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
-      if (elapsedNanos() + 2 * pauseNanos < options.timeoutNanos()) {
+      if (hasTime()) {
         environment.timer().after(pauseNanos, this::send);
       } else {
         result.complete(timedOut(group, RetryReason.KEY_LOCKED));

@@ -1,5 +1,7 @@
 package dev.flotilla.redis.listing;
 
+import dev.flotilla.client.routing.CallOptions;
+import java.util.Objects;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -34,9 +36,6 @@ public final class DatabaseListing {
   private static final int PAGE_KEYS = 1000;
   private static final ByteString ANY = ByteString.copyFromUtf8("*");
 
-  /** Of one answer. */
-  private static final long MAX_BYTES = 64 << 20;
-
   /** Roughly what a listed key takes beside its name. */
   private static final int KEY_BYTES = 64;
 
@@ -47,6 +46,7 @@ public final class DatabaseListing {
    * @param limit how many keys to look at
    * @param countOnly the names are not needed
    * @param within the only stored keys to look at, in which case no cursor is stored; null = all
+   * @param maxBytes the memory at which the listing is given up as too large
    */
   public record Question(
       String user,
@@ -56,7 +56,7 @@ public final class DatabaseListing {
       long cursor,
       long limit,
       boolean countOnly,
-      @Nullable KeyInterval within) {
+      @Nullable KeyInterval within, long maxBytes) {
 
     /** The stored keys that begin as every match does. */
     public KeyInterval range() {
@@ -90,6 +90,7 @@ public final class DatabaseListing {
     private Reply.@Nullable Failure error;
     private @Nullable Failed failure;
     private boolean lacksMemory;
+    private boolean isTooLarge;
     private long examined;
     private long bytes;
 
@@ -135,6 +136,11 @@ public final class DatabaseListing {
       return lacksMemory;
     }
 
+    /** Whether the listing was given up at the question's {@code maxBytes}. */
+    public boolean isTooLarge() {
+      return isTooLarge;
+    }
+
     public long bytes() {
       return bytes;
     }
@@ -151,7 +157,7 @@ public final class DatabaseListing {
     this.router = router;
     this.environment = environment;
     this.scan = new MergingScan(router, environment.ticker(), environment.timer());
-    this.deletes = RangeDelete.batched(router, environment.ticker(), environment.timer());
+    this.deletes = new RangeDelete(router, environment.ticker(), environment.timer());
     this.cursors = new ScanCursors(router, environment);
     this.loop = loop;
   }
@@ -162,9 +168,7 @@ public final class DatabaseListing {
   public CompletableFuture<Result> list(Question question, LongPredicate mayHold) {
     Lister lister = new Lister(question, mayHold);
     if (question.isDatabaseSize() && CounterRound.isSupported(router)) {
-      CountKeyspace query =
-          CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(question.prefix)).build();
-      then(CounterRound.run(router, environment, query), lister.done, lister::onCounters);
+      lister.readCounters();
     } else if (question.cursor == 0) {
       lister.readPage(lister.result.covered);
     } else {
@@ -184,10 +188,16 @@ public final class DatabaseListing {
             });
   }
 
+  private CallOptions options(LockWait locks) {
+    return new CallOptions(ClusterTimeouts.nanos(router), null, locks);
+  }
+
   private final class Lister {
     final Question question;
     final LongPredicate mayHold;
     final Glob glob;
+    final ByteString infix;
+    final LockWait locks = new LockWait(environment.ticker());
     final Result result;
     final CompletableFuture<Result> done = new CompletableFuture<>();
 
@@ -195,7 +205,15 @@ public final class DatabaseListing {
       this.question = question;
       this.mayHold = mayHold;
       this.glob = Glob.of(question.pattern);
+      ByteString literal = glob.literalInfix();
+      this.infix = literal.substring(0, Math.min(literal.size(), RedisKeys.MAX_KEY_BYTES));
       this.result = new Result(question.within == null ? question.range() : question.within);
+    }
+
+    void readCounters() {
+      CountKeyspace query =
+          CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(question.prefix)).build();
+      then(CounterRound.run(router, environment, query), done, this::onCounters);
     }
 
     void onCounters(EpochRound.Result<KvAnswer> round) {
@@ -203,7 +221,7 @@ public final class DatabaseListing {
         result.count = CounterRound.countsOf(round).mapToLong(DatabaseCount::getKeys).sum();
         done.complete(result);
       } else if (round.failure() instanceof Failed failed) {
-        fail(failed);
+        repeatOrFail(failed, this::readCounters);
       } else {
         readPage(result.covered); // a group's counters cannot be used now
       }
@@ -227,13 +245,16 @@ public final class DatabaseListing {
               ? KvRequest.Scan.names(rest, keys)
               : new KvRequest.Scan(rest, keys, false);
       then(
-          scan.page(request, ClusterTimeouts.call(router)),
+          scan.page(request.withInfix(infix), options(locks)),
           done,
           answer -> {
             if (answer instanceof KvAnswer.Keys page) {
+              locks.noteProgress();
+              // A filtered page counts as full, so that one call of SCAN does bounded work.
+              result.examined += infix.isEmpty() ? page.keys().size() : keys;
               onPage(page);
             } else {
-              fail((Failed) answer);
+              repeatOrFail((Failed) answer, () -> readPage(rest));
             }
           });
     }
@@ -241,8 +262,9 @@ public final class DatabaseListing {
     void onPage(KvAnswer.Keys page) {
       page.keys().forEach(this::add);
       ByteString next = page.next();
-      if (result.bytes > MAX_BYTES) {
-        String limit = EngineErrors.mebibytes(MAX_BYTES);
+      if (result.bytes > question.maxBytes) {
+        result.isTooLarge = true;
+        String limit = EngineErrors.mebibytes(question.maxBytes);
         fail(Reply.error("ERR a list of keys may take at most " + limit + "; use SCAN"));
       } else if (!mayHold.test(result.bytes)) {
         result.lacksMemory = true;
@@ -268,13 +290,20 @@ public final class DatabaseListing {
     }
 
     void add(KvAnswer.Key key) {
-      result.examined++;
       if (question.accepts(glob, key.name(), KeyType.of(key.type()))) {
         result.count++;
         if (!question.countOnly) {
           result.keys.add(key.name());
           result.bytes += key.name().size() + KEY_BYTES;
         }
+      }
+    }
+
+    void repeatOrFail(Failed failed, Runnable step) {
+      if (locks.repeatsAfter(failed)) {
+        step.run();
+      } else {
+        fail(failed);
       }
     }
 
@@ -293,25 +322,35 @@ public final class DatabaseListing {
 
   /** Deletes the keys that exist throughout, and gives the reply. */
   public CompletableFuture<Reply> delete(List<KeyInterval> ranges) {
-    CompletableFuture<Reply> done = new CompletableFuture<>();
-    delete(new RangeDelete.Progress(0, null, null), ranges.iterator(), done);
-    return done;
+    Flush flush = new Flush(ranges.iterator());
+    flush.continueAfter(new RangeDelete.Progress(0, null));
+    return flush.done;
   }
 
-  private void delete(
-      RangeDelete.Progress progress, Iterator<KeyInterval> ranges, CompletableFuture<Reply> done) {
-    Failed failure = progress.failure();
-    if (failure != null) {
-      done.complete(EngineErrors.of(failure));
-    } else if (progress.rest() != null) {
-      then(
-          deletes.step(progress, RangeDelete.MAX_STEP_KEYS, ClusterTimeouts.nanos(router)),
-          done,
-          next -> delete(next, ranges, done));
-    } else if (ranges.hasNext()) {
-      delete(new RangeDelete.Progress(progress.deleted(), ranges.next(), null), ranges, done);
-    } else {
-      done.complete(Reply.OK);
+  private final class Flush {
+    final Iterator<KeyInterval> ranges;
+    final LockWait locks = new LockWait(environment.ticker());
+    final CompletableFuture<Reply> done = new CompletableFuture<>();
+
+    Flush(Iterator<KeyInterval> ranges) {
+      this.ranges = ranges;
+    }
+
+    void continueAfter(RangeDelete.Progress progress) {
+      Failed cause = progress.cause();
+      if (cause == null) {
+        locks.noteProgress();
+      } else if (!locks.repeatsAfter(cause)) {
+        done.complete(EngineErrors.of(Objects.requireNonNull(progress.failure())));
+        return;
+      }
+      if (progress.rest() != null) {
+        then(deletes.next(progress, options(locks)), done, this::continueAfter);
+      } else if (ranges.hasNext()) {
+        continueAfter(new RangeDelete.Progress(progress.deleted(), ranges.next()));
+      } else {
+        done.complete(Reply.OK);
+      }
     }
   }
 }

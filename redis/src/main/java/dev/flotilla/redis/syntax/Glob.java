@@ -38,6 +38,26 @@ public final class Glob {
     return prefix.toByteString();
   }
 
+  /** The longest run of literal bytes after the first wildcard. Every match contains it. */
+  public ByteString literalInfix() {
+    ByteString longest = ByteString.EMPTY;
+    ByteString.Output run = ByteString.newOutput();
+    boolean isPrefix = true;
+    for (int at = 0; at <= pattern.length; at++) {
+      if (at < pattern.length && pattern[at] != '*' && pattern[at] != '?' && pattern[at] != '[') {
+        run.write(pattern[quotes(at) ? ++at : at]);
+        continue;
+      }
+      longest = !isPrefix && run.size() > longest.size() ? run.toByteString() : longest;
+      isPrefix = false;
+      run.reset();
+      if (at < pattern.length && pattern[at] == '[') {
+        at = Math.abs(stepOverClass(at + 1, (byte) 0)) - 1;
+      }
+    }
+    return longest;
+  }
+
   /** Whether the whole text matches. */
   public boolean matches(ByteString text) {
     if (matchesAll()) {
@@ -73,7 +93,7 @@ public final class Glob {
     return at == pattern.length;
   }
 
-  /** Where the pattern goes on if its element at this place matches the byte, and else -1. */
+  /** Where the pattern goes on if its element at this place matches the byte, and else negative. */
   private int step(int at, byte c) {
     if (pattern[at] == '?') {
       return at + 1;
@@ -85,7 +105,10 @@ public final class Glob {
     return pattern[literal] == c ? literal + 1 : -1;
   }
 
-  /** A class without its closing bracket ends with the pattern. */
+  /**
+   * Returns the position after a class, negated if the byte does not match. A class without its
+   * closing bracket ends with the pattern.
+   */
   private int stepOverClass(int start, byte c) {
     boolean negated = start < pattern.length && pattern[start] == '^';
     boolean found = false;
@@ -102,7 +125,7 @@ public final class Glob {
         found |= pattern[at] == c;
       }
     }
-    return found == negated ? -1 : Math.min(at + 1, pattern.length);
+    return (found == negated ? -1 : 1) * Math.min(at + 1, pattern.length);
   }
 
   private boolean quotes(int at) {

@@ -160,12 +160,23 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   /** Locks a key as a balancer would that then dies. Returns what drops the lock. */
   public Runnable lock(int group, String key) {
     ByteString stored = ByteString.copyFromUtf8("redis/0/" + key);
+    return lock(group, stored, Command.newBuilder().setPut(Put.newBuilder().setKey(stored)));
+  }
+
+  /** Like {@link #lock(int, String)}, but only writers wait for this lock. */
+  public Runnable lockForReading(int group, String key) {
+    ByteString stored = ByteString.copyFromUtf8("redis/0/" + key);
+    Command.Builder read = Command.newBuilder();
+    read.getReadBuilder().setKey(stored);
+    return lock(group, stored, read);
+  }
+
+  private Runnable lock(int group, ByteString stored, Command.Builder op) {
     Attempt attempt = Attempt.newBuilder().setBallot(1).setRandom(1).build();
-    Command.Builder put = Command.newBuilder().setPut(Put.newBuilder().setKey(stored));
     Prepare.Builder prepare =
         Prepare.newBuilder()
             .setAttempt(attempt)
-            .setPart(Part.newBuilder().addOps(put).addPositions(0));
+            .setPart(Part.newBuilder().addOps(op).addPositions(0));
     execute(group, Command.newBuilder().setPrepare(prepare).build().toByteArray());
     SlotLock.Builder slot = SlotLock.newBuilder().setSlot(Slots.of(stored));
     Resolve.Builder drop = Resolve.newBuilder().setAttempt(attempt).addLocks(slot);

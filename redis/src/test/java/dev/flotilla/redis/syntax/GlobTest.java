@@ -39,6 +39,12 @@ class GlobTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"user:*, ''", "*:77, :77", "long*a?bc*d, bc", "*a\\*b, a*b", "[abc\\]de]f, f", "*a[bcd, a"})
+  void theLiteralInfixIsTheLongestRunAfterAWildcard(String pattern, String infix) {
+    assertThat(Glob.of(copyFromUtf8(pattern)).literalInfix().toStringUtf8()).isEqualTo(infix);
+  }
+
+  @ParameterizedTest
   @CsvSource({"user:*, user:", "a\\*b?c, a*b", "[ab]c, ''", "plain, plain"})
   void theLiteralPrefixEndsAtTheFirstWildcard(String pattern, String prefix) {
     assertThat(Glob.of(copyFromUtf8(pattern)).literalPrefix().toStringUtf8()).isEqualTo(prefix);

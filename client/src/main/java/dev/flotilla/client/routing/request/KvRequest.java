@@ -320,9 +320,10 @@ public sealed interface KvRequest {
    * @param maxBytes of keys and values together; the first key is always listed
    * @param maxValueBytes larger values are left out; 0 = no values
    * @param namesOnly all but the name of a listed key may be missing, which spares its read
+   * @param infix keys that do not contain these bytes may be left out; empty = none is
    */
   record Scan(
-      int group, KeyInterval range, int limit, int maxBytes, int maxValueBytes, boolean namesOnly)
+      int group, KeyInterval range, int limit, int maxBytes, int maxValueBytes, boolean namesOnly, ByteString infix)
       implements KvRequest {
     /** For {@code MergingScan}. */
     public static final int ALL_GROUPS = 0;
@@ -335,12 +336,16 @@ public sealed interface KvRequest {
 
     /** A page of the keys of all groups. */
     public Scan(KeyInterval range, int limit, boolean withValues) {
-      this(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, withValues ? MAX_VALUE_BYTES : 0, false);
+      this(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, withValues ? MAX_VALUE_BYTES : 0, false, ByteString.EMPTY);
     }
 
     /** A page of the names of the keys of all groups. */
     public static Scan names(KeyInterval range, int limit) {
-      return new Scan(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, 0, true);
+      return new Scan(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, 0, true, ByteString.EMPTY);
+    }
+
+    public Scan withInfix(ByteString wanted) {
+      return new Scan(group, range, limit, maxBytes, maxValueBytes, namesOnly, wanted);
     }
 
     @Override

@@ -85,7 +85,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                       .setLimit(scan.limit())
                       .setMaxBytes(scan.maxBytes())
                       .setMaxValueBytes(scan.maxValueBytes())
-                      .setNamesOnly(scan.namesOnly())
+                      .setNamesOnly(scan.namesOnly()).setInfix(scan.infix())
                       .setFollowsMoves(true))
               .setKnowsTypes(true)
               .build()

@@ -60,7 +60,9 @@ public final class MergingScan implements PagedScan {
     }
     int groups = groupsOf(scan.range(), service.slots()).size();
     int keysEach = withSpare(scan.limit() / groups, scan.limit());
-    return new Page(scan, options, groups).round(scan.range(), keysEach, MAX_ROUNDS);
+    // Filling a page with rare matches could take longer than the timeout.
+    int rounds = scan.infix().isEmpty() ? MAX_ROUNDS : 1;
+    return new Page(scan, options, groups).round(scan.range(), keysEach, rounds);
   }
 
   /**
@@ -179,7 +181,7 @@ public final class MergingScan implements PagedScan {
         }
         return service.execute(
             new KvRequest.Scan(
-                group, range, keysEach, bytesEach, scan.maxValueBytes(), scan.namesOnly()),
+                group, range, keysEach, bytesEach, scan.maxValueBytes(), scan.namesOnly(), scan.infix()),
             left);
       }
 
@@ -225,8 +227,8 @@ public final class MergingScan implements PagedScan {
      * that sorts after the last listed key.
      */
     private ByteString shortened(ByteString next) {
-      if (keys.isEmpty()) {
-        return next;
+      if (keys.isEmpty() || !scan.infix().isEmpty()) {
+        return next; // a shorter cursor would lead back to the skipped keys
       }
       ByteString last = keys.getLast().name();
       int same = 0;

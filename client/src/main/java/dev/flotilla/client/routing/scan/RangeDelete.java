@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing.scan;
 
+import java.util.Objects;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * ordinary delete for each. So every delete follows its slot through a move, takes effect once, and
  * is counted once, and watches, caches and quotas need no special case.
  *
+ * <p>The deletes travel in batches, to all groups in parallel. That would overrun watchers, so the
+ * steps are throttled while the groups report any.
+ *
  * <p>A key that exists throughout is deleted. One that is written meanwhile may stay.
  */
 public final class RangeDelete {
@@ -35,112 +39,126 @@ public final class RangeDelete {
   /** Well below a group's limit of requests in flight, which other callers need too. */
   private static final int MAX_IN_FLIGHT = 250;
 
+  /** With three groups or more, a step then needs one round of commits. */
+  private static final int MAX_BATCHED_IN_FLIGHT = 500;
+
   /** A watcher that reads at this rate never falls behind a batched delete. */
   private static final int WATCHED_MESSAGES_PER_SECOND = 10_000;
 
   private final KvService service;
   private final PagedScan lists;
+  private final RouterEnvironment.Ticker ticker;
+  private final RouterEnvironment.Timer timer;
 
-  /** Null if deletes are not batched. */
-  private final @Nullable Throttle throttle;
-
-  /** Sends each delete as a command of its own, which any service supports. */
-  public RangeDelete(KvService service, PagedScan lists) {
-    this(service, lists, null);
-  }
-
-  private RangeDelete(KvService service, PagedScan lists, @Nullable Throttle throttle) {
+  public RangeDelete(KvService service, PagedScan lists, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
     this.service = service;
     this.lists = lists;
-    this.throttle = throttle;
+    this.ticker = ticker;
+    this.timer = timer;
   }
 
-  /**
-   * Sends batches to all groups in parallel. That would overrun watchers, so it is throttled while
-   * the groups report any. Below level 7 a group may not report them, so nothing is batched.
-   */
-  public static RangeDelete batched(
-      KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
-    return new RangeDelete(
-        router, new MergingScan(router, ticker, timer), new Throttle(ticker, timer));
-  }
-
-  private record Throttle(RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
-    /** Delays the end of a step until a watcher has had the time to read its messages. */
-    CompletableFuture<Progress> delay(Progress after, KvAnswer.Keys page, long startNanos) {
-      long messages = (long) page.keys().size() * page.messagesPerDelete();
-      long stepNanos = TimeUnit.SECONDS.toNanos(messages) / WATCHED_MESSAGES_PER_SECOND;
-      long leftNanos = stepNanos - (ticker.nanoTime() - startNanos);
-      if (leftNanos <= 0 || after.isOver()) {
-        return CompletableFuture.completedFuture(after);
-      }
-      CompletableFuture<Progress> delayed = new CompletableFuture<>();
-      timer.after(leftNanos, () -> delayed.complete(after));
-      return delayed;
-    }
+  /** For a service that reaches the groups directly. */
+  public RangeDelete(KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
+    this(router, new MergingScan(router, ticker, timer), ticker, timer);
   }
 
   /**
    * @param deleted keys that existed and were deleted, in all steps so far
-   * @param rest the keys that have not been looked at; null = done
-   * @param failure why it cannot go on; null = it can. It is "not applied" only if nothing was
-   *     deleted
+   * @param rest the keys that are left; null = done
+   * @param cause the request that has failed in the last step; null = none has
+   * @param prefetched the first page of {@code rest}, if the last step has already requested it
    */
   public record Progress(
-      long deleted, @Nullable KeyInterval rest, KvAnswer.@Nullable Failed failure) {
+      long deleted, @Nullable KeyInterval rest, KvAnswer.@Nullable Failed cause, @Nullable CompletableFuture<KvAnswer> prefetched) {
+    public Progress(long deleted, @Nullable KeyInterval rest) {
+      this(deleted, rest, null, null);
+    }
+
     public static Progress start(KeyInterval range) {
-      return new Progress(0, range, null);
+      return new Progress(0, range);
     }
 
     public boolean isOver() {
-      return rest == null || failure != null;
+      return rest == null || cause != null;
     }
 
-    /** Ends the delete. Once it has had an effect, no error may claim that it had none. */
-    public Progress failed(KvAnswer.Failed cause) {
-      if (deleted == 0 && !cause.outcome().isUnknown()) {
-        return new Progress(0, rest, cause);
+    public Progress failed(KvAnswer.Failed request) {
+      return new Progress(deleted, rest, request, null);
+    }
+
+    /** The error of the whole delete, if any. It is "not applied" only if nothing was deleted. */
+    public KvAnswer.@Nullable Failed failure() {
+      if (cause == null || (deleted == 0 && !cause.outcome().isUnknown())) {
+        return cause;
       }
       String message =
           "at least %d keys were deleted and more may remain, so repeat the request: %s"
               .formatted(deleted, cause.message());
-      return new Progress(
-          deleted,
-          rest,
-          new KvAnswer.Failed(
-              cause.group(), cause.term(), FailureCode.TIMEOUT, OutcomeCode.UNKNOWN, message));
+      return new KvAnswer.Failed(
+              cause.group(), cause.term(), FailureCode.TIMEOUT, OutcomeCode.UNKNOWN, message);
     }
   }
 
   /**
-   * Deletes the next keys. The future always completes normally.
+   * Deletes the next keys, for a caller that takes a single step. The future always completes normally.
    *
    * @param limit 1 to {@link #MAX_STEP_KEYS}
-   * @param timeoutNanos of each request; 0 = the router's default
+   * @param options of each request
    */
-  public CompletableFuture<Progress> step(Progress before, int limit, long timeoutNanos) {
+  public CompletableFuture<Progress> step(Progress before, int limit, CallOptions options) {
+    return step(before, limit, options, false);
+  }
+
+  /** Takes a full step, and meanwhile lists the keys of the following one. */
+  public CompletableFuture<Progress> next(Progress before, CallOptions options) {
+    return step(before, MAX_STEP_KEYS, options, true);
+  }
+
+  private CompletableFuture<Progress> step(Progress before, int limit, CallOptions options, boolean prefetches) {
     KeyInterval range = before.rest;
-    if (range == null || before.failure != null) {
+    if (range == null) {
       return CompletableFuture.completedFuture(before);
     }
-    CallOptions options = new CallOptions(timeoutNanos, null);
-    long startNanos = throttle == null ? 0 : throttle.ticker.nanoTime();
-    return lists
-        .page(KvRequest.Scan.names(range, limit), options)
+    long startNanos = ticker.nanoTime();
+    return Objects.requireNonNullElseGet(before.prefetched, () -> list(range, limit, options))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Failed failed) {
-            return CompletableFuture.completedFuture(before.failed(failed));
+            // A prefetch may have been given up together with a request of the last step.
+            return before.prefetched == null
+                ? CompletableFuture.completedFuture(before.failed(failed))
+                : step(new Progress(before.deleted, range), limit, options, prefetches);
           }
           KvAnswer.Keys page = (KvAnswer.Keys) answer;
           ByteString next = page.next();
           KeyInterval rest = next == null ? null : range.startingAt(next);
-          Progress listed = new Progress(before.deleted, rest, null);
-          if (throttle == null || service.layout().level() < Levels.V0_6) {
-            return delete(page.keys(), false, options).thenApply(deleted -> deleted.addTo(listed));
-          }
-          return deleteByGroup(page.keys(), options)
-              .thenCompose(deleted -> throttle.delay(deleted.addTo(listed), page, startNanos));
+          CompletableFuture<KvAnswer> prefetched = prefetches && rest != null ? list(rest, limit, options) : null;
+          // Below level 7 a group may not report its watchers, whom batches would overrun.
+          boolean batches = service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
+          return (batches ? deleteByGroup(page.keys(), options) : delete(page.keys(), false, options))
+              .thenCompose(deleted -> {
+                long total = before.deleted + deleted.keys;
+                return deleted.failure == null
+                    ? throttle(new Progress(total, rest, null, prefetched), page, startNanos)
+                    : CompletableFuture.completedFuture(new Progress(total, range).failed(deleted.failure));
+              });
         });
+  }
+
+  private CompletableFuture<KvAnswer> list(KeyInterval range, int limit, CallOptions options) {
+    return lists.page(KvRequest.Scan.names(range, limit), options);
+  }
+
+  /** Delays the end of a step until a watcher has had the time to read its messages. */
+  private CompletableFuture<Progress> throttle(Progress after, KvAnswer.Keys page, long startNanos) {
+    long messages = (long) page.keys().size() * page.messagesPerDelete();
+    long stepNanos = TimeUnit.SECONDS.toNanos(messages) / WATCHED_MESSAGES_PER_SECOND;
+    long leftNanos = stepNanos - (ticker.nanoTime() - startNanos);
+    if (leftNanos <= 0 || after.isOver()) {
+      return CompletableFuture.completedFuture(after);
+    }
+    CompletableFuture<Progress> delayed = new CompletableFuture<>();
+    timer.after(leftNanos, () -> delayed.complete(after));
+    return delayed;
   }
 
   private CompletableFuture<Deleted> deleteByGroup(List<KvAnswer.Key> keys, CallOptions options) {
@@ -159,13 +177,13 @@ public final class RangeDelete {
   }
 
   /**
-   * The limit on deletes in flight holds for batches too, since a move or a full disk splits them.
+   * Deletes in batches have a limit too, since a move or a full disk splits them.
    */
   private CompletableFuture<Deleted> delete(
       List<KvAnswer.Key> keys, boolean batches, CallOptions options) {
     List<KvRequest.Write> deletes =
         keys.stream()
-            .limit(MAX_IN_FLIGHT)
+            .limit(batches ? MAX_BATCHED_IN_FLIGHT : MAX_IN_FLIGHT)
             .map(key -> Command.newBuilder().setDelete(Delete.newBuilder().setKey(key.name())))
             .map(KvRequest.Write::new)
             .toList();
@@ -200,11 +218,6 @@ public final class RangeDelete {
       boolean otherWins =
           failure == null || (other.failure != null && other.failure.outcome().isUnknown());
       return new Deleted(keys + other.keys, otherWins ? other.failure : failure);
-    }
-
-    Progress addTo(Progress before) {
-      Progress after = new Progress(before.deleted + keys, before.rest, null);
-      return failure == null ? after : after.failed(failure);
     }
   }
 }

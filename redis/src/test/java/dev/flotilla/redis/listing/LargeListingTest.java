@@ -1,0 +1,49 @@
+package dev.flotilla.redis.listing;
+
+import org.junit.jupiter.params.provider.CsvSource;
+import java.time.Duration;
+import dev.flotilla.redis.engine.MemoryGroups;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.resp.Reply;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+/** Listings of many keys, and listings beside a large transaction. All times are simulated. */
+class LargeListingTest {
+  private final RedisFixture redis = new RedisFixture();
+
+  private void fill(int keys) {
+    redis.call("EVAL", "for i = 1, ARGV[1] do redis.call('SET', 'k:' .. i, 1) end", "0", "" + keys);
+    redis.advance(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void theGroupsLeaveOutTheNamesThatCannotMatch() {
+    fill(15_000);
+    redis.groups.recording = true;
+
+    assertThat(redis.run("KEYS *:9999")).isEqualTo(Reply.array(Reply.bulk("k:9999")));
+    assertThat(redis.groups.queries).hasSize(2 * MemoryGroups.COUNT);
+    assertThat(((Reply.Array) redis.run("KEYS *7")).items()).hasSize(1_500).doesNotHaveDuplicates();
+    assertThat(((Reply.Array) redis.run("KEYS ?:*")).items()).hasSize(15_000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DBSIZE, true", "SCAN 0, true", "KEYS *, true", "FLUSHDB, true", "FLUSHDB, false"})
+  void aCommandOutlastsTheLocksOfALargeTransaction(String command, boolean writes) {
+    fill(10);
+    String key = redis.groups.keyIn(1, "a");
+    redis.run("SET " + key + " 1");
+    Runnable unlock = writes ? redis.groups.lock(1, key) : redis.groups.lockForReading(1, key);
+    RedisFixture.Client client = redis.connect();
+
+    client.send(command);
+    redis.advance(Duration.ofSeconds(40));
+    assertThat(client.take()).isEmpty();
+    unlock.run();
+
+    Reply reply = client.await().getFirst();
+    assertThat(redis.groups.storedKeys("redis/0/")).isEqualTo(reply.equals(Reply.OK) ? 0 : 11);
+    assertThat(reply).isEqualTo(redis.run(command));
+  }
+}
