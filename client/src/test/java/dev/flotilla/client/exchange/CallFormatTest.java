@@ -1,5 +1,6 @@
 package dev.flotilla.client.exchange;
 
+import dev.flotilla.range.KeyInterval;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -160,6 +161,15 @@ final class CallFormatTest {
         KvAnswer.Failed.unanswered(1, 1, KvAnswer.FailureCode.KEY_LOCKED, false, "locked");
 
     assertThat(AnswerFormat.ofKeys(locked).getFailure().getCode()).isEqualTo("SLOT_MOVING");
+  }
+
+  @Test
+  void aDeleteByPrefixAsksOnlyForNamesAndLearnsOfWatchers() {
+    KvRequest names = KvRequest.Scan.names(KeyInterval.ofPrefix(ByteString.copyFromUtf8("a")), 9);
+    KvAnswer page = new KvAnswer.Keys(1, 1, List.of(), null, 1, false, 2);
+
+    assertThat(CallFormat.request(CallFormat.call(names).build())).isEqualTo(names);
+    assertThat(AnswerFormat.ofKeys(page).getKeys().getMessagesPerDelete()).isEqualTo(2);
   }
 
   @Test

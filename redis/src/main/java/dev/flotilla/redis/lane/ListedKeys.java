@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.redis.view.JobLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.listing.DatabaseListing;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /** The listed keys of one database, corrected by the writes of the current run. */
 final class ListedKeys implements DatabaseKeys {
   private static final ByteString ANY = ByteString.copyFromUtf8("*");
+
+  /** The objects that a reply adds to each listed name. */
+  private static final long REPLY_OVERHEAD_BYTES = 64;
 
   private final JobAccess access;
   private final BatchWorkspace workspace;
@@ -132,6 +136,10 @@ final class ListedKeys implements DatabaseKeys {
   /** The keys as the client names them. */
   private List<ByteString> names(Question question, DatabaseListing.Result listed) {
     Collection<ByteString> stored = listed.keys();
+    JobLimits limits = view().limits();
+    if (limits.isLarge()) {
+      limits.requireWritable(REPLY_OVERHEAD_BYTES * stored.size());
+    }
     List<BatchKey> written = written(listed);
     if (!written.isEmpty()) {
       Glob glob = Glob.of(question.pattern());

@@ -37,6 +37,9 @@ public final class JobGrowth {
   /** What a job may add for each element that it moves on a cycle. */
   private static final int BOOKKEEPING_BYTES = 2 << 10;
 
+  /** Each source costs a search, so further sources of a job are not followed. */
+  private static final int MAX_SOURCES = 16;
+
   private static final int MAX_LOCK_BYTES = 256;
   private static final ByteString STALLED_CHECK = ByteString.copyFromUtf8(":stalled-check");
 
@@ -117,7 +120,8 @@ public final class JobGrowth {
   /** The prefix of the first quota that refuses the job; null if the job passes. */
   public @Nullable ByteString refusingQuota(QueueFlows flows) {
     for (var quota : changes.entrySet()) {
-      Map<ByteString, Change> counted = withoutStalledCheck(quota.getValue());
+      Map<ByteString, Change> counted = quota.getValue();
+      removeStalledCheck(counted);
       QuotaGrowth growth = sumOf(counted);
       // The flows must also learn of the moves that add nothing.
       if (!isWorkerStep(counted, growth, flows)
@@ -133,15 +137,15 @@ public final class JobGrowth {
    * Bull and BullMQ recover the jobs of dead workers with a script that takes a lock, and copies
    * the IDs of the active jobs into a set. Only the two names tell that from a producer's write.
    */
-  private static Map<ByteString, Change> withoutStalledCheck(Map<ByteString, Change> all) {
-    Map<ByteString, Change> rest = new LinkedHashMap<>(all);
-    all.forEach((key, change) -> {
-      if (key.endsWith(STALLED_CHECK) && isLock(change.after)) {
-        rest.remove(key);
-        rest.remove(key.substring(0, key.size() - "-check".length()));
-      }
-    });
-    return rest;
+  private static void removeStalledCheck(Map<ByteString, Change> counted) {
+    counted.entrySet().stream()
+        .filter(each -> each.getKey().endsWith(STALLED_CHECK) && isLock(each.getValue().after))
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .ifPresent(lock -> {
+          counted.remove(lock);
+          counted.remove(lock.substring(0, lock.size() - "-check".length()));
+        });
   }
 
   private static QuotaGrowth sumOf(Map<ByteString, Change> counted) {
@@ -162,11 +166,12 @@ public final class JobGrowth {
       }
     });
     boolean drains = false;
+    int sources = 0;
     long allowedBytes = 0;
     for (var each : counted.entrySet()) {
       Change change = each.getValue();
       boolean isShorter = change.elements < 0 && shortened.contains(each.getKey());
-      if (isShorter || consumedStreams.contains(each.getKey())) {
+      if ((isShorter || consumedStreams.contains(each.getKey())) && sources++ < MAX_SOURCES) {
         drains |= !flows.addAndFindCycle(each.getKey(), targets);
       }
       if (isShorter) {

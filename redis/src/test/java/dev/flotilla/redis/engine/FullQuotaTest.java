@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.proto.kv.v1.Command;
 import java.util.stream.IntStream;
@@ -78,7 +79,10 @@ final class FullQuotaTest {
   }
 
   private static RedisFixture overfull() {
-    RedisFixture redis = filled();
+    return overfill(filled());
+  }
+
+  private static RedisFixture overfill(RedisFixture redis) {
     redis.groups.setQuota(
         QuotaRule.newBuilder()
             .setPrefix(ByteString.copyFromUtf8(PREFIX))
@@ -208,6 +212,18 @@ final class FullQuotaTest {
 
     assertThat(repeat(redis, 1, lines)).doesNotContain(OOM);
     assertThat(repeat(overfull(), 1, lines)).endsWith(OOM);
+  }
+
+  @Test
+  void aLargeTransactionClearsAnOverfullQuota() {
+    RedisFixture many = filled();
+    many.call("EVAL", "for i = 1, 2000 do redis.call('HSET', i, 'f', ARGV[1]) end", "0", "v".repeat(50));
+    overfill(many);
+    many.largeJobs = new LargeJobOptions(64 << 20, 1_000, 500);
+    RedisFixture.Client client = many.addBalancer().connect();
+    assertThat(client.pipeline("MULTI", "DEL text", "COPY large x", "EXEC")).endsWith(OOM);
+
+    assertThat(client.pipeline("MULTI", "FLUSHDB", "SET new 1", "EXEC", "DBSIZE")).endsWith(Reply.integer(1));
   }
 
   @Test

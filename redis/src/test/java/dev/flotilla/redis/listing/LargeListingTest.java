@@ -1,5 +1,6 @@
 package dev.flotilla.redis.listing;
 
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import org.junit.jupiter.params.provider.CsvSource;
 import java.time.Duration;
 import dev.flotilla.redis.engine.MemoryGroups;
@@ -26,6 +27,33 @@ class LargeListingTest {
     assertThat(redis.groups.queries).hasSize(2 * MemoryGroups.COUNT);
     assertThat(((Reply.Array) redis.run("KEYS *7")).items()).hasSize(1_500).doesNotHaveDuplicates();
     assertThat(((Reply.Array) redis.run("KEYS ?:*")).items()).hasSize(15_000);
+  }
+
+  @Test
+  void onlyTheMemoryOfALargeJobBoundsAListing() {
+    String fill = "for i = 1, 1000 do redis.call('SET', i .. ARGV[1], 1) end";
+    for (int part = 0; part < 17; part++) {
+      redis.call("EVAL", fill, "0", "k".repeat(4_000) + part);
+    }
+
+    assertThat(((Reply.Array) redis.run("KEYS *")).items().size()).isEqualTo(17_000);
+
+    redis.largeJobs = LargeJobOptions.forHeap(64 << 20);
+    Reply refusal = redis.addBalancer().connect().run("KEYS *");
+    assertThat(((Reply.Failure) refusal).text().toStringUtf8()).contains("limit of 32 MiB");
+  }
+
+  @Test
+  void aScriptGoesOnReadingAfterALongListing() {
+    fill(1);
+    Runnable unlock = redis.groups.lock(1, redis.groups.keyIn(1, "a"));
+    RedisFixture.Client client = redis.connect();
+
+    client.send("EVAL \"return redis.call('GET', redis.call('KEYS', '*')[1])\" 0");
+    redis.advance(Duration.ofSeconds(40));
+    unlock.run();
+
+    assertThat(client.await()).containsExactly(Reply.bulk("1"));
   }
 
   @ParameterizedTest
