@@ -1,6 +1,5 @@
 package dev.flotilla.kv;
 
-import java.nio.charset.StandardCharsets;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.engine.KvEngine;
@@ -21,6 +20,7 @@ import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import dev.flotilla.slot.Slots;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -79,7 +79,10 @@ final class KeyListing {
     this.query = query;
     this.list = query.getList();
     ByteString wanted = list.getInfix();
-    this.infix = wanted.substring(0, Math.min(wanted.size(), MAX_INFIX_BYTES)).toString(StandardCharsets.ISO_8859_1);
+    this.infix =
+        wanted
+            .substring(0, Math.min(wanted.size(), MAX_INFIX_BYTES))
+            .toString(StandardCharsets.ISO_8859_1);
     this.range = new KeyInterval(list.getFrom(), list.getTo().isEmpty() ? null : list.getTo());
     this.result =
         QueryExecutor.result(state, Status.STATUS_OK, nowMillis)

@@ -1,17 +1,12 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.raft.fsm.AppliedPosition;
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.flotilla.kv.engine.InMemoryEngine;
-import dev.flotilla.kv.engine.KvEngine;
-import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.flotilla.raft.env.SimulatedDisk;
 import static dev.flotilla.kv.Commands.delete;
 import static dev.flotilla.kv.Commands.put;
 import static dev.flotilla.kv.Commands.putFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
@@ -21,11 +16,16 @@ import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.KeyspaceCount.State;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.AppliedPosition;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@link KvReplica} also compares the counters with a scan after each entry. */
 class DatabaseCountersTest {
@@ -140,14 +140,22 @@ class DatabaseCountersTest {
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void aRestoreKeepsTheCounts(boolean reusesFiles, boolean isOfEarlierRelease) {
     applyEach(50, i -> putFor("redis/0/" + i, "v", 10_000));
-    replica.apply(TxnSteps.txn(TypedSteps.create("redis/0/h", "root", TypedSteps.contents(2, "p"))));
+    replica.apply(
+        TxnSteps.txn(TypedSteps.create("redis/0/h", "root", TypedSteps.contents(2, "p"))));
     if (isOfEarlierRelease) {
       upgrade();
     }
     long shiftMillis = reusesFiles ? 0 : 5_000;
     KvRestore restore =
-        new KvRestore(new AppliedPosition(100, 1), 2, KvSettings.DEFAULT, List.of(KvReplica.ALL_SLOTS), shiftMillis, 0);
-    KvEngine engine = reusesFiles ? replica.engine : new InMemoryEngine(new SimulatedDisk(), "state");
+        new KvRestore(
+            new AppliedPosition(100, 1),
+            2,
+            KvSettings.DEFAULT,
+            List.of(KvReplica.ALL_SLOTS),
+            shiftMillis,
+            0);
+    KvEngine engine =
+        reusesFiles ? replica.engine : new InMemoryEngine(new SimulatedDisk(), "state");
 
     if (reusesFiles) {
       restore.reuse(engine);
@@ -158,7 +166,8 @@ class DatabaseCountersTest {
     replica = new KvReplica(engine, KvOptions.unassigned());
 
     assertThat(size(replica)).isEqualTo(51);
-    assertThat(countAll().getDatabases(0).getTtlSeconds()).isEqualTo(50 * (10 + shiftMillis / 1_000));
+    assertThat(countAll().getDatabases(0).getTtlSeconds())
+        .isEqualTo(50 * (10 + shiftMillis / 1_000));
   }
 
   @Test

@@ -157,7 +157,10 @@ public final class AnswerFormat {
           group,
           term,
           list.getKeysList().stream().map(AnswerFormat::key).toList(),
-          list.hasNext() ? list.getNext() : null, 1, false, list.getMessagesPerDelete());
+          list.hasNext() ? list.getNext() : null,
+          1,
+          false,
+          list.getMessagesPerDelete());
     }
     KeyResult key = answer.getKey();
     long revision = key.getRevision();

@@ -68,7 +68,8 @@ public final class CallFormat {
               ScanKeys.newBuilder()
                   .setRange(range(scan.range()))
                   .setLimit(scan.limit())
-                  .setWithValues(scan.maxValueBytes() > 0).setNamesOnly(scan.namesOnly())
+                  .setWithValues(scan.maxValueBytes() > 0)
+                  .setNamesOnly(scan.namesOnly())
                   .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
       case KvRequest.Probe unused -> throw noCall(request);
@@ -123,7 +124,9 @@ public final class CallFormat {
         if (scan.getLimit() < 1 || scan.getLimit() > MAX_SCAN_KEYS) {
           throw new IllegalArgumentException("a page has 1 to " + MAX_SCAN_KEYS + " keys");
         }
-        yield scan.getNamesOnly() ? KvRequest.Scan.names(keys(scan.getRange()), scan.getLimit()) : new KvRequest.Scan(keys(scan.getRange()), scan.getLimit(), scan.getWithValues());
+        yield scan.getNamesOnly()
+            ? KvRequest.Scan.names(keys(scan.getRange()), scan.getLimit())
+            : new KvRequest.Scan(keys(scan.getRange()), scan.getLimit(), scan.getWithValues());
       }
       default -> throw new IllegalArgumentException("this balancer does not know the operation");
     };

@@ -1,6 +1,5 @@
 package dev.flotilla.client.exchange;
 
-import dev.flotilla.range.KeyInterval;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -16,6 +15,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

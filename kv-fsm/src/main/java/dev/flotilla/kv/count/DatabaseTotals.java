@@ -51,7 +51,10 @@ final class DatabaseTotals {
         .build();
   }
 
-  /** Writes the totals in fixed widths, which accept any value, so that even a wrong count cannot stop a replica. */
+  /**
+   * Writes the totals in fixed widths, which accept any value, so that even a wrong count cannot
+   * stop a replica.
+   */
   void writeTo(RecordWriter writer) {
     for (int database = 0; database < Databases.COUNT; database++) {
       if (keys[database] != 0) {

@@ -125,7 +125,9 @@ final class PrefixDeleteApi {
     void continueAfter(Progress before) {
       CallOptions options = new CallOptions(timeoutNanos, null);
       var _ =
-          (limit.isPresent() ? deletes.step(before, limit.get(), options) : deletes.next(before, options))
+          (limit.isPresent()
+                  ? deletes.step(before, limit.get(), options)
+                  : deletes.next(before, options))
               .thenAccept(this::onStep)
               .exceptionally(bug -> {
                 end.completeExceptionally(bug);

@@ -11,7 +11,6 @@ import dev.flotilla.balancer.info.KeyspaceInfo;
 import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.balancer.info.ProcessInfo;
 import dev.flotilla.balancer.load.CallerProtocol;
-import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;

@@ -44,7 +44,9 @@ public final class QuotaWatch implements AutoCloseable {
   private boolean polling;
   private boolean closed;
 
-  /** A quota's counter starts again when the quota is removed and set anew, but its total does not. */
+  /**
+   * A quota's counter starts again when the quota is removed and set anew, but its total does not.
+   */
   private record Evictions(long counter, long total) {
     Evictions followedBy(Evictions next) {
       return new Evictions(next.counter, total + Math.max(0, next.counter - counter));

@@ -70,7 +70,12 @@ final class QuotaWatchTest implements GroupCalls {
   @Override
   public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
     QuotaResult.Builder result = QuotaResult.newBuilder();
-    result.addUsesBuilder().setBytes(usedBytes).setEvictedKeys(evictedKeys).getRuleBuilder().setPrefix(PREFIX);
+    result
+        .addUsesBuilder()
+        .setBytes(usedBytes)
+        .setEvictedKeys(evictedKeys)
+        .getRuleBuilder()
+        .setPrefix(PREFIX);
     return CompletableFuture.completedFuture(result.build().toByteString());
   }
 

@@ -311,7 +311,14 @@ final class MovingSlotsTest {
   }
 
   private CompletableFuture<Progress> deleteStep(Progress before) {
-    return new RangeDelete(cluster.router, lists, () -> 0, (_, _) -> { throw new AssertionError("nobody watches, so no step is throttled"); }).step(before, 2, CallOptions.DEFAULT);
+    return new RangeDelete(
+            cluster.router,
+            lists,
+            () -> 0,
+            (_, _) -> {
+              throw new AssertionError("nobody watches, so no step is throttled");
+            })
+        .step(before, 2, CallOptions.DEFAULT);
   }
 
   @Test

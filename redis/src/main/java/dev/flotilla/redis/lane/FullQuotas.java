@@ -1,10 +1,10 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.redis.quota.QueueFlows;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.redis.quota.QueueFlows;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,5 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.redis.view.JobLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.listing.DatabaseListing;
@@ -9,6 +8,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.DatabaseKeys;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
@@ -47,7 +47,8 @@ final class ListedKeys implements DatabaseKeys {
             cursor,
             limit,
             false,
-            null, maxBytes());
+            null,
+            maxBytes());
     DatabaseListing.Result listed = ask(question, false);
     return new Page(listed.cursor(), names(question, listed));
   }
@@ -106,7 +107,8 @@ final class ListedKeys implements DatabaseKeys {
         0,
         Long.MAX_VALUE,
         countOnly,
-        null, maxBytes());
+        null,
+        maxBytes());
   }
 
   /** A large job's listing is bounded only by the memory of that job. */

@@ -1,8 +1,7 @@
 package dev.flotilla.redis.listing;
 
-import dev.flotilla.client.routing.CallOptions;
-import java.util.Objects;
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
@@ -25,6 +24,7 @@ import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -56,7 +56,8 @@ public final class DatabaseListing {
       long cursor,
       long limit,
       boolean countOnly,
-      @Nullable KeyInterval within, long maxBytes) {
+      @Nullable KeyInterval within,
+      long maxBytes) {
 
     /** The stored keys that begin as every match does. */
     public KeyInterval range() {

@@ -1,10 +1,11 @@
 package dev.flotilla.redis.listing;
 
-import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.request.KvAnswer;
 import java.util.concurrent.TimeUnit;
+
 /**
  * The retry policy of a listing or a flush. A large transaction holds its locks for longer than one
  * request may take, so a request that has met a lock is sent anew. Thread-safe.

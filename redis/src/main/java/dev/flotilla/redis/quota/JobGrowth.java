@@ -68,7 +68,8 @@ public final class JobGrowth {
           && after != null
           && after.type() == KeyType.STRING
           && !isLock(after)
-          && (after.value().size() > MAX_LOCK_BYTES || !after.value().toStringUtf8().matches("\\d{1,19}"));
+          && (after.value().size() > MAX_LOCK_BYTES
+              || !after.value().toStringUtf8().matches("\\d{1,19}"));
     }
   }
 
@@ -157,8 +158,11 @@ public final class JobGrowth {
     return sum.build();
   }
 
-  /** Whether the job drains a queue, or adds only bookkeeping while it moves elements on a cycle. */
-  private boolean isWorkerStep(Map<ByteString, Change> counted, QuotaGrowth growth, QueueFlows flows) {
+  /**
+   * Whether the job drains a queue, or adds only bookkeeping while it moves elements on a cycle.
+   */
+  private boolean isWorkerStep(
+      Map<ByteString, Change> counted, QuotaGrowth growth, QueueFlows flows) {
     Set<ByteString> targets = new LinkedHashSet<>();
     counted.forEach((key, change) -> {
       if (change.elements > 0 || (change.elements == 0 && shortened.contains(key))) {

@@ -1,12 +1,13 @@
 package dev.flotilla.redis.quota;
 
-import java.util.ArrayDeque;
 import com.google.protobuf.ByteString;
+import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+
 /**
  * The directed graph of the moves between queues that a balancer has seen under overfull quotas.
  * Elements on a cycle, such as jobs that are retried, can move for ever without draining anything.

@@ -1,20 +1,20 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.redis.runtime.LargeJobOptions;
-import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.proto.kv.v1.Command;
-import java.util.stream.IntStream;
-import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.client.routing.request.KvRequest;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -199,16 +199,22 @@ final class FullQuotaTest {
     Command.Builder delete = Command.newBuilder();
     delete.getDeleteBuilder().setKey(ByteString.copyFromUtf8(PREFIX + deleted));
 
-    var answer = cluster.balancer().router.execute(new KvRequest.Txn(List.of(put.build(), delete.build())), CallOptions.DEFAULT);
+    var answer =
+        cluster
+            .balancer()
+            .router
+            .execute(new KvRequest.Txn(List.of(put.build(), delete.build())), CallOptions.DEFAULT);
     cluster.loop.runUntil(answer::isDone);
 
-    assertThat(answer.join()).isInstanceOf(exists ? KvAnswer.Committed.class : KvAnswer.OpFailed.class);
+    assertThat(answer.join())
+        .isInstanceOf(exists ? KvAnswer.Committed.class : KvAnswer.OpFailed.class);
   }
 
   @Test
   void acknowledgingAnEntryDoesNotPayForAddingOneToTheSameStream() {
     String lines =
-        "XREADGROUP GROUP workers ann STREAMS stream >;MULTI;XACK stream workers #;XADD stream * a %s;EXEC".formatted("v".repeat(200));
+        "XREADGROUP GROUP workers ann STREAMS stream >;MULTI;XACK stream workers #;XADD stream * a %s;EXEC"
+            .formatted("v".repeat(200));
 
     assertThat(repeat(redis, 1, lines)).doesNotContain(OOM);
     assertThat(repeat(overfull(), 1, lines)).endsWith(OOM);
@@ -217,13 +223,15 @@ final class FullQuotaTest {
   @Test
   void aLargeTransactionClearsAnOverfullQuota() {
     RedisFixture many = filled();
-    many.call("EVAL", "for i = 1, 2000 do redis.call('HSET', i, 'f', ARGV[1]) end", "0", "v".repeat(50));
+    many.call(
+        "EVAL", "for i = 1, 2000 do redis.call('HSET', i, 'f', ARGV[1]) end", "0", "v".repeat(50));
     overfill(many);
     many.largeJobs = new LargeJobOptions(64 << 20, 1_000, 500);
     RedisFixture.Client client = many.addBalancer().connect();
     assertThat(client.pipeline("MULTI", "DEL text", "COPY large x", "EXEC")).endsWith(OOM);
 
-    assertThat(client.pipeline("MULTI", "FLUSHDB", "SET new 1", "EXEC", "DBSIZE")).endsWith(Reply.integer(1));
+    assertThat(client.pipeline("MULTI", "FLUSHDB", "SET new 1", "EXEC", "DBSIZE"))
+        .endsWith(Reply.integer(1));
   }
 
   @Test

@@ -1,14 +1,16 @@
 package dev.flotilla.redis.listing;
 
-import dev.flotilla.redis.runtime.LargeJobOptions;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.time.Duration;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.flotilla.redis.engine.MemoryGroups;
-import org.junit.jupiter.params.ParameterizedTest;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.LargeJobOptions;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 /** Listings of many keys, and listings beside a large transaction. All times are simulated. */
 class LargeListingTest {
   private final RedisFixture redis = new RedisFixture();

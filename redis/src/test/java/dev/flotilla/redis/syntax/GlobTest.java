@@ -39,7 +39,14 @@ class GlobTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"user:*, ''", "*:77, :77", "long*a?bc*d, bc", "*a\\*b, a*b", "[abc\\]de]f, f", "*a[bcd, a"})
+  @CsvSource({
+    "user:*, ''",
+    "*:77, :77",
+    "long*a?bc*d, bc",
+    "*a\\*b, a*b",
+    "[abc\\]de]f, f",
+    "*a[bcd, a"
+  })
   void theLiteralInfixIsTheLongestRunAfterAWildcard(String pattern, String infix) {
     assertThat(Glob.of(copyFromUtf8(pattern)).literalInfix().toStringUtf8()).isEqualTo(infix);
   }

@@ -323,7 +323,13 @@ public sealed interface KvRequest {
    * @param infix keys that do not contain these bytes may be left out; empty = none is
    */
   record Scan(
-      int group, KeyInterval range, int limit, int maxBytes, int maxValueBytes, boolean namesOnly, ByteString infix)
+      int group,
+      KeyInterval range,
+      int limit,
+      int maxBytes,
+      int maxValueBytes,
+      boolean namesOnly,
+      ByteString infix)
       implements KvRequest {
     /** For {@code MergingScan}. */
     public static final int ALL_GROUPS = 0;
@@ -336,7 +342,14 @@ public sealed interface KvRequest {
 
     /** A page of the keys of all groups. */
     public Scan(KeyInterval range, int limit, boolean withValues) {
-      this(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, withValues ? MAX_VALUE_BYTES : 0, false, ByteString.EMPTY);
+      this(
+          ALL_GROUPS,
+          range,
+          limit,
+          MAX_PAGE_BYTES,
+          withValues ? MAX_VALUE_BYTES : 0,
+          false,
+          ByteString.EMPTY);
     }
 
     /** A page of the names of the keys of all groups. */

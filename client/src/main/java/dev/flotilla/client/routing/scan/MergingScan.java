@@ -181,7 +181,13 @@ public final class MergingScan implements PagedScan {
         }
         return service.execute(
             new KvRequest.Scan(
-                group, range, keysEach, bytesEach, scan.maxValueBytes(), scan.namesOnly(), scan.infix()),
+                group,
+                range,
+                keysEach,
+                bytesEach,
+                scan.maxValueBytes(),
+                scan.namesOnly(),
+                scan.infix()),
             left);
       }
 

@@ -1,6 +1,5 @@
 package dev.flotilla.client.routing.scan;
 
-import java.util.Objects;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
@@ -18,6 +17,7 @@ import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +50,11 @@ public final class RangeDelete {
   private final RouterEnvironment.Ticker ticker;
   private final RouterEnvironment.Timer timer;
 
-  public RangeDelete(KvService service, PagedScan lists, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
+  public RangeDelete(
+      KvService service,
+      PagedScan lists,
+      RouterEnvironment.Ticker ticker,
+      RouterEnvironment.Timer timer) {
     this.service = service;
     this.lists = lists;
     this.ticker = ticker;
@@ -58,7 +62,8 @@ public final class RangeDelete {
   }
 
   /** For a service that reaches the groups directly. */
-  public RangeDelete(KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
+  public RangeDelete(
+      KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
     this(router, new MergingScan(router, ticker, timer), ticker, timer);
   }
 
@@ -69,7 +74,10 @@ public final class RangeDelete {
    * @param prefetched the first page of {@code rest}, if the last step has already requested it
    */
   public record Progress(
-      long deleted, @Nullable KeyInterval rest, KvAnswer.@Nullable Failed cause, @Nullable CompletableFuture<KvAnswer> prefetched) {
+      long deleted,
+      @Nullable KeyInterval rest,
+      KvAnswer.@Nullable Failed cause,
+      @Nullable CompletableFuture<KvAnswer> prefetched) {
     public Progress(long deleted, @Nullable KeyInterval rest) {
       this(deleted, rest, null, null);
     }
@@ -95,12 +103,13 @@ public final class RangeDelete {
           "at least %d keys were deleted and more may remain, so repeat the request: %s"
               .formatted(deleted, cause.message());
       return new KvAnswer.Failed(
-              cause.group(), cause.term(), FailureCode.TIMEOUT, OutcomeCode.UNKNOWN, message);
+          cause.group(), cause.term(), FailureCode.TIMEOUT, OutcomeCode.UNKNOWN, message);
     }
   }
 
   /**
-   * Deletes the next keys, for a caller that takes a single step. The future always completes normally.
+   * Deletes the next keys, for a caller that takes a single step. The future always completes
+   * normally.
    *
    * @param limit 1 to {@link #MAX_STEP_KEYS}
    * @param options of each request
@@ -114,7 +123,8 @@ public final class RangeDelete {
     return step(before, MAX_STEP_KEYS, options, true);
   }
 
-  private CompletableFuture<Progress> step(Progress before, int limit, CallOptions options, boolean prefetches) {
+  private CompletableFuture<Progress> step(
+      Progress before, int limit, CallOptions options, boolean prefetches) {
     KeyInterval range = before.rest;
     if (range == null) {
       return CompletableFuture.completedFuture(before);
@@ -131,15 +141,20 @@ public final class RangeDelete {
           KvAnswer.Keys page = (KvAnswer.Keys) answer;
           ByteString next = page.next();
           KeyInterval rest = next == null ? null : range.startingAt(next);
-          CompletableFuture<KvAnswer> prefetched = prefetches && rest != null ? list(rest, limit, options) : null;
+          CompletableFuture<KvAnswer> prefetched =
+              prefetches && rest != null ? list(rest, limit, options) : null;
           // Below level 7 a group may not report its watchers, whom batches would overrun.
-          boolean batches = service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
-          return (batches ? deleteByGroup(page.keys(), options) : delete(page.keys(), false, options))
+          boolean batches =
+              service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
+          return (batches
+                  ? deleteByGroup(page.keys(), options)
+                  : delete(page.keys(), false, options))
               .thenCompose(deleted -> {
                 long total = before.deleted + deleted.keys;
                 return deleted.failure == null
                     ? throttle(new Progress(total, rest, null, prefetched), page, startNanos)
-                    : CompletableFuture.completedFuture(new Progress(total, range).failed(deleted.failure));
+                    : CompletableFuture.completedFuture(
+                        new Progress(total, range).failed(deleted.failure));
               });
         });
   }
@@ -149,7 +164,8 @@ public final class RangeDelete {
   }
 
   /** Delays the end of a step until a watcher has had the time to read its messages. */
-  private CompletableFuture<Progress> throttle(Progress after, KvAnswer.Keys page, long startNanos) {
+  private CompletableFuture<Progress> throttle(
+      Progress after, KvAnswer.Keys page, long startNanos) {
     long messages = (long) page.keys().size() * page.messagesPerDelete();
     long stepNanos = TimeUnit.SECONDS.toNanos(messages) / WATCHED_MESSAGES_PER_SECOND;
     long leftNanos = stepNanos - (ticker.nanoTime() - startNanos);
@@ -176,9 +192,7 @@ public final class RangeDelete {
     return all;
   }
 
-  /**
-   * Deletes in batches have a limit too, since a move or a full disk splits them.
-   */
+  /** Deletes in batches have a limit too, since a move or a full disk splits them. */
   private CompletableFuture<Deleted> delete(
       List<KvAnswer.Key> keys, boolean batches, CallOptions options) {
     List<KvRequest.Write> deletes =
