@@ -24,6 +24,7 @@ has_tool() {
   redis-libraries)
     on_path node && cmp -s "$NODE_PACKAGES" "$REDIS_LIBRARIES/installed.json" && /usr/bin/python3 -c 'import redis' 2>/dev/null
     ;;
+  laravel) [[ -d /usr/share/php/Illuminate/Queue && -d /usr/share/php/Illuminate/Redis ]] && php --ri redis >/dev/null 2>&1 ;;
   cc) on_path cc && compgen -G '/usr/include/*/curl/curl.h' >/dev/null ;;
   zip) on_path zip unzip curl dpkg-deb ;;
   redis-recipes)
@@ -55,6 +56,7 @@ install_tool() {
   redis) install_redis ;;
   valkey) install_from_conda valkey 'valkey-server=9.1' ;;
   redis-libraries) install_redis_libraries ;;
+  laravel) install_packages php-cli php-redis php-illuminate-queue php-illuminate-redis ;;
   cc) install_packages gcc libc6-dev libcurl4-openssl-dev ;;
   zip) install_packages zip unzip curl ;;
   redis-recipes) install_redis_recipes ;;

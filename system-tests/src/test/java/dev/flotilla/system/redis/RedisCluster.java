@@ -106,6 +106,13 @@ final class RedisCluster extends TwoBalancerCluster {
     return new RespSocket(new Socket(), port(balancer));
   }
 
+  /** A connection that waits minutes for a reply. */
+  RespSocket connectForLargeCommands(int balancer) throws IOException {
+    RespSocket connection = connect(balancer);
+    connection.socket().setSoTimeout((int) PATIENCE.multipliedBy(3).toMillis());
+    return connection;
+  }
+
   /** Checks that both balancers run the configured number of event loops. */
   void assertEventLoops() throws IOException {
     for (int port : ports) {

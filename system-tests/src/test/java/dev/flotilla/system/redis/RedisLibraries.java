@@ -29,11 +29,19 @@ final class RedisLibraries {
 
   /** With Lettuce, Redisson and Jedis. */
   static String[] java(String program, Object... arguments) {
+    return javaWith(installed("REDIS_CALLERS", "redis-callers", "lib") + "/*", program, arguments);
+  }
+
+  static String[] javaWith(String jars, String program, Object... arguments) {
     Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-    String jars = installed("REDIS_CALLERS", "redis-callers", "lib") + "/*";
     return line(
         Stream.of(java, "-XX:TieredStopAtLevel=1", "-cp", jars, PROGRAMS.resolve(program)),
         arguments);
+  }
+
+  static String[] laravel(String program, Object... arguments) {
+    assumeTrue(Files.exists(Path.of("/usr/share/php/Illuminate/Queue")), "Laravel" + MISSING);
+    return line(Stream.of("php", PROGRAMS.resolve(program)), arguments);
   }
 
   static String[] node(String program, Object... arguments) {
