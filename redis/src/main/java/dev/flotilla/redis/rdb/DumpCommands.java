@@ -73,6 +73,9 @@ public final class DumpCommands {
     }
     context.charge(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
     WholeValue whole = WholeValue.read(context, key, item);
+    if (context.limits().isLarge() && item.type() != KeyType.STRING) {
+      context.limits().requireWritable(StoredCollection.storedBytes(item)); // for the payload
+    }
     try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
       whole.elements().forEach(value::add);
       String problem = value.problem();

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.rdb;
 
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.syntax.Integers;
@@ -10,21 +11,25 @@ import java.util.Arrays;
 
 /** Writes the numbers and strings of Redis's format. It compresses nothing. */
 public final class RdbOutput {
-  private final OutputStream sink;
+  /** Without a sink, bytes are held in chunks, so that a large payload is never copied whole. */
+  private static final int CHUNK_BYTES = 1 << 20;
+
+  private final @Nullable OutputStream sink;
   private final int heldBytes;
   private byte[] buffer = new byte[64];
   private int used;
+  private ByteString chunks = ByteString.EMPTY;
 
   /** Holds all its bytes. */
   RdbOutput() {
-    this(OutputStream.nullOutputStream(), Integer.MAX_VALUE);
+    this(null, CHUNK_BYTES);
   }
 
   /**
    * @param sink gets the bytes whenever there are too many to hold. If it fails, the method that
    *     writes throws {@link UncheckedIOException}.
    */
-  RdbOutput(OutputStream sink, int heldBytes) {
+  RdbOutput(@Nullable OutputStream sink, int heldBytes) {
     this.sink = sink;
     this.heldBytes = heldBytes;
   }
@@ -72,6 +77,11 @@ public final class RdbOutput {
   }
 
   RdbOutput bytes(ByteString bytes) {
+    if (sink == null && bytes.size() >= CHUNK_BYTES) {
+      drain();
+      chunks = chunks.concat(bytes);
+      return this;
+    }
     makeRoom(bytes.size());
     bytes.copyTo(buffer, used);
     used += bytes.size();
@@ -80,18 +90,27 @@ public final class RdbOutput {
 
   /** What the sink has not got. It is valid until the next write. */
   ByteString held() {
-    return UnsafeByteOperations.unsafeWrap(buffer, 0, used);
+    return chunks.concat(UnsafeByteOperations.unsafeWrap(buffer, 0, used));
   }
 
   /** Of the bytes that are held. */
   long checksum() {
-    return Crc64.update(0, buffer, 0, used);
+    long sum = 0;
+    for (int at = 0; at < chunks.size(); at += CHUNK_BYTES) {
+      byte[] chunk = chunks.substring(at, Math.min(chunks.size(), at + CHUNK_BYTES)).toByteArray();
+      sum = Crc64.update(sum, chunk, 0, chunk.length);
+    }
+    return Crc64.update(sum, buffer, 0, used);
   }
 
-  /** Gives the sink all that is held. */
+  /** Empties the buffer into the sink, or else into a chunk. */
   void drain() {
     try {
-      sink.write(buffer, 0, used);
+      if (sink == null) {
+        chunks = chunks.concat(ByteString.copyFrom(buffer, 0, used));
+      } else {
+        sink.write(buffer, 0, used);
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
