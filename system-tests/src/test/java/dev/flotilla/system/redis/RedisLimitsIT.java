@@ -187,6 +187,30 @@ final class RedisLimitsIT {
         });
   }
 
+  @Test
+  void largeRepliesAndPayloadsTakeTurns() throws Exception {
+    RespSocket writer = connect();
+    String push = "for i = 1, 100 do redis.call('rpush', 'long', ('x'):rep(10000)) end";
+    for (int i = 0; i < 50; i++) {
+      assertThat(call(writer, "EVAL", push, "0")).isEqualTo("$-1");
+    }
+    together(
+        2,
+        socket -> {
+          String dumped = call(socket, "DUMP", "long");
+          String payload = dumped.substring(dumped.indexOf(' ') + 1);
+          String copy = "copy:" + socket.socket().getLocalPort();
+          assertThat(call(socket, "RESTORE", copy, "0", payload)).isEqualTo("+OK");
+          assertThat(call(socket, "LLEN", copy)).isEqualTo(":5000");
+        });
+  }
+
+  @Test
+  void thousandsOfCommandsWaitForMemoryWithoutAnError() throws Exception {
+    String value = MEBIBYTE.substring(0, 55_000);
+    together(2_000, socket -> assertThat(call(socket, "SET", "crowded", value)).isEqualTo("+OK"));
+  }
+
   /** They announce more than the heap holds. */
   @Test
   void commandsThatStopHalfwayGetAnError() throws Exception {
