@@ -1,9 +1,5 @@
 package dev.flotilla.balancer.redis;
 
-import java.util.concurrent.TimeUnit;
-import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.redis.view.RedisLimit;
-import dev.flotilla.redis.resp.InputLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.RequestKind;
@@ -11,8 +7,12 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Decoded;
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Passes a connection's commands from its reader to its session, with backpressure. */
@@ -174,10 +174,15 @@ final class CommandIntake {
   }
 
   void reportLimit(
-      RedisLimit limit, @Nullable PortCommand command, List<ByteString> words, Reply.Failure error) {
+      RedisLimit limit,
+      @Nullable PortCommand command,
+      List<ByteString> words,
+      Reply.Failure error) {
     List<ByteString> keys = command == null ? List.of() : command.spec.keys(words);
     ByteString key =
-        keys.isEmpty() ? ByteString.EMPTY : RedisKeys.of(client.session.database(), keys.getFirst());
+        keys.isEmpty()
+            ? ByteString.EMPTY
+            : RedisKeys.of(client.session.database(), keys.getFirst());
     String name = command == null ? "unknown" : command.spec.name();
     clients.metrics().limitExceeded(limit, name, key, error.text().toStringUtf8());
   }
@@ -250,7 +255,8 @@ final class CommandIntake {
   /** Like {@link #giveUp}, but the timeout restarts while the connections ahead make progress. */
   private boolean awaitMemory(long now) {
     long progress = memory.progressOfOthers(repeatsRead);
-    if ((progress != seenProgress || memory.isLargeInputPaused()) && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
+    if ((progress != seenProgress || memory.isLargeInputPaused())
+        && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
       seenProgress = progress;
       progressNanos = now;
     }

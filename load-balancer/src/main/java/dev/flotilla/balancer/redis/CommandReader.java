@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.redis.resp.InputLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Decoded;
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.RespDecoder;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;

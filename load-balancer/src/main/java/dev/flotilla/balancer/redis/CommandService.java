@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.redis.runtime.LargeJobOptions;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.redis.RedisCommands;

@@ -1,7 +1,5 @@
 package dev.flotilla.balancer.redis;
 
-import java.util.TreeMap;
-import java.util.Map;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.net.Network;
@@ -11,7 +9,9 @@ import io.netty.channel.SingleThreadEventLoop;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -121,7 +121,8 @@ final class ConnectionLoop implements IoLoop {
   }
 
   private void poll() {
-    List.copyOf(waiting.values()).forEach(connection -> guarded(connection, ClientConnection::retry));
+    List.copyOf(waiting.values())
+        .forEach(connection -> guarded(connection, ClientConnection::retry));
     polling = false;
     pollSoon();
   }

@@ -103,7 +103,9 @@ final class ConnectionMemory {
     long lent = spare.largeReply.lentBytes();
     boolean inTurn =
         lent == largeReply.bytes() && (repeatedRead.isHeld() || spare.repeatedRead.isAvailable());
-    if ((isRepeatable && !inTurn) || lent + bytes > spare.maxReplyBytes() || !largeReply.tryAcquire()) {
+    if ((isRepeatable && !inTurn)
+        || lent + bytes > spare.maxReplyBytes()
+        || !largeReply.tryAcquire()) {
       return false;
     }
     largeReply.resize(largeReply.bytes() + bytes);

@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.redis.view.RedisLimit;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
@@ -11,6 +10,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.SessionContext;
+import dev.flotilla.redis.view.RedisLimit;
 import dev.flotilla.tls.TlsDetector;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -266,7 +266,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     setReading(
         reader.isEmpty()
             || isBlocked()
-            || (!reader.isFull() && intake.waitsForRoom() && !writer.isEmpty() && !intake.waitsForLoan(now)));
+            || (!reader.isFull()
+                && intake.waitsForRoom()
+                && !writer.isEmpty()
+                && !intake.waitsForLoan(now)));
   }
 
   /** Libraries send all of a pipeline again if its end is not answered. */
@@ -384,7 +387,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   /** After TRYAGAIN, a library may send the later commands again, so none of them may write. */
   private Reply refuseReply() {
     boolean mayRepeat = client.session.refuseRestIfReadOnly();
-    Reply error = Reply.error((mayRepeat ? "TRYAGAIN " : "ERR ") + CommandIntake.NO_MEMORY_FOR_REPLY);
+    Reply error =
+        Reply.error((mayRepeat ? "TRYAGAIN " : "ERR ") + CommandIntake.NO_MEMORY_FOR_REPLY);
     writer.replaceLast(client.version, error);
     if (mayRepeat) {
 

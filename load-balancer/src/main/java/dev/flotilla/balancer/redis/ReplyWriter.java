@@ -69,7 +69,8 @@ final class ReplyWriter implements ChannelFutureListener {
     return Reply.error(
         "ERR the command has run, but its reply takes more than "
             + maxBytes
-            + " bytes" + InputLimits.REMEDY);
+            + " bytes"
+            + InputLimits.REMEDY);
   }
 
   boolean isEmpty() {

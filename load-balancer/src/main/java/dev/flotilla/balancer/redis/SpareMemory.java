@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.runtime.LargeJobOptions;
-import dev.flotilla.balancer.gate.GateLimits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -10,8 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory that connections use beyond what admission control has granted. Thread-safe.

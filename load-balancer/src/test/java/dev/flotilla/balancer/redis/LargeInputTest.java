@@ -1,19 +1,20 @@
 package dev.flotilla.balancer.redis;
 
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.ArrayList;
-import java.util.List;
-import java.io.IOException;
-import dev.flotilla.redis.resp.InputLimits;
-import dev.flotilla.testing.RespSocket;
 import static dev.flotilla.balancer.redis.TestRedisPort.await;
 import static dev.flotilla.testing.RespSocket.command;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.redis.resp.InputLimits;
+import dev.flotilla.testing.RespSocket;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Commands and MULTIs that exceed their caller's share of a balancer with a heap of 384 MiB. */
 @Tag("slow")

@@ -124,8 +124,7 @@ final class RedisConnectionTest {
         .isEqualTo("+QUEUED");
     client.write(MEBIBYTE.repeat(9) + "\r\n");
     assertThat(client.call("EXEC"))
-        .isEqualTo(
-            "-EXECABORT Transaction discarded because of: " + LONG_ARGUMENT);
+        .isEqualTo("-EXECABORT Transaction discarded because of: " + LONG_ARGUMENT);
     assertThat(port.requests).isEmpty();
   }
 

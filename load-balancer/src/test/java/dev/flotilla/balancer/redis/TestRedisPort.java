@@ -176,7 +176,12 @@ final class TestRedisPort implements AutoCloseable {
       int valueBytes = followsValueLimit ? 4 << 20 : 1 << 20;
       GateLimits limits =
           new GateLimits(
-              4_096, valueBytes, followsValueLimit, maxOperations, memoryBytes, Duration.ofSeconds(5));
+              4_096,
+              valueBytes,
+              followsValueLimit,
+              maxOperations,
+              memoryBytes,
+              Duration.ofSeconds(5));
       Cluster cluster = new Cluster();
       gate = new Gate(cluster, limits, access, trail, registry);
       RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));

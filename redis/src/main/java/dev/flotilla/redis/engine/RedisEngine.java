@@ -1,6 +1,5 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
@@ -14,6 +13,7 @@ import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.pubsub.SubscriberCensus;
 import dev.flotilla.redis.read.ReadPath;
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.IoLoop;
@@ -64,7 +64,13 @@ public final class RedisEngine {
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
     listing = new DatabaseListing(router, environment.router(), environment.loop());
     waiters = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
-    broker = new Broker(router, environment.watches(), tasks, RedisKeys.ALL_DATABASES, largeJobs.memoryBytes() / 3);
+    broker =
+        new Broker(
+            router,
+            environment.watches(),
+            tasks,
+            RedisKeys.ALL_DATABASES,
+            largeJobs.memoryBytes() / 3);
     trackedKeys = new TrackedKeys(environment.watches(), tasks);
     laneContext =
         new LaneContext(

@@ -113,8 +113,7 @@ final class BatchWorkspace {
     this.tier = job.tier;
     this.memory =
         new LargeJobMemory(
-            job.maxLargeBytes,
-            () -> locking.heapBytes() + writtenBytesBeyond(sharedBytes));
+            job.maxLargeBytes, () -> locking.heapBytes() + writtenBytesBeyond(sharedBytes));
     this.writes = new WriteBuffer(memory);
     this.waitsForPages = waitsForPages;
     this.waitsForKeys = waitsForKeys;

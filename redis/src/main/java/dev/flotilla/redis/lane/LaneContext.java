@@ -1,6 +1,5 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.redis.runtime.LargeMemory;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.Persistence;
@@ -16,6 +15,7 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.LargeJobOptions;
+import dev.flotilla.redis.runtime.LargeMemory;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.waiting.Waiters;

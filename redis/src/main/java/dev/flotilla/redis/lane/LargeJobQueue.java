@@ -2,13 +2,13 @@ package dev.flotilla.redis.lane;
 
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.view.RedisLimit;
-import dev.flotilla.redis.view.LimitExceeded;
-import java.util.concurrent.TimeUnit;
 import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Runs the large jobs of a balancer one at a time, because each may take half of its heap. While

@@ -1,12 +1,12 @@
 package dev.flotilla.redis.lua;
 
-import dev.flotilla.redis.view.JobLimits;
-import dev.flotilla.redis.resp.RespVersion;
-import dev.flotilla.redis.resp.RespEncoder;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.library.ScriptHost;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespEncoder;
+import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package dev.flotilla.redis.lua;
 
-import dev.flotilla.redis.view.RedisLimit;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.library.ScriptHost;
 import dev.flotilla.redis.lua.library.ScriptRun;
@@ -15,6 +14,7 @@ import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.NotReadYet;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.List;
 import java.util.function.Supplier;
 

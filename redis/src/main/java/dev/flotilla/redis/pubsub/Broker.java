@@ -22,6 +22,7 @@ public final class Broker {
   final TaskLoop loop;
   private final MessageFeed messages;
   private final MessageFeed shardedMessages;
+
   /** The memory of all subscriptions. One connection may have a quarter. */
   final long maxSubscriptionBytes;
 
@@ -31,7 +32,8 @@ public final class Broker {
   /**
    * @param keys of all databases
    */
-  public Broker(KvService router, Watches watches, TaskLoop loop, KeyInterval keys, long subscriptionBytes) {
+  public Broker(
+      KvService router, Watches watches, TaskLoop loop, KeyInterval keys, long subscriptionBytes) {
     this.maxSubscriptionBytes = Math.max(64 << 20, subscriptionBytes);
     this.loop = loop;
     this.subscriptions = new Subscriptions(router, loop);

@@ -1,10 +1,10 @@
 package dev.flotilla.redis.pubsub;
 
-import dev.flotilla.redis.resp.InputLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import java.util.ArrayDeque;

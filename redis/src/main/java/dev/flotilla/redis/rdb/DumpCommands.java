@@ -152,8 +152,8 @@ public final class DumpCommands {
                 // The first is limited as an element.
                 context.limits().requireWritable(elements.isEmpty() ? 0 : size[0]);
                 if (context.limits().isLarge()) {
- context.limits().requireElements(elements.size(), 0);
-}
+                  context.limits().requireElements(elements.size(), 0);
+                }
               }
               elements.add(element);
             });

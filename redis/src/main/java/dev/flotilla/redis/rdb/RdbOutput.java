@@ -1,6 +1,5 @@
 package dev.flotilla.redis.rdb;
 
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.syntax.Integers;
@@ -8,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the numbers and strings of Redis's format. It compresses nothing. */
 public final class RdbOutput {

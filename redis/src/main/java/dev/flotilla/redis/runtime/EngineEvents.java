@@ -1,7 +1,7 @@
 package dev.flotilla.redis.runtime;
 
-import dev.flotilla.redis.view.RedisLimit;
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.RedisLimit;
 
 /** Receives the engine's events, for metrics. Called from any thread; must be fast. */
 public interface EngineEvents {

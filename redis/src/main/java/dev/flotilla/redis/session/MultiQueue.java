@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lane.Invocation;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.view.CommandContext;
 import java.util.ArrayList;

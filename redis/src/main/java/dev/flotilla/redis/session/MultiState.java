@@ -1,14 +1,14 @@
 package dev.flotilla.redis.session;
 
-import dev.flotilla.redis.view.RedisLimit;
-import dev.flotilla.redis.runtime.EngineEvents;
-import dev.flotilla.redis.resp.InputLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lane.Invocation;
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

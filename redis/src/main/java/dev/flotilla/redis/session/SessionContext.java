@@ -1,15 +1,15 @@
 package dev.flotilla.redis.session;
 
-import dev.flotilla.redis.runtime.LargeMemory;
-import dev.flotilla.redis.runtime.EngineEvents;
-import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.LaneScheduler;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.read.ReadPath;
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.LargeMemory;
 import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.waiting.Waiters;

@@ -1,14 +1,11 @@
 package dev.flotilla.redis.session;
 
-import dev.flotilla.redis.resp.InputLimits;
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.lane.Invocation;
-import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.resp.InputLimits;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The keys that guard a connection's next EXEC. */
 final class WatchedKeys {

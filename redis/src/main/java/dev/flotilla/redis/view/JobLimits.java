@@ -1,6 +1,7 @@
 package dev.flotilla.redis.view;
 
 import dev.flotilla.proto.operation.TxnLimits;
+
 /**
  * How much one command, MULTI or script may hold in memory. A job starts with the {@link #ORDINARY}
  * limits, which let many jobs run at once. If it exceeds one, it runs again as a large transaction,

@@ -1,9 +1,10 @@
 package dev.flotilla.redis.engine;
 
-import org.junit.jupiter.api.Test;
-import java.time.Duration;
-import dev.flotilla.redis.resp.Reply;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.redis.resp.Reply;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
 
 /** Large jobs beside a connection that holds most of their memory. */
 final class LargeMemoryTest {

@@ -108,7 +108,8 @@ class LargestValuesTest {
 
   @Test
   void twoAtOnceAreRefusedWithTheLimitOfTheLevel() {
-    assertThat(run(redis.addBalancerAtLevel(Levels.V0_5).connect(), "HSET k a A b B")).endsWith("at most 4.5 MiB");
+    assertThat(run(redis.addBalancerAtLevel(Levels.V0_5).connect(), "HSET k a A b B"))
+        .endsWith("at most 4.5 MiB");
     assertThat(run(client, "XADD k 1 a A b B")).contains("limits.value-bytes");
     Client earlier = redis.addBalancerAtLevel(Levels.V0_4).connect();
     run(earlier, "MULTI");

@@ -53,7 +53,7 @@ class LongJobsTest {
     assertThat(redis.call("EVAL", script, "0")).isEqualTo(integer(TxnLimits.MAX_OPS));
     assertThat(balancer.runs).isLessThan(100);
     redis.withoutLargeTransactions();
-assertThat(textOf(redis.call("EVAL", "redis.call('GET', 'more') " + script, "0")))
+    assertThat(textOf(redis.call("EVAL", "redis.call('GET', 'more') " + script, "0")))
         .contains("at most 16384 keys");
   }
 

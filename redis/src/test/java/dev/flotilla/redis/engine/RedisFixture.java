@@ -1,6 +1,5 @@
 package dev.flotilla.redis.engine;
 
-import dev.flotilla.redis.runtime.LargeJobOptions;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.history.DirectFeeds;
@@ -25,6 +24,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.RedisSession;
@@ -58,7 +58,6 @@ public final class RedisFixture {
   public final TestLoop loop = new TestLoop();
   public final MemoryGroups groups = new MemoryGroups(loop);
 
-  
   /** Applies to the balancers that are added afterwards. */
   public LargeJobOptions largeJobs = LargeJobOptions.forHeap(384 << 20);
 
@@ -66,7 +65,7 @@ public final class RedisFixture {
   private final CommandTable table;
   private final Random random = new Random(1);
   private Balancer first;
- private Client client;
+  private Client client;
 
   /** With all commands of the module. */
   public RedisFixture() {
@@ -79,7 +78,9 @@ public final class RedisFixture {
     this.client = connect();
   }
 
-  /** Replaces the first balancer by one at level 6, where a job must fit one ordinary transaction. */
+  /**
+   * Replaces the first balancer by one at level 6, where a job must fit one ordinary transaction.
+   */
   public void withoutLargeTransactions() {
     first = addBalancerAtLevel(Levels.V0_5);
     client = connect();

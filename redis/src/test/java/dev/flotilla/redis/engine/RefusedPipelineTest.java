@@ -1,6 +1,5 @@
 package dev.flotilla.redis.engine;
 
-import java.util.Collections;
 import static dev.flotilla.redis.engine.ScriptedCommands.textOf;
 import static dev.flotilla.redis.resp.Reply.NULL;
 import static dev.flotilla.redis.resp.Reply.OK;
@@ -14,6 +13,7 @@ import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.session.PendingCommand;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

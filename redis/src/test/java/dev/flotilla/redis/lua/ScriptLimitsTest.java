@@ -1,15 +1,15 @@
 package dev.flotilla.redis.lua;
 
-import dev.flotilla.proto.level.Levels;
-import java.util.stream.Stream;
-import java.util.Collections;
-import java.util.ArrayList;
-import java.util.List;
-import com.google.protobuf.ByteString;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,9 +100,12 @@ final class ScriptLimitsTest {
   @Test
   void stepsGrowWithTheDataButNotWithItsRepeatedUse() {
     redis.call("SET", "big", "a".repeat(1 << 20));
-    String sum = "local s, n = redis.call('get', 'big'), 0; for i = 1, #s do n = n + s:byte(i) + s:byte(-i) end; return n";
+    String sum =
+        "local s, n = redis.call('get', 'big'), 0; for i = 1, #s do n = n + s:byte(i) + s:byte(-i) end; return n";
     assertThat(redis.call("EVAL", sum, "0")).isEqualTo(Reply.integer(2 * 'a' << 20));
-    assertThat(error("redis.call('set', 'written', 1); while true do redis.call('bitcount', 'big') end"))
+    assertThat(
+            error(
+                "redis.call('set', 'written', 1); while true do redis.call('bitcount', 'big') end"))
         .matches("ERR the script passed the limit of 67\\d{6} steps and had no effect.*");
     assertThat(redis.run("EXISTS written")).isEqualTo(Reply.ZERO);
   }
@@ -115,7 +118,8 @@ final class ScriptLimitsTest {
 
   @Test
   void argumentsAreNotHeldTwice() {
-    String script = "local n = #table.remove(ARGV); for _, v in pairs(ARGV) do n = n + #v end; return n";
+    String script =
+        "local n = #table.remove(ARGV); for _, v in pairs(ARGV) do n = n + #v end; return n";
     List<ByteString> words = new ArrayList<>();
     Stream.of("EVAL", script, "0").map(ByteString::copyFromUtf8).forEach(words::add);
     words.addAll(Collections.nCopies(100, ByteString.copyFrom(new byte[1 << 20])));

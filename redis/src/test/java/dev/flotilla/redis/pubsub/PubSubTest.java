@@ -1,6 +1,5 @@
 package dev.flotilla.redis.pubsub;
 
-import dev.flotilla.redis.runtime.LargeJobOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -12,6 +11,7 @@ import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

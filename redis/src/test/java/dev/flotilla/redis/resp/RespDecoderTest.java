@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class RespDecoderTest {
   private static final String TOO_LARGE =
-      "skips: ERR a command or MULTI may have at most 16 MiB, including overhead" + InputLimits.REMEDY;
+      "skips: ERR a command or MULTI may have at most 16 MiB, including overhead"
+          + InputLimits.REMEDY;
   private static final String PING = "*1\r\n$4\r\nPING\r\n";
 
   private final RespDecoder decoder = new RespDecoder(InputLimits.LEAST);
@@ -106,7 +107,8 @@ final class RespDecoderTest {
   void theBodyOfAnHttpRequestIsNeverDecoded() {
     assertThat(decode("POST / HTTP/1.1\r\n\r\nflushall\r\n")).containsExactly("http");
     byte[] put = "PUT / HTTP/1.1\r\nhost: a\r\n\r\nflushall\r\n".getBytes(ISO_8859_1);
-    assertThat(decode(new RespDecoder(InputLimits.LEAST), put, 3)).containsExactly("PUT|/|HTTP/1.1", "http");
+    assertThat(decode(new RespDecoder(InputLimits.LEAST), put, 3))
+        .containsExactly("PUT|/|HTTP/1.1", "http");
   }
 
   @Test
@@ -119,7 +121,8 @@ final class RespDecoderTest {
   void anOversizedCommandIsRefusedAtOnceAndSkipped() {
     int size = RespDecoder.MAX_WORD_BYTES + 1;
     assertThat(decode("*3\r\n$3\r\nset\r\n$" + size + "\r\n"))
-        .containsExactly("skips: ERR a command may have at most 8388608 bytes in one argument, and limits.value-bytes in a value");
+        .containsExactly(
+            "skips: ERR a command may have at most 8388608 bytes in one argument, and limits.value-bytes in a value");
     assertThat(decode("x".repeat(size))).isEmpty();
     assertThat(decoder.heapBytes()).isZero();
     assertThat(decode("\r\n$1\r\nv\r\n" + PING)).containsExactly("PING");

@@ -1,8 +1,8 @@
 package dev.flotilla.redis.lua.library;
 
-import dev.flotilla.redis.view.JobLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

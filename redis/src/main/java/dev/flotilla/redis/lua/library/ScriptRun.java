@@ -1,6 +1,5 @@
 package dev.flotilla.redis.lua.library;
 
-import dev.flotilla.redis.view.JobLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.vm.LuaArguments;
 import dev.flotilla.redis.lua.vm.LuaBudget;
@@ -14,6 +13,7 @@ import dev.flotilla.redis.lua.vm.LuaValues;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

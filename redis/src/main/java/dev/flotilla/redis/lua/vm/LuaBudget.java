@@ -2,6 +2,7 @@ package dev.flotilla.redis.lua.vm;
 
 import dev.flotilla.redis.lua.vm.ScriptLimitException.Resource;
 import java.util.function.LongSupplier;
+
 /**
  * Counts the work and the memory of one run. It reads no clock, so a repeated run ends at the same
  * place.

@@ -1,10 +1,10 @@
 package dev.flotilla.redis.lua.vm;
 
-import java.nio.charset.StandardCharsets;
-import com.google.protobuf.ByteString;
 import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
 import static dev.flotilla.redis.lua.vm.LuaValues.NONE;
 
+import com.google.protobuf.ByteString;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
