@@ -241,7 +241,7 @@ public final class Job {
 
   /** Counts a limit that the final result has exceeded. Quotas have counters of their own. */
   void reportLimit(EngineEvents events) {
-    LimitExceeded exceeded = result.exceeded;
+    LimitExceeded exceeded = result.exceeded != null ? result.exceeded : result.exceededByCommand;
     if (exceeded != null && !exceeded.text().startsWith("OOM ")) {
       String command = watched == null ? commands.getFirst().spec().name() : "exec";
       events.limitExceeded(

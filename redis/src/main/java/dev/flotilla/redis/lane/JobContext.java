@@ -165,6 +165,9 @@ final class JobContext extends DatabaseView implements CommandContext {
     } catch (CommandError e) {
       workspace.writes.rollBack(start);
       forgetTrace();
+      if (result.exceededByCommand == null) {
+        result.exceededByCommand = e.exceeded();
+      }
       return e.reply();
     } catch (NotReadYet e) {
       if (!workspace.isDiscarded() || workspace.isInterrupted()) {

@@ -23,6 +23,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -224,6 +225,7 @@ public final class PubSubCommands {
     }
     if (arguments.get(2).size() > context.maxValueBytes()) {
       throw new LimitExceeded(
+          RedisLimit.VALUE_SIZE,
           "ERR a message exceeds the limit of "
               + context.maxValueBytes()
               + " bytes (limits.value-bytes)");

@@ -6,6 +6,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisLimit;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a key's string, and changes parts of it. */
@@ -30,7 +31,8 @@ final class Strings {
   static ByteString grown(CommandContext context, ByteString value, long offset, int length) {
     // The view checks the size too, but only after the memory has been spent.
     if (offset > context.maxValueBytes() - length) {
-      throw new CommandError(
+      throw CommandError.exceeding(
+          RedisLimit.VALUE_SIZE,
           "ERR string exceeds maximum allowed size (limits.value-bytes is "
               + context.maxValueBytes()
               + ")");

@@ -31,6 +31,7 @@ import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.RedisLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -199,6 +200,7 @@ public final class RedisFixture {
     public int hits;
     public int misses;
     public int refusedForQuota;
+    public final List<String> limitEvents = new ArrayList<>();
 
     /** Runs the batches that have scripts. */
     public Executor scripts = loop;
@@ -287,6 +289,11 @@ public final class RedisFixture {
       @Override
       public void refusedForQuota(ByteString prefix, int commands) {
         refusedForQuota += commands;
+      }
+
+      @Override
+      public void limitExceeded(RedisLimit limit, String command, ByteString key, String error) {
+        limitEvents.add(limit + " " + command + " " + key.toStringUtf8());
       }
 
       @Override
