@@ -47,7 +47,7 @@ final class LimitFindings {
       case "memory" -> "give the balancers more memory, with -Xmx in FLOTILLA_JAVA_OPTS";
       case "transaction_size" -> "finish the upgrade with `flotilla upgrade finalize`";
       case "key_size" -> "use a shorter key";
-      case "value_size" -> "raise limits.value-bytes, or split the value";
+      case "value_size" -> "split the value, or raise limits.value-bytes if it is below 4 MiB";
       case "time" -> "split the work into smaller commands";
       default -> "see docs/reference/limits.md";
     };

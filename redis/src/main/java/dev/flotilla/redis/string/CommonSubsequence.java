@@ -14,6 +14,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -42,7 +43,8 @@ public final class CommonSubsequence {
 
   private CommonSubsequence(CommandContext context, ByteString first, ByteString second) {
     if ((first.size() + 1L) * (second.size() + 1L) > MAX_CELLS) {
-      throw new CommandError(
+      throw CommandError.exceeding(
+          RedisLimit.OTHER,
           "ERR Insufficient memory, the product of the lengths for LCS may be at most "
               + MAX_CELLS);
     }
