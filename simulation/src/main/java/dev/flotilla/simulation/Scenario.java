@@ -56,7 +56,11 @@ public record Scenario(
     /** More of Redis's clients subscribe to channels, and track keys. */
     LISTENERS,
     /** One more Redis client counts and flushes keys, and replicas restart without counters. */
-    KEY_COUNTS
+    KEY_COUNTS,
+/** Redis commands of a few records run as large transactions, and more clients observe those. */
+LARGE_JOBS,
+/** Redis's clients only check that large jobs make progress. The run must have no faults. */
+HOT_KEYS
   }
 
   public Scenario {

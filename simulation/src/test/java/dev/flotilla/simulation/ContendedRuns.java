@@ -54,7 +54,7 @@ public final class ContendedRuns {
     // Fences rise first. Then the coordinators are alone, so that no resolver hides their mistakes.
     faults.add(fault(Kind.HASTY_RESOLVERS, 600, 1_200, 0, 5));
     faults.add(fault(Kind.TXN_TROUBLE, 600, 900, 0, 20));
-    for (TxnStep step : TxnStep.values()) {
+    for (TxnStep step : TxnStep.ORDINARY) {
       int atMillis = START + 600 * step.ordinal();
       faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 100, 0, step.amount(seed % 2 == 0)));
     }

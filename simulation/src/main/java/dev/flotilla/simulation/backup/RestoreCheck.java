@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.backup;
 
+import dev.flotilla.proto.kv.v1.Status;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
@@ -227,6 +229,10 @@ final class RestoreCheck {
     if (redis != null && cut != null) {
       redis.checkRestored(
           machines.headMap(Topology.KEYSPACE).values(), cut.beganNanos(), cut.endedNanos());
+for (Command commit : redis.largeCommitsAfter(cut.endedNanos())) {
+ int anchor = state.slots().groupOf(commit.getCommit().getAttempt().getAnchorSlot());
+ requireRefused(Objects.requireNonNull(machines.get(anchor)), commit);
+}
     }
     checkNumbers(machines, owner);
     quotas.ifPresent(
@@ -234,7 +240,14 @@ final class RestoreCheck {
     return found;
   }
 
-  private static Optional<ByteString> quotasIn(List<Replay> old) {
+  /** The coordinator of a large transaction may outlive the restore that has dropped its intents. */
+private void requireRefused(StateMachine anchor, Command commit) {
+ CommandResult result = Protobufs.parse(CommandResult.parser(), apply(anchor, commit.toByteArray()));
+ if (result.getStatus() != Status.STATUS_FENCED) { throw new Violation("a restore removes every primary lock", Protobufs.oneLine(result)); }
+ world.marks().hit(Mark.LARGE_COMMIT_REFUSED_AFTER_RESTORE);
+}
+
+private static Optional<ByteString> quotasIn(List<Replay> old) {
     return old.stream()
         .filter(group -> !group.isKv() && group.name().equals(GroupView.META))
         .findFirst()

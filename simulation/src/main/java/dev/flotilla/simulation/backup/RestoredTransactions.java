@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.backup;
 
+import dev.flotilla.simulation.check.StateAudits;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -30,7 +32,7 @@ record RestoredTransactions(TxnWorkload workload, Marks marks, IntFunction<State
   private static final int MAX_COUNTER_BYTES = 20;
 
   void check(TakenCut cut, Collection<StateMachine> groups) {
-    groups.forEach(group -> TxnWorkload.requireNothingLeft(group, "a restore leaves no locks"));
+    groups.forEach(group -> StateAudits.requireNothingLeft(group, "a restore leaves no locks"));
     audit("a restored cut keeps a bank's total", cut);
     workload.checker().decided().stream()
         .filter(decided -> decided.atNanos() > cut.beganNanos())

@@ -1,5 +1,12 @@
 package dev.flotilla.simulation.check;
 
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.UnfinishedPage;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.proto.kv.v1.ListUnfinished;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.Query;
+
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.StateAudit;
 import dev.flotilla.raft.fsm.StateMachine;
@@ -19,7 +26,18 @@ public final class StateAudits {
     }
   }
 
-  /** Each part must belong to a key or be due for the sweep, and the indexes must be complete. */
+  /** No lock, header of intents or decision may be stored. */
+public static void requireNothingLeft(StateMachine machine, String rule) {
+    Query query = Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(9)).build();
+    QueryResult left =
+        Protobufs.parse(QueryResult.parser(), machine.queryOwn(query.toByteArray(), 0));
+    if (left.getStatus() != Status.STATUS_OK
+        || !left.getUnfinished().equals(UnfinishedPage.getDefaultInstance())) {
+      throw new Violation(rule, Protobufs.oneLine(left));
+    }
+}
+
+/** Each part must belong to a key or an intent, or be due for the sweep, and the indexes must be complete. */
   public static void requireSound(StateMachine machine, String where) {
     StateMachine real =
         machine instanceof CheckedStateMachine checked ? checked.machine() : machine;

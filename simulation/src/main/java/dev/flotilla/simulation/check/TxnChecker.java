@@ -75,20 +75,11 @@ public final class TxnChecker {
 
   private record Stored(AttemptId attempt, CommandResult answer) {}
 
-  /** A step with its answer. */
-  private record Applied(int group, long index, Command command, CommandResult result) {
-    Violation breaks(String rule, String how) {
-      return new Violation(
-          rule,
-          "%s; g%d at %d: {%s} gave {%s}"
-              .formatted(how, group, index, oneLine(command), oneLine(result)));
-    }
-  }
-
   private final World world;
   private final Marks marks;
   private final SlotOwnership owners;
   private final KeyHistory history;
+private final IntentChecker intents;
   private final Map<Place, Lock> locks = new HashMap<>();
   private final Set<Place> released = new HashSet<>();
   private final SortedMap<ByteString, Lock> lockedKeys = new TreeMap<>(RangeOrder.BYTES);
@@ -102,16 +93,17 @@ public final class TxnChecker {
     this.marks = world.marks();
     this.owners = owners;
     this.history = history;
+this.intents = new IntentChecker(marks, owners, lockedKeys::containsKey);
   }
 
   /** The locks and decisions that are left; empty if there are none. */
   public List<String> unfinished() {
-    return lockedKeys.isEmpty() && decisions.isEmpty()
+    return lockedKeys.isEmpty() && decisions.isEmpty() && intents.headerCount() == 0
         ? List.of()
         : List.of(
-            "%d decisions are left, and locks on %s"
+            "%d decisions and %d headers are left, and locks on %s"
                 .formatted(
-                    decisions.size(),
+                    decisions.size(), intents.headerCount(),
                     lockedKeys.keySet().stream().map(ByteString::toStringUtf8).toList()));
   }
 
@@ -131,16 +123,15 @@ public final class TxnChecker {
   }
 
   /** Checks a step that a group has applied. */
-  void stepped(int group, long index, Command command, CommandResult result) {
-    Applied step = new Applied(group, index, command, result);
-    switch (result.getStatus()) {
+  void stepped(AppliedStep step) { Command command = step.command(); switch (step.result().getStatus()) {
       case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> refused(step);
       case STATUS_SESSION_EXPIRED -> marks.hit(Mark.SESSION_EXPIRED);
       case STATUS_INVALID -> throw step.breaks("the steps of transactions are valid", "refused");
       default -> {
         switch (command.getOpCase()) {
           case PREPARE -> prepared(step, command.getPrepare());
-          case COMMIT -> committed(step, command.getCommit());
+          case LARGE_STEP -> intents.stepped(step, command.getLargeStep());
+case COMMIT -> committed(step, command.getCommit());
           case RESOLVE -> resolved(step, command.getResolve());
           case FORGET -> command.getForget().getAttemptsList().forEach(it -> forgot(step, it));
           default -> aborted(step, command.getAbort().getAttempt());
@@ -149,33 +140,37 @@ public final class TxnChecker {
     }
   }
 
-  private void refused(Applied step) {
-    if (!step.result.hasLocked()) {
-      marks.hit(step.command.hasResolve() ? Mark.RESOLVE_MET_MOVE : Mark.TXN_STEP_MET_MOVE);
+  private void refused(AppliedStep step) {
+    if (!step.result().hasLocked()) {
+      marks.hit(step.command().hasResolve() ? Mark.RESOLVE_MET_MOVE : Mark.TXN_STEP_MET_MOVE);
       return;
     }
-    Attempt holder = step.result.getLocked().getAttempt();
-    metLock(step.result.getLocked().getKey(), Mark.TXN_MET_LOCK);
-    marks.hitIf(holder.equals(step.command.getPrepare().getAttempt()), Mark.PREPARE_MET_OWN_LOCK);
+    Attempt holder = step.result().getLocked().getAttempt();
+    metLock(step.result().getLocked().getKey(), Mark.TXN_MET_LOCK);
+    marks.hitIf(holder.equals(step.command().getPrepare().getAttempt()), Mark.PREPARE_MET_OWN_LOCK);
   }
 
   /** A group has said that the key is locked. */
   void metLock(ByteString key, Mark mark) {
     marks.hit(mark);
-    if (!lockedKeys.containsKey(key)) {
+    marks.hitIf(intents.mayLock(key), Mark.WRITE_MET_INTENT);
+if (!lockedKeys.containsKey(key) && !intents.mayLock(key)) {
       throw new Violation(APPLIED, key.toStringUtf8() + " is still locked after its Resolve");
     }
   }
 
   /** A plain write was evaluated. */
-  void written(int group, long index, ByteString key) {
+  void written(int group, long index, ByteString key) { intents.requireFree(key);
     if (lockedKeys.containsKey(key)) {
       throw new Violation(
           UNCHANGED, "g%d at %d writes %s".formatted(group, index, key.toStringUtf8()));
     }
   }
 
-  /** Checks a Get that was answered from the newest state of the key's group. */
+  /** Checks a read by a large transaction, from the newest state of its group. */
+void readByOwner(Query query, QueryResult answer) { intents.read(query.getSnapshot(), answer.getEvaluated()); }
+
+/** Checks a Get that was answered from the newest state of the key's group. */
   void read(Query query, QueryResult answer) {
     Lock lock = lockedKeys.get(query.getGet().getKey());
     if (lock == null || query.getIgnoresLocks()) {
@@ -193,14 +188,14 @@ public final class TxnChecker {
     }
   }
 
-  private void requireServed(Applied step, int slot) {
-    owners.answered(step.group, step.index, slot, Status.STATUS_OK);
+  private void requireServed(AppliedStep step, int slot) {
+    owners.answered(step.group(), step.index(), slot, Status.STATUS_OK);
   }
 
-  private List<KeyEffect> evaluated(Applied step, Part part, List<CommandResult> results) {
+  private List<KeyEffect> evaluated(AppliedStep step, Part part, List<CommandResult> results) {
     List<KeyEffect> keys = PartWrites.of(part, results);
     for (KeyEffect key : keys) {
-      requireServed(step, key.slot());
+      requireServed(step, key.slot()); intents.requireFree(key.key());
       if (lockedKeys.containsKey(key.key())) {
         throw step.breaks(UNCHANGED, key.key().toStringUtf8() + " is locked");
       }
@@ -208,32 +203,32 @@ public final class TxnChecker {
     return keys;
   }
 
-  private void prepared(Applied step, Prepare prepare) {
-    if (step.result.getStatus() != Status.STATUS_OK) {
+  private void prepared(AppliedStep step, Prepare prepare) {
+    if (step.result().getStatus() != Status.STATUS_OK) {
       return;
     }
-    List<KeyEffect> keys = evaluated(step, prepare.getPart(), step.result.getResultsList());
-    for (SlotLock taken : step.result.getLocksList()) {
+    List<KeyEffect> keys = evaluated(step, prepare.getPart(), step.result().getResultsList());
+    for (SlotLock taken : step.result().getLocksList()) {
       Place place = new Place(new AttemptId(prepare.getAttempt()), taken.getSlot());
       List<KeyEffect> inSlot = keys.stream().filter(key -> key.slot() == place.slot).toList();
-      Lock lock = new Lock(step.group, place, taken.getNumber(), inSlot);
+      Lock lock = new Lock(step.group(), place, taken.getNumber(), inSlot);
       locks.put(place, lock);
       inSlot.forEach(key -> lockedKeys.put(key.key(), lock));
-      owners.written(step.group, place.slot, lock.number);
+      owners.written(step.group(), place.slot, lock.number);
       marks.hitIf(released.contains(place), Mark.LATE_PREPARE_LOCKED_AGAIN);
     }
   }
 
-  private void committed(Applied step, Commit commit) {
+  private void committed(AppliedStep step, Commit commit) {
     int anchor = commit.getAttempt().getAnchorSlot();
     requireServed(step, anchor);
-    if (step.result.getStatus() == Status.STATUS_FENCED) {
+    if (step.result().getStatus() == Status.STATUS_FENCED && commit.getLarge()) { intents.commitRefused(step, commit); } else if (step.result().getStatus() == Status.STATUS_FENCED) {
       Fence fence = fence(anchor);
-      if (step.result.getFence() < fence.ballot) {
+      if (step.result().getFence() < fence.ballot) {
         throw step.breaks(FENCES, "it was at " + fence.ballot);
       }
       marks.hitIf(commit.getKeep() != Keep.KEEP_NOTHING, Mark.COMMIT_FENCED);
-      marks.hitIf(fence.group != step.group, Mark.FENCE_MOVED);
+      marks.hitIf(fence.group != step.group(), Mark.FENCE_MOVED);
     } else if (commit.getKeep() == Keep.KEEP_NOTHING) {
       if (commit.getLocksCount() > 0) {
         requireAboveFence(step, commit.getAttempt());
@@ -241,8 +236,8 @@ public final class TxnChecker {
       }
     } else if (isFirstAnswer(step, commit)) {
       marks.hitIf(commit.hasFailure(), Mark.FAILURE_OF_PREPARE_STORED);
-      if (!step.result.hasFailedOp()) {
-        evaluated(step, commit.getPart(), ownResults(commit, step.result))
+      if (!step.result().hasFailedOp()) {
+        evaluated(step, commit.getPart(), ownResults(commit, step.result()))
             .forEach(key -> changed(step, key));
         marks.hitIf(commit.getLocksCount() == 0, Mark.TXN_IN_ONE_GROUP);
         if (commit.getLocksCount() > 0) {
@@ -250,7 +245,7 @@ public final class TxnChecker {
         }
       }
     }
-    if (step.result.getStatus() != Status.STATUS_FENCED) {
+    if (step.result().getStatus() != Status.STATUS_FENCED) {
       requireDecisionInAnswer(step, commit.getAttempt());
     }
   }
@@ -265,9 +260,9 @@ public final class TxnChecker {
   }
 
   /** The anchor is no part of a number's key, so two anchors for one transaction show here. */
-  private boolean isFirstAnswer(Applied step, Commit commit) {
-    Command command = step.command;
-    CommandResult.Builder answer = step.result.toBuilder().clearLocks();
+  private boolean isFirstAnswer(AppliedStep step, Commit commit) {
+    Command command = step.command();
+    CommandResult.Builder answer = step.result().toBuilder().clearLocks();
     if (commit.getKeep() == Keep.KEEP_OUTCOME) {
       answer.clearResults().clearResultsOmitted();
     }
@@ -279,7 +274,7 @@ public final class TxnChecker {
     if (first == null) {
       return true;
     }
-    boolean ranAgain = commit.getKeep() == Keep.KEEP_OUTCOME && step.result.getResultsCount() > 0;
+    boolean ranAgain = commit.getKeep() == Keep.KEEP_OUTCOME && step.result().getResultsCount() > 0;
     if (ranAgain || !first.answer.equals(now.answer)) {
       throw step.breaks(ONE_ANSWER, "the first was {" + oneLine(first.answer) + "}");
     }
@@ -290,14 +285,20 @@ public final class TxnChecker {
     return false;
   }
 
-  private void requireAboveFence(Applied step, Attempt attempt) {
+  private void requireAboveFence(AppliedStep step, Attempt attempt) {
     long fence = fence(attempt.getAnchorSlot()).ballot;
     if (attempt.getBallot() <= fence) {
       throw step.breaks(FENCES, "an Abort has raised it to " + fence);
     }
   }
 
-  private void decide(Applied step, Commit commit) {
+  private void decide(AppliedStep step, Commit commit) {
+Attempt attempt = commit.getAttempt();
+if (commit.getLarge()) { intents.committed(step, commit); } else { decideLocks(step, commit); }
+decisions.put(new AttemptId(attempt), new Decision(step.group(), attempt, commit.getLocksList())); decided.add(new Decided(world.timeline().nowNanos(), step.command())); marks.hit(Mark.TXN_DECIDED);
+}
+
+private void decideLocks(AppliedStep step, Commit commit) {
     Attempt attempt = commit.getAttempt();
     requireAboveFence(step, attempt);
     for (SlotLock listed : commit.getLocksList()) {
@@ -311,19 +312,17 @@ public final class TxnChecker {
         }
       }
     }
-    decisions.put(new AttemptId(attempt), new Decision(step.group, attempt, commit.getLocksList()));
-    decided.add(new Decided(world.timeline().nowNanos(), step.command));
-    marks.hit(Mark.TXN_DECIDED);
+    
   }
 
-  private void changed(Applied step, KeyEffect key) {
+  private void changed(AppliedStep step, KeyEffect key) {
     Event change = key.change();
     if (change != null) {
-      history.add(step.group, PartWrites.at(step.index, change), false);
+      history.add(step.group(), PartWrites.at(step.index(), change), false);
     }
   }
 
-  private void resolved(Applied step, Resolve resolve) {
+  private void resolved(AppliedStep step, Resolve resolve) { intents.resolved(step, resolve);
     AttemptId attempt = new AttemptId(resolve.getAttempt());
     for (SlotLock named : resolve.getLocksList()) {
       requireServed(step, named.getSlot());
@@ -343,7 +342,7 @@ public final class TxnChecker {
         }
       }
       marks.hitIf(!applies && named.getNumber() != 0, Mark.LOCK_OF_ANOTHER_NUMBER_DROPPED);
-      marks.hitIf(applies && lock.group != step.group, Mark.LOCK_MOVED);
+      marks.hitIf(applies && lock.group != step.group(), Mark.LOCK_MOVED);
     }
   }
 
@@ -354,7 +353,7 @@ public final class TxnChecker {
             .anyMatch(it -> it.getSlot() == lock.place.slot && it.getNumber() == lock.number);
   }
 
-  private void forgot(Applied step, Attempt attempt) {
+  private void forgot(AppliedStep step, Attempt attempt) {
     requireServed(step, attempt.getAnchorSlot());
     AttemptId id = new AttemptId(attempt);
     Decision decision = decisions.get(id);
@@ -363,22 +362,22 @@ public final class TxnChecker {
     }
     for (SlotLock listed : decision.locks) {
       Lock lock = locks.get(new Place(id, listed.getSlot()));
-      if (lock != null && isListed(lock)) {
+      if ((lock != null && isListed(lock)) || intents.needsDecision(attempt, listed.getSlot())) {
         throw step.breaks(APPLIED, "slot " + listed.getSlot() + " still needs the decision");
       }
     }
     decisions.remove(id);
-    marks.hitIf(decision.group != step.group, Mark.DECISION_MOVED);
+    marks.hitIf(decision.group != step.group(), Mark.DECISION_MOVED);
   }
 
-  private void aborted(Applied step, Attempt attempt) {
+  private void aborted(AppliedStep step, Attempt attempt) {
     int anchor = attempt.getAnchorSlot();
     requireServed(step, anchor);
     requireDecisionInAnswer(step, attempt);
-    boolean hasDecision = step.result.getLocksCount() > 0;
+    boolean hasDecision = step.result().getLocksCount() > 0; if (!hasDecision) { intents.aborted(step, attempt); } if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) { return; }
     marks.hit(hasDecision ? Mark.ABORT_FOUND_DECISION : Mark.ATTEMPT_ABORTED);
     if (!hasDecision && attempt.getBallot() > fence(anchor).ballot) {
-      fences.put(anchor, new Fence(step.group, attempt.getBallot()));
+      fences.put(anchor, new Fence(step.group(), attempt.getBallot()));
     }
   }
 
@@ -386,11 +385,11 @@ public final class TxnChecker {
     return fences.getOrDefault(slot, new Fence(0, 0));
   }
 
-  private void requireDecisionInAnswer(Applied step, Attempt attempt) {
+  private void requireDecisionInAnswer(AppliedStep step, Attempt attempt) {
     Decision decision = decisions.get(new AttemptId(attempt));
     List<SlotLock> listed = decision == null ? List.of() : decision.locks;
-    if (listed.size() != step.result.getLocksCount()
-        || !listed.containsAll(step.result.getLocksList())) {
+    if (listed.size() != step.result().getLocksCount()
+        || !listed.containsAll(step.result().getLocksList())) {
       throw step.breaks(ONE_ANSWER, "its decision lists " + listed.size() + " locks");
     }
   }

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.control;
 
+import dev.flotilla.proto.kv.v1.Command;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
@@ -51,7 +53,10 @@ record HastyResolver(LockResolver.Node node, GroupCalls groups, int patienceMill
 
   @Override
   public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
-    return groups.command(group, command, timeoutNanos);
+    Command.Builder step = Protobufs.parse(Command.parser(), command).toBuilder();
+// Only large transactions have the ballot 1. A step of the usual size would end them at once.
+if (step.getResolve().getAttempt().getBallot() == 1) { step.getResolveBuilder().setMaxRecords(2); }
+return groups.command(group, step.build().toByteString(), timeoutNanos);
   }
 
   @Override

@@ -1,5 +1,11 @@
 package dev.flotilla.simulation.faults;
 
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.simulation.world.Protobufs;
+
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
@@ -22,7 +28,7 @@ import java.util.function.Consumer;
 
 /**
  * Injects faults into the steps of transactions, between a router and its connections. A step
- * arrives late or twice only if its sender was left in doubt, as on a real connection.
+ * arrives late or twice only if its sender was left in doubt, as on a real connection. Large transactions also get {@linkplain #echo echoes}.
  */
 public final class TxnFaults implements RequestFilter {
   /** No run writes that much, so a node that always had it never came near its last bytes. */
@@ -34,6 +40,8 @@ public final class TxnFaults implements RequestFilter {
   private static final long MAX_READ_DELAY_NANOS = 15_000_000;
   private static final long BEFORE_FREEZE_NANOS = 100_000_000;
   private static final int LATE_TIMEOUT_MILLIS = 1_000;
+private static final int ATTEMPTS_PER_ECHO = 4;
+private static final int MAX_ECHO_MILLIS = 150;
 
   private static final Reply IN_DOUBT =
       Reply.newBuilder()
@@ -119,7 +127,8 @@ public final class TxnFaults implements RequestFilter {
         reply -> {
           checkRoom(step, node, reply);
           if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
-            strikeBefore(step, true, from, () -> onReply.accept(reply));
+            if (troublePercent > 0 && TxnStep.LARGE.contains(step)) { echo(request.build()); }
+strikeBefore(step, true, from, () -> onReply.accept(reply));
           } else {
             onReply.accept(reply);
           }
@@ -174,7 +183,7 @@ public final class TxnFaults implements RequestFilter {
       Consumer<Reply> onReply,
       Consumer<Consumer<Reply>> send) {
     long heldNanos = heldUntilNanos - world.timeline().nowNanos();
-    if (step == TxnStep.RESOLVE && heldNanos > 0) {
+    if (step.resolves() && heldNanos > 0) {
       from.after(heldNanos, () -> send.accept(onReply));
     } else if (step == TxnStep.SNAPSHOT && troublePercent > 0) {
       // Only a snapshot whose reads are apart can see half a transaction.
@@ -197,7 +206,23 @@ public final class TxnFaults implements RequestFilter {
     onReply.accept(IN_DOUBT);
   }
 
-  /** It goes to the group that it was meant for, whoever leads that group by now. */
+  /**
+ * Repeats all steps of some large attempts after a fixed delay, because a late Stage or Prepare has an effect only behind a late Lock. Other attempts get a rollback of their primary lock just after the Commit, as from a resolver that aborted a first copy of their Begin.
+ */
+private void echo(Request request) {
+ Command command = Protobufs.parse(Command.parser(), request.getCommand());
+ Attempt attempt = command.hasCommit() ? command.getCommit().getAttempt() : command.getLargeStep().getAttempt();
+ SplittableRandom ofAttempt = new SplittableRandom(attempt.getRandom());
+ int choice = ofAttempt.nextInt(ATTEMPTS_PER_ECHO);
+ if (choice == 0 && command.getLargeStep().getOpsCount() > 0) {
+  world.afterMillis(Math.round(StrictMath.pow(MAX_ECHO_MILLIS, ofAttempt.nextDouble())), () -> arriveLate(request));
+ } else if (choice == 1 && command.hasCommit()) {
+  Resolve.Builder rollback = Resolve.newBuilder().setAttempt(attempt).addLocks(SlotLock.newBuilder().setSlot(attempt.getAnchorSlot()));
+  arriveLate(request.toBuilder().setCommand(Command.newBuilder().setResolve(rollback).build().toByteString()).build());
+ }
+}
+
+/** It goes to the group that it was meant for, whoever leads that group by now. */
   private void arriveLate(Request request) {
     Host leader = world.leader(request.getGroup());
     if (!healed && leader != null) {

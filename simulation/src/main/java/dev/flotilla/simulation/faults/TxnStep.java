@@ -1,5 +1,8 @@
 package dev.flotilla.simulation.faults;
 
+import java.util.List;
+import java.util.EnumSet;
+
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.RequestOrBuilder;
 import dev.flotilla.proto.kv.v1.Command;
@@ -15,10 +18,17 @@ public enum TxnStep {
   RESOLVE(Mark.DIED_AT_RESOLVE),
   FORGET(Mark.DIED_AT_FORGET),
   ABORT(Mark.DIED_AT_ABORT),
-  SNAPSHOT(Mark.DIED_AT_SNAPSHOT);
+  SNAPSHOT(Mark.DIED_AT_SNAPSHOT),
+/** Begin or Renew. */
+LEASE(Mark.DIED_AT_LEASE), LOCK(Mark.DIED_AT_LOCK), STAGE(Mark.DIED_AT_STAGE), LARGE_PREPARE(Mark.DIED_AT_LARGE_PREPARE), LARGE_COMMIT(Mark.DIED_AT_LARGE_COMMIT), LARGE_RESOLVE(Mark.DIED_AT_LARGE_RESOLVE);
 
-  /** The amounts of a fault: each step before it is sent, and when its answer arrives. */
-  public static final int AMOUNTS = 2 * values().length;
+public static final List<TxnStep> ORDINARY = List.copyOf(EnumSet.range(PREPARE, SNAPSHOT));
+
+/** The steps of large transactions. */
+public static final List<TxnStep> LARGE = List.copyOf(EnumSet.range(LEASE, LARGE_RESOLVE));
+
+  /** The amounts of a fault: each ordinary step before it is sent, and when its answer arrives. */
+  public static final int AMOUNTS = 2 * ORDINARY.size();
 
   final Mark death;
 
@@ -30,9 +40,11 @@ public enum TxnStep {
     return 2 * ordinal() + (answered ? 1 : 0);
   }
 
-  /** Whether it removes locks or decisions, or is needed for that. */
+  boolean resolves() { return this == RESOLVE || this == LARGE_RESOLVE; }
+
+/** Whether it removes locks or decisions, or is needed for that. */
   boolean endsAttempt() {
-    return this == RESOLVE || this == FORGET || this == ABORT;
+    return resolves() || this == FORGET || this == ABORT;
   }
 
   /** Null for another request to a group of sharded keys. */
@@ -43,10 +55,12 @@ public enum TxnStep {
     if (request.hasQuery()) {
       return Protobufs.parse(Query.parser(), request.getQuery()).hasSnapshot() ? SNAPSHOT : null;
     }
-    return switch (Protobufs.parse(Command.parser(), request.getCommand()).getOpCase()) {
+    Command command = Protobufs.parse(Command.parser(), request.getCommand());
+return switch (command.getOpCase()) {
+case LARGE_STEP -> switch (command.getLargeStep().getKind()) { case KIND_LOCK -> LOCK; case KIND_STAGE -> STAGE; case KIND_PREPARE -> LARGE_PREPARE; default -> LEASE; };
       case PREPARE -> PREPARE;
-      case COMMIT -> COMMIT;
-      case RESOLVE -> RESOLVE;
+      case COMMIT -> command.getCommit().getLarge() ? LARGE_COMMIT : COMMIT;
+      case RESOLVE -> command.getResolve().getMaxRecords() > 0 ? LARGE_RESOLVE : RESOLVE;
       case FORGET -> FORGET;
       case ABORT -> ABORT;
       default -> null;

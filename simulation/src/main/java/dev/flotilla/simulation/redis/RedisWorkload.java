@@ -1,5 +1,9 @@
 package dev.flotilla.simulation.redis;
 
+import dev.flotilla.simulation.check.TxnChecker;
+import dev.flotilla.proto.kv.v1.Command;
+import java.util.function.Supplier;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.raft.fsm.StateMachine;
@@ -28,6 +32,7 @@ public final class RedisWorkload {
   private static final int MAX_CONNECTIONS = 40;
 
   private static final int MAX_PIPELINE = 4;
+private static final int LATE_COMMITS = 4;
 
   private final World world;
   private final SplittableRandom random;
@@ -38,7 +43,11 @@ public final class RedisWorkload {
   private final ListeningSessions listeners;
   private final StalledPipelines stalled;
   private final DatabaseSizeClient sizes;
-  private int connections;
+  private final LargeJobClients observers;
+private final HotKeyClients hotKeys;
+private SimulatedPort.Jobs jobs = SimulatedPort.Jobs.ORDINARY;
+private Supplier<List<TxnChecker.Decided>> decided = List::of;
+private int connections;
   private boolean readsOrdinarily;
 
   public RedisWorkload(World world, SplittableRandom random) {
@@ -53,6 +62,8 @@ public final class RedisWorkload {
     this.listeners = new ListeningSessions(world, world.randomStream(26_102, 0), ports);
     this.stalled = new StalledPipelines(world, world.randomStream(26_103, 0));
     this.sizes = new DatabaseSizeClient(world, world.randomStream(26_104, 0), ports);
+this.observers = new LargeJobClients(world, world.randomStream(26_105, 0), () -> ports.get(random.nextInt(ports.size())));
+this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
   }
 
   /** Has all reads go to the leaders. Call it before the first. */
@@ -60,7 +71,24 @@ public final class RedisWorkload {
     readsOrdinarily = true;
   }
 
-  /** Has one of the {@link CounterSessions} read or raise a counter. */
+  /** Has commands of a few records run as large transactions. Call it before the first command. */
+public void useLargeJobs(TxnChecker checker, boolean onlyHotKeys) {
+ jobs = onlyHotKeys ? SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS : SimulatedPort.Jobs.LARGE;
+ decided = checker::decided;
+}
+
+/** Starts a round of the {@link HotKeyClients} or the {@link LargeJobClients}. */
+public void observeLargeJobs() {
+ followRestarts();
+ if (jobs == SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS) { hotKeys.begin(); } else { observers.begin(); }
+}
+
+/** The first Commits of large transactions after a time. */
+public List<Command> largeCommitsAfter(long nanos) {
+ return decided.get().stream().filter(it -> it.atNanos() > nanos && it.commit().getCommit().getLarge()).limit(LATE_COMMITS).map(TxnChecker.Decided::commit).toList();
+}
+
+/** Has one of the {@link CounterSessions} read or raise a counter. */
   public void count() {
     followRestarts();
     counters.begin();
@@ -86,7 +114,7 @@ public final class RedisWorkload {
   /** Opens a connection, and sends it a pipeline or a WATCH with its MULTI. */
   public void begin() {
     followRestarts();
-    if (connections == MAX_CONNECTIONS) {
+    if (connections == MAX_CONNECTIONS || jobs == SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS) {
       return;
     }
     SimulatedPort.Link link = ports.get(random.nextInt(ports.size())).connect();
@@ -104,11 +132,13 @@ public final class RedisWorkload {
       watchAndWrite(link, shelf);
     } else {
       int length = kind < 12 ? 1 : 2 + random.nextInt(MAX_PIPELINE - 1);
-      send(link, shelf, Stream.generate(() -> steps.draw(shelf)).limit(length).toList());
+      send(link, shelf, Stream.generate(() -> draw(shelf)).limit(length).toList());
     }
   }
 
-  private void followRestarts() {
+  private RedisStep draw(Shelf shelf) { return jobs == SimulatedPort.Jobs.LARGE && random.nextInt(5) == 0 ? steps.drawLarge(shelf) : steps.draw(shelf); }
+
+private void followRestarts() {
     for (int i = 0; i < world.balancers().size(); i++) {
       RouterProcess process = world.balancers().get(i).process();
       if (i < ports.size() && ports.get(i).process.hasEnded()) {
@@ -117,7 +147,7 @@ public final class RedisWorkload {
         continue;
       }
       ports.add(
-          i, new SimulatedPort(world, process, MAX_VALUE_BYTES, readsOrdinarily, random.split()));
+          i, new SimulatedPort(world, process, MAX_VALUE_BYTES, readsOrdinarily, jobs, random.split()));
     }
   }
 
@@ -226,7 +256,7 @@ public final class RedisWorkload {
         && counters.isIdle()
         && listeners.isIdle()
         && stalled.isIdle()
-        && sizes.isIdle()
+        && sizes.isIdle() && observers.isIdle() && hotKeys.isIdle()
         && ports.stream().allMatch(SimulatedPort::isIdle);
   }
 
@@ -260,7 +290,8 @@ public final class RedisWorkload {
   private List<String> check(
       Collection<StateMachine> groups, String where, long beganNanos, long endedNanos) {
     groups.forEach(group -> StateAudits.requireSound(group, where));
-    StoredTrees stored = new StoredTrees(groups, where);
+    groups.forEach(group -> StateAudits.requireNothingLeft(group, "no lock or intent is left"));
+StoredTrees stored = new StoredTrees(groups, where);
     List<String> withParts = new ArrayList<>();
     for (Shelf shelf : shelves) {
       stored.checkParts(shelf.expiring);

@@ -50,7 +50,12 @@ final class SimulatedPort {
   private static final int MAX_PATIENCE_NANOS = 1_500_000_000;
   private static final Reply TOO_FAST = Reply.error("TRYAGAIN beyond the rate");
 
-  final RouterProcess process;
+  /** How commands of a few records run. */
+enum Jobs { ORDINARY, LARGE,
+/** The port adds no short timeouts or leases, and has no rate limit. */
+LARGE_WITHOUT_FAULTS }
+
+final RouterProcess process; private final boolean hasFaults;
   private final World world;
   private final RedisEngine engine;
   private final SimulatedLoops loops;
@@ -59,16 +64,17 @@ final class SimulatedPort {
   private final SplittableRandom clients;
   private final List<Link> waiting = new ArrayList<>();
   private final Set<ByteString> unavailable = new LinkedHashSet<>();
-  private boolean isSetting;
+  private final List<Runnable> atLargeStep = new ArrayList<>();
+private boolean isSetting;
 
   SimulatedPort(
       World world,
       RouterProcess process,
       int maxValueBytes,
-      boolean readsOrdinarily,
+      boolean readsOrdinarily, Jobs jobs,
       SplittableRandom random) {
     this.world = world;
-    this.process = process;
+    this.process = process; this.hasFaults = jobs != Jobs.LARGE_WITHOUT_FAULTS;
     long skewMillis = random.nextInt(-20, 20);
     this.loops = new SimulatedLoops(world, process, random.split());
     Router router = process.router();
@@ -90,12 +96,12 @@ final class SimulatedPort {
     RollCalls cache = process.openCache();
     this.engine =
         new RedisEngine(
-            new ImpatientRouter(router, random.split(), 5 * random.nextInt(3), unavailable),
+            new ImpatientRouter(router, random.split(), hasFaults ? 5 * random.nextInt(3) : 0, unavailable, this::onLargeStep),
             cache,
             RedisCommands.builder().build(),
             environment,
             () -> maxValueBytes,
-            LargeJobOptions.forHeap(384 << 20),
+            jobs == Jobs.ORDINARY ? LargeJobOptions.forHeap(384 << 20) : new LargeJobOptions(192 << 20, random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),
             new Hits());
     for (SimulatedLoops.Loop each : loops.all) {
       RollCalls own = sessions.isEmpty() ? cache : process.newCache(each::after);
@@ -111,7 +117,12 @@ final class SimulatedPort {
     process.after(nanos, () -> unavailable.remove(stored));
   }
 
-  Link connect() {
+  /** Runs the task once, when a large job next sends a step. */
+void atNextLargeStep(Runnable task) { atLargeStep.add(task); }
+
+private void onLargeStep() { atLargeStep.forEach(process::execute); atLargeStep.clear(); }
+
+Link connect() {
     return new Link(false, false);
   }
 
@@ -213,7 +224,16 @@ final class SimulatedPort {
       });
     }
 
-    boolean isBroken() {
+    /** Passes on the text of the last reply, which is empty if the connection breaks. */
+void ask(List<String> lines, Consumer<String> onLastReply) {
+ send(lines, all -> {
+  String last = all.size() < lines.size() ? "" : RedisText.of(all.getLast());
+  world.trace().event(0, "redis", lines.size(), all.size(), last.hashCode());
+  onLastReply.accept(last);
+ });
+}
+
+boolean isBroken() {
       return isClosed || process.hasEnded();
     }
 
@@ -258,7 +278,7 @@ final class SimulatedPort {
     @Override
     public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
       loop.requireCurrent();
-      return spec.needsCluster() && clients.nextInt(100) == 0 ? TOO_FAST : null;
+      return hasFaults && spec.needsCluster() && clients.nextInt(100) == 0 ? TOO_FAST : null;
     }
 
     @Override

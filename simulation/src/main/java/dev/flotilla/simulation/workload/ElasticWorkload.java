@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.workload;
 
+import java.util.Objects;
+
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -114,7 +116,14 @@ public final class ElasticWorkload extends Workload {
     return added;
   }
 
-  private void repeat(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
+  /** Call it after {@link #addRedis}. */
+public void addLargeJobs(WorkloadPlan plan, boolean onlyHotKeys) {
+ RedisWorkload added = Objects.requireNonNull(redis);
+ added.useLargeJobs(kv.transactions, onlyHotKeys);
+ repeat(added::observeLargeJobs, plan, world.randomStream(25_002, 0));
+}
+
+private void repeat(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
     clients.add(
         new SequentialClient(world, plan, random) {
           @Override

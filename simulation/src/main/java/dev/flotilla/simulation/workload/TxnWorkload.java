@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.workload;
 
+import dev.flotilla.simulation.check.StateAudits;
+
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
@@ -120,7 +122,7 @@ public final class TxnWorkload {
       Host leader = world.isKeyspace(group) ? null : world.leader(group);
       StateMachine machine = leader == null ? null : leader.stateMachine(group);
       if (machine != null) {
-        requireNothingLeft(machine, "no lock or decision is left after the faults");
+        StateAudits.requireNothingLeft(machine, "no lock or decision is left after the faults");
       }
     }
     finalReadsLeft = 2;
@@ -128,16 +130,6 @@ public final class TxnWorkload {
     readUntilAnswered(bank::readAtEnd);
   }
 
-  /** Checks that the slots which a group serves have neither locks nor decisions. */
-  public static void requireNothingLeft(StateMachine machine, String rule) {
-    Query query = Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(9)).build();
-    QueryResult left =
-        Protobufs.parse(QueryResult.parser(), machine.queryOwn(query.toByteArray(), 0));
-    if (left.getStatus() != Status.STATUS_OK
-        || !left.getUnfinished().equals(UnfinishedPage.getDefaultInstance())) {
-      throw new Violation(rule, Protobufs.oneLine(left));
-    }
-  }
 
   private void readUntilAnswered(BiConsumer<TxnCaller, Consumer<Boolean>> read) {
     read.accept(

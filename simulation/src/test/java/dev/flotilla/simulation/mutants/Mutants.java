@@ -27,7 +27,7 @@ final class Mutants {
             QuotaMutants.all(),
             KeyCountMutants.all(),
             CacheMutants.all(),
-            SiteMutants.all())
+            SiteMutants.all(), IntentMutants.all())
         .flatMap(List::stream)
         .toList();
   }

@@ -1,0 +1,17 @@
+package dev.flotilla.simulation.check;
+
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.simulation.world.Violation;
+
+import static dev.flotilla.simulation.world.Protobufs.oneLine;
+
+/** A step of a transaction, with its answer and its group's time. */
+record AppliedStep(int group, long index, long clockMillis, Command command, CommandResult result) {
+  Violation breaks(String rule, String how) {
+    return new Violation(
+        rule,
+        "%s; g%d at %d: {%s} gave {%s}"
+            .formatted(how, group, index, oneLine(command), oneLine(result)));
+  }
+}

@@ -1,0 +1,237 @@
+package dev.flotilla.simulation.check;
+
+import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import dev.flotilla.simulation.world.Violation;
+import java.util.LinkedHashSet;
+import dev.flotilla.proto.kv.v1.LargeStep;
+import dev.flotilla.simulation.world.Mark;
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import java.util.Set;
+import java.util.LinkedHashMap;
+import dev.flotilla.slot.Slots;
+import java.util.HashSet;
+import dev.flotilla.simulation.world.Marks;
+import java.util.function.Predicate;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Status;
+import java.util.HashMap;
+
+import dev.flotilla.proto.kv.v1.Snapshot;
+
+/**
+ * Keeps its own account of the headers and intents of large transactions, for {@link TxnChecker}.
+ * A Resolve does not tell which intents it has ended, so a header's keys count as possibly locked
+ * from its first Resolve to its last.
+ */
+final class IntentChecker {
+  private static final String APPLIED = "intents are applied exactly if a decision lists them";
+  private static final String EXCLUSIVE = "nothing else changes or locks a key with an intent";
+  private static final String PRIMARY = "only its primary lock decides a large transaction";
+
+  /** All large attempts have one ballot, so the random part identifies an attempt. */
+  private record Place(long attempt, int slot) {}
+
+  private static final class Header {
+    final int group;
+    final long number;
+    final Set<ByteString> granted = new LinkedHashSet<>();
+
+    /** The keys of all its Locks. Those that are not granted may have a queued intent. */
+    final Set<ByteString> requested = new LinkedHashSet<>();
+
+    /** The keys whose intents certainly exist, granted or queued. */
+final Set<ByteString> reserved = new LinkedHashSet<>();
+
+long leaseUntilMillis;
+    boolean hasStagedPages;
+    boolean isCommitted;
+    boolean isAborted;
+    boolean isResolving;
+
+    Header(int group, long number) {
+      this.group = group;
+      this.number = number;
+    }
+
+    boolean isOpen() {
+      return !isCommitted && !isAborted && !isResolving;
+    }
+  }
+
+  private final Marks marks;
+  private final SlotOwnership owners;
+  private final Predicate<ByteString> hasOrdinaryLock;
+  private final Map<Place, Header> headers = new LinkedHashMap<>();
+  private final Set<Place> applied = new HashSet<>();
+
+  /** The highest revision at which a large transaction has read each key. */
+  private final Map<ByteString, Long> revisions = new HashMap<>();
+
+  IntentChecker(Marks marks, SlotOwnership owners, Predicate<ByteString> hasOrdinaryLock) {
+    this.marks = marks;
+    this.owners = owners;
+    this.hasOrdinaryLock = hasOrdinaryLock;
+  }
+
+  int headerCount() {
+    return headers.size();
+  }
+
+  boolean mayLock(ByteString key) {
+    return headers.values().stream().anyMatch(header -> header.requested.contains(key));
+  }
+
+  void requireFree(ByteString key) {
+    if (headers.values().stream().anyMatch(it -> !it.isResolving && it.reserved.contains(key))) {
+      throw new Violation(EXCLUSIVE, key.toStringUtf8());
+    }
+  }
+
+  private @Nullable Header header(Attempt attempt, int slot) {
+    return headers.get(new Place(attempt.getRandom(), slot));
+  }
+
+  void stepped(AppliedStep step, LargeStep large) {
+    if (step.result().getStatus() != Status.STATUS_OK) {
+      marks.hitIf(step.result().getStatus() == Status.STATUS_FENCED, Mark.LARGE_STEP_FENCED);
+      return;
+    }
+    for (SlotLock taken : step.result().getLocksList()) {
+      Header header = open(step, new Place(large.getAttempt().getRandom(), taken.getSlot()), taken);
+      if (large.getOpsCount() == 0) {
+        header.leaseUntilMillis = step.clockMillis() + large.getLeaseMillis();
+      }
+    }
+    marks.hitIf(step.result().getMustAbort(), Mark.YOUNGER_ATTEMPT_DIED);
+    for (int i = 0; i < large.getOpsCount(); i++) {
+      ByteString key = CommandOperation.of(large.getOps(i)).key(large.getOps(i));
+      owners.answered(step.group(), step.index(), Slots.of(key), Status.STATUS_OK);
+      Header header = header(large.getAttempt(), Slots.of(key));
+      if (large.getKind() == LargeStep.Kind.KIND_LOCK) {
+        if (header != null) {
+          locked(step, header, key, step.result().getWaitingOpsList().contains(i));
+        }
+      } else if (header == null || !header.granted.contains(key) ) {
+        throw step.breaks(EXCLUSIVE, key.toStringUtf8() + " has no intent");
+      } else if (large.getKind() == LargeStep.Kind.KIND_STAGE) {
+        header.hasStagedPages = true;
+        marks.hit(large.getOps(i).getPut().getKeepParts() ? Mark.EDITED_PAGES_STAGED : Mark.NEW_PAGES_STAGED);
+      }
+    }
+  }
+
+  private static boolean isPrimary(Attempt attempt, int slot) {
+    return attempt.getAnchorSlot() == slot;
+  }
+
+  private Header open(AppliedStep step, Place place, SlotLock taken) {
+    owners.answered(step.group(), step.index(), place.slot, Status.STATUS_OK);
+    Header header = headers.get(place);
+    if (header == null) {
+      owners.written(step.group(), place.slot, taken.getNumber());
+      marks.hitIf(applied.contains(place), Mark.LATE_STEP_CREATED_HEADER);
+      header = new Header(step.group(), taken.getNumber());
+      headers.put(place, header);
+    } else if (header.number != taken.getNumber()) {
+      throw step.breaks(APPLIED, "the header " + header.number + " is lost");
+    } else if (header.isAborted) {
+      throw step.breaks(PRIMARY, "it was aborted");
+    }
+    return header;
+  }
+
+  private void locked(AppliedStep step, Header header, ByteString key, boolean waits) {
+    boolean isFirst = !mayLock(key);
+header.requested.add(key); if (waits) { if (isFirst) { marks.hit(Mark.INTENT_QUEUED); header.reserved.add(key); } } else if (hasOrdinaryLock.test(key)) {
+      throw step.breaks(EXCLUSIVE, key.toStringUtf8() + " has an ordinary lock");
+    } else if (!header.granted.contains(key)) {
+      header.reserved.remove(key); requireFree(key);
+      header.granted.add(key); header.reserved.add(key);
+    }
+  }
+
+  void committed(AppliedStep step, Commit commit) {
+    for (SlotLock listed : commit.getLocksList()) {
+      Header header = header(commit.getAttempt(), listed.getSlot());
+      if (header == null || header.number != listed.getNumber() || header.isAborted) {
+        throw step.breaks(PRIMARY, "the header in slot " + listed.getSlot() + " was aborted");
+      }
+      header.isCommitted = true;
+    }
+    marks.hit(Mark.LARGE_TXN_DECIDED);
+  }
+
+  void commitRefused(AppliedStep step, Commit commit) {
+    marks.hit(Mark.LARGE_COMMIT_FENCED);
+    for (SlotLock listed : commit.getLocksList()) {
+      Header header = header(commit.getAttempt(), listed.getSlot());
+      if (isPrimary(commit.getAttempt(), listed.getSlot()) && header != null && header.number == listed.getNumber() && header.isOpen()) {
+        throw step.breaks(PRIMARY, "it has its primary lock");
+      }
+    }
+  }
+
+  /** Checks an Abort that has found no decision. */
+  void aborted(AppliedStep step, Attempt attempt) {
+    Header primary = header(attempt, attempt.getAnchorSlot());
+    if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) {
+      marks.hit(Mark.ABORT_MET_LEASE);
+    } else if (primary != null && primary.isOpen()) {
+      if (step.clockMillis() < primary.leaseUntilMillis) {
+        throw step.breaks(PRIMARY, "its lease lasts until " + primary.leaseUntilMillis);
+      }
+      primary.isAborted = true;
+      marks.hit(Mark.LEASE_RAN_OUT);
+    }
+  }
+
+  void resolved(AppliedStep step, Resolve resolve) {
+    boolean isLast = step.result().getStatus() == Status.STATUS_OK;
+    long done = isLast ? resolve.getLocksCount() : step.result().getNumber();
+    marks.hitIf(!isLast, Mark.RESOLVE_LEFT_INTENTS);
+    for (int i = 0; i < resolve.getLocksCount() && i <= done; i++) {
+      SlotLock named = resolve.getLocks(i);
+      Place place = new Place(resolve.getAttempt().getRandom(), named.getSlot());
+      Header header = headers.get(place);
+      if (header == null) {
+        continue;
+      }
+      if (header.isCommitted != (named.getNumber() == header.number)) {
+        if (!header.isCommitted || !isPrimary(resolve.getAttempt(), place.slot)) {
+          throw step.breaks(APPLIED, header.isCommitted ? "a listed header is dropped" : "none lists it");
+        }
+        marks.hit(Mark.STALE_ROLLBACK_IGNORED);
+      }
+      header.isResolving = true;
+      if (i < done) {
+        headers.remove(place);
+        if (header.isCommitted) {
+          applied.add(place);
+        }
+        marks.hitIf(header.isCommitted && header.group != step.group(), Mark.INTENTS_MOVED);
+        marks.hitIf(!header.isCommitted && header.hasStagedPages, Mark.STAGED_PAGES_DROPPED);
+      }
+    }
+  }
+
+  boolean needsDecision(Attempt attempt, int slot) {
+    return header(attempt, slot) instanceof Header header && header.isCommitted;
+  }
+
+  /** Checks a snapshot that was answered from the newest state of its group. */
+  void read(Snapshot snapshot, CommandResult answer) {
+    for (int i = 0; i < answer.getResultsCount(); i++) {
+      ByteString key = snapshot.getPart().getOps(i).getRead().getKey();
+      long revision = answer.getResults(i).getRevision();
+      if (revision != 0 && revisions.merge(key, revision, Math::max) > revision) {
+        throw new Violation("a key's revision never goes back", key.toStringUtf8() + " is at " + revision);
+      }
+    }
+  }
+}

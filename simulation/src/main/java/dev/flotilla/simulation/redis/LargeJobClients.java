@@ -1,0 +1,148 @@
+package dev.flotilla.simulation.redis;
+
+import org.jspecify.annotations.Nullable;
+import java.util.List;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.SplittableRandom;
+import dev.flotilla.simulation.world.Mark;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.stream.IntStream;
+import java.util.function.Supplier;
+
+/**
+ * Observes large transactions in ways that a {@link Shelf} cannot: through listings, counts and
+ * keys that expire. Each experiment has new keys, one large job, and a reader that polls meanwhile.
+ */
+final class LargeJobClients {
+  /** A job that writes so many keys is large in every run. */
+  static final int KEYS = 7;
+
+  private static final int COUNTED_DATABASE = 13;
+  private static final int EXPIRING_DATABASE = 14;
+  private static final int MAX_TTL_MILLIS = 60;
+  private static final int MAX_POLLS = 40;
+
+  private final World world;
+  private final SplittableRandom random;
+  private final Supplier<SimulatedPort> ports;
+  private int experiments;
+  private int open;
+
+  /** The keys of {@link #COUNTED_DATABASE} that are known to exist. Nobody deletes them. */
+  private int knownKeys;
+
+  LargeJobClients(World world, SplittableRandom random, Supplier<SimulatedPort> ports) {
+    this.world = world;
+    this.random = random;
+    this.ports = ports;
+  }
+
+  boolean isIdle() {
+    return open == 0;
+  }
+
+  void begin() {
+    if (isIdle()) {
+      String prefix = random.nextBoolean() ? "{" + ++experiments + "}" : ++experiments + ":";
+      if (random.nextBoolean()) {
+        ask(COUNTED_DATABASE, List.of(setAll(prefix)), _ -> {});
+        countOnceVisible(prefix, 0);
+      } else {
+        new Rescue(prefix).begin();
+      }
+    }
+  }
+
+  static String setAll(String prefix) {
+    return IntStream.range(0, KEYS).mapToObj(i -> " " + prefix + i + " 1").collect(Collectors.joining("", "MSET", ""));
+  }
+
+  /** As soon as one key of an MSET can be read, every listing and count must have them all. */
+  private void countOnceVisible(String prefix, int polls) {
+    ask(COUNTED_DATABASE, List.of("GET " + prefix + 0), value -> {
+      if (value.equals("1")) {
+        count(prefix);
+      } else if (polls < MAX_POLLS) {
+        later(polls, () -> countOnceVisible(prefix, polls + 1));
+      }
+    });
+  }
+
+  private void count(String prefix) {
+    knownKeys += KEYS;
+    ask(COUNTED_DATABASE, List.of("KEYS " + prefix + "*"), keys -> {
+      if (keys.startsWith("[") && keys.split(",", -1).length != KEYS) {
+        throw new Violation("a listing has all of a committed transaction", keys);
+      }
+    });
+    ask(COUNTED_DATABASE, List.of("DBSIZE"), size -> {
+      if (size.matches("\\d+") && Integer.parseInt(size) < knownKeys) {
+        throw new Violation("DBSIZE counts all of a committed transaction", size + " of " + knownKeys);
+      }
+    });
+  }
+
+  /** A large job removes the TTL of a key at about the time at which the key expires. */
+  private final class Rescue {
+    private final String prefix;
+    private final String key;
+    private boolean isAnswered;
+    private boolean isRescued;
+    private @Nullable String missedBy;
+
+    Rescue(String prefix) {
+      this.prefix = prefix;
+      this.key = prefix + "due";
+    }
+
+    void begin() {
+      int ttlMillis = 1 + random.nextInt(MAX_TTL_MILLIS);
+      ask(EXPIRING_DATABASE, List.of("SET " + key + " 1 PX " + ttlMillis), set -> {
+        if (set.equals("OK")) {
+          long dueNanos = world.timeline().nowNanos() + ttlMillis * 1_000_000L;
+          ask(EXPIRING_DATABASE, List.of("MULTI", "PERSIST " + key, setAll(prefix), "EXEC"), reply -> {
+            isAnswered = true;
+            isRescued = reply.equals("[1, OK]");
+            world.marks().hitIf(isRescued && world.timeline().nowNanos() > dueNanos, Mark.KEY_DUE_UNDER_INTENT);
+            poll(0);
+          });
+          poll(0);
+        }
+      });
+    }
+
+    private void poll(int polls) {
+      String read = (random.nextInt(3) == 0 ? "KEYS " + key + "*" : "GET " + key);
+      ask(EXPIRING_DATABASE, List.of(read), reply -> {
+        if (missedBy == null && (reply.equals("null") || reply.equals("[]"))) {
+          missedBy = read;
+        }
+        if (isRescued && missedBy != null) {
+          throw new Violation("an expired key stays absent", missedBy + " missed a key that PERSIST found");
+        }
+        if (!isAnswered && missedBy == null && polls < MAX_POLLS) {
+          later(polls, () -> poll(polls + 1));
+        }
+      });
+    }
+  }
+
+  private void later(int millis, Runnable task) {
+    open++;
+    world.afterMillis(millis, () -> {
+      open--;
+      task.run();
+    });
+  }
+
+  private void ask(int database, List<String> lines, Consumer<String> onLastReply) {
+    open++;
+    ports.get().connectForLong(false).ask(Stream.concat(Stream.of("SELECT " + database), lines.stream()).toList(), reply -> {
+      open--;
+      onLastReply.accept(reply);
+    });
+  }
+}

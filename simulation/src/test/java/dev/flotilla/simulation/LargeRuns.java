@@ -1,0 +1,66 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.simulation.faults.TxnStep;
+import java.util.ArrayList;
+import java.util.List;
+import dev.flotilla.simulation.faults.Fault;
+
+import static dev.flotilla.simulation.ScriptedRuns.cluster;
+import static dev.flotilla.simulation.ScriptedRuns.fault;
+
+import dev.flotilla.simulation.Scenario.Service;
+import dev.flotilla.simulation.faults.Fault.Kind;
+
+/** Short runs in which Redis commands of a few records take the way of large transactions. */
+public final class LargeRuns {
+  private static final int START = 1_000;
+
+  private LargeRuns() {}
+
+  /** Large and ordinary transactions compete for few keys, which both balancers cache. */
+  public static Scenario busy(long seed) {
+    return of(ContendedRuns.busy(seed), List.of());
+  }
+
+  /** Large jobs must finish while other clients write their keys. */
+  public static Scenario hotKeys(long seed) {
+    return busy(seed).with(Service.HOT_KEYS);
+  }
+
+  /** Steps come late and twice, resolvers abort live attempts, and the disks fill up. */
+  public static Scenario lateSteps(long seed) {
+    return of(ContendedRuns.lateSteps(seed), List.of(
+        fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
+        fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 5),
+        fault(Kind.COORDINATOR_STALLS, 1_500, 200, 0, TxnStep.LARGE_COMMIT.amount(false)),
+        fault(Kind.DISKS_IN_RESERVE, 3_600, 9_000, 0, 0)));
+  }
+
+  /** A balancer dies at each step. */
+  public static Scenario deaths(long seed) {
+    List<Fault> faults = new ArrayList<>();
+    for (TxnStep step : TxnStep.LARGE) {
+      faults.add(fault(Kind.COORDINATOR_DIES, START + 300 * faults.size(), 0, 0, step.amount(seed % 2 == 0)));
+    }
+    return of(ContendedRuns.lateSteps(seed), faults);
+  }
+
+  /** Slots move with their intents and staged pages. */
+  public static Scenario moves(long seed) {
+    Scenario run = ContendedRuns.movesOfLocks(seed);
+    return of(run, run.faults());
+  }
+
+  /** Cuts are taken while dead balancers have left intents, before and after their Commits. */
+  public static Scenario cuts(long seed) {
+    List<Fault> faults = new ArrayList<>();
+    for (int atMillis = START; atMillis < 2_000; atMillis += 200) {
+      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.LARGE_COMMIT.amount(faults.size() % 2 == 0)));
+    }
+    return of(ContendedRuns.cuts(seed), faults);
+  }
+
+  private static Scenario of(Scenario run, List<Fault> faults) {
+    return ContendedRuns.ofRedis(run).withFaults(faults).with(Service.LARGE_JOBS);
+  }
+}

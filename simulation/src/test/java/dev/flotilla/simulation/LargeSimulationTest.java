@@ -1,0 +1,59 @@
+package dev.flotilla.simulation;
+
+import java.util.List;
+import dev.flotilla.simulation.world.Mark;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
+import org.slf4j.LoggerFactory;
+import dev.flotilla.simulation.world.Marks;
+import java.util.stream.Stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenarios.Profile;
+
+/** Large transactions under killed balancers, failovers, moves, full disks and restores. */
+@Tag("slow")
+class LargeSimulationTest {
+  /** At least one of each kind of run. */
+  private static final int SEEDS = Math.max(4, SimulationTest.SEEDS / 20);
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  @Test
+  void everythingHoldsOverManySeeds() {
+    assertThat(SimulationTest.run(Profile.LARGE, SEEDS).hits())
+        .containsKeys(Mark.LARGE_TXN_DECIDED, Mark.LEASE_RAN_OUT);
+  }
+
+  @Test
+  void everyRarePathIsReached() {
+    List<RunResult> results =
+        Stream.of(1, 2, 3)
+            .flatMap(seed -> Stream.of(LargeRuns.busy(seed), LargeRuns.hotKeys(seed), LargeRuns.lateSteps(seed), LargeRuns.deaths(seed), LargeRuns.moves(seed), LargeRuns.cuts(seed)))
+            .toList()
+            .parallelStream()
+            .map(Simulation::run)
+            .toList();
+    Marks marks = new Marks();
+    for (RunResult result : results) {
+      assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.LARGE)).isTrue();
+      marks.addAll(result.marks());
+    }
+    assertThat(marks.hits().keySet())
+        .containsAll(Stream.of(Mark.values()).filter(Mark::isOfLargeTransactions).toList());
+  }
+
+  @Test
+  void theSameSeedGivesTheSameRun() {
+    Scenario scenario = LargeRuns.lateSteps(1);
+    assertThat(Simulation.run(scenario).traceHash())
+        .isEqualTo(Simulation.run(scenario).traceHash());
+  }
+}
