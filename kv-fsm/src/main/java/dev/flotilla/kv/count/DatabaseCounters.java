@@ -118,17 +118,19 @@ public final class DatabaseCounters implements KeyListener {
 
   /** Describes each count that differs from the keys in the ordered index. It reads them all. */
   public List<String> audit() {
+    // A read may make the engine write, which it must not do during a scan.
+    List<byte[]> keys = new ArrayList<>();
+    scanIndex(keys::add);
     List<String> wrong = new ArrayList<>();
 
     for (SlotSetCounter counter : List.of(stored, outgoing, incoming)) {
       DatabaseTotals found = new DatabaseTotals();
-      scanIndex(key -> {
+      for (byte[] key : keys) {
         byte[] value = counter.covers(key) ? engine.get(key) : null;
         if (value != null && Databases.of(key) != Databases.NONE) {
           found.add(1, Databases.of(key), DataRecord.parse(value).expiresAtMillis());
         }
-        return true;
-      });
+      }
       for (int database = 0; database < Databases.COUNT; database++) {
         DatabaseCount counted = counter.totals().toProto(database, 0);
         if (!counted.equals(found.toProto(database, 0))) {
