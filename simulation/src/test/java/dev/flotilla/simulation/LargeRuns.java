@@ -1,5 +1,7 @@
 package dev.flotilla.simulation;
 
+import dev.flotilla.simulation.workload.WorkloadPlan;
+
 import dev.flotilla.simulation.faults.TxnStep;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,9 @@ import dev.flotilla.simulation.faults.Fault.Kind;
 /** Short runs in which Redis commands of a few records take the way of large transactions. */
 public final class LargeRuns {
   private static final int START = 1_000;
+
+/** Few and slow, because a balancer runs one large job at a time. */
+private static final WorkloadPlan CLIENTS = new WorkloadPlan(1, 400, 4, 30, 40, 20, 60, 0, 20, 8);
 
   private LargeRuns() {}
 
@@ -61,6 +66,6 @@ public final class LargeRuns {
   }
 
   private static Scenario of(Scenario run, List<Fault> faults) {
-    return ContendedRuns.ofRedis(run).withFaults(faults).with(Service.LARGE_JOBS);
+    return ContendedRuns.ofRedis(run).withFaults(faults).withWorkload(CLIENTS).with(Service.LARGE_JOBS);
   }
 }

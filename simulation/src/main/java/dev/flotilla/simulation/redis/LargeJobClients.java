@@ -22,7 +22,7 @@ final class LargeJobClients {
 
   private static final int COUNTED_DATABASE = 13;
   private static final int EXPIRING_DATABASE = 14;
-  private static final int MAX_TTL_MILLIS = 60;
+  private static final int MAX_TTL_MILLIS = 30;
   private static final int MAX_POLLS = 40;
 
   private final World world;
