@@ -127,8 +127,9 @@ public interface StateMachine extends AutoCloseable {
   record Unfinished(long locks, long decisions, long lockedSinceMillis) {
     public static final Unfinished NONE = new Unfinished(0, 0, 0);
 
+    /** The primary lock of a large transaction may lock no key, and shows only by its age. */
     public boolean isEmpty() {
-      return locks == 0 && decisions == 0;
+      return locks == 0 && decisions == 0 && lockedSinceMillis == 0;
     }
   }
 
