@@ -57,10 +57,12 @@ public record Scenario(
     LISTENERS,
     /** One more Redis client counts and flushes keys, and replicas restart without counters. */
     KEY_COUNTS,
-/** Redis commands of a few records run as large transactions, and more clients observe those. */
-LARGE_JOBS,
-/** Redis's clients only check that large jobs make progress. The run must have no faults. */
-HOT_KEYS
+    /**
+     * Redis commands of a few records run as large transactions, and more clients observe those.
+     */
+    LARGE_JOBS,
+    /** Redis's clients only check that large jobs make progress. The run must have no faults. */
+    HOT_KEYS
   }
 
   public Scenario {

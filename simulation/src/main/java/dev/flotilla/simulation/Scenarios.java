@@ -63,8 +63,10 @@ public final class Scenarios {
           ? drawn.with(Scenario.Service.LISTENERS)
           : drawn;
     }
-    if (profile == Profile.LARGE) { return TxnScenarios.withLargeJobs(draw(seed, Profile.REDIS)); }
-if (profile == Profile.QUOTAS) {
+    if (profile == Profile.LARGE) {
+      return TxnScenarios.withLargeJobs(draw(seed, Profile.REDIS));
+    }
+    if (profile == Profile.QUOTAS) {
       return TxnScenarios.draw(
               seed,
               Math.floorMod(seed, 3) == 0 ? Scenario.Service.TRANSACTIONS : Scenario.Service.REDIS)
@@ -228,8 +230,8 @@ if (profile == Profile.QUOTAS) {
     /** As {@link #TRANSACTIONS}, but the transactions are those of Redis commands. */
     REDIS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /** As {@link #REDIS}, but many commands run as large transactions. */
-LARGE(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
-/** As {@link #REDIS} or {@link #TRANSACTIONS}, with quotas that count, refuse and evict. */
+    LARGE(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    /** As {@link #REDIS} or {@link #TRANSACTIONS}, with quotas that count, refuse and evict. */
     QUOTAS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /** As SWARM, ELASTIC, TRANSACTIONS or REDIS, with two balancers that read through caches. */
     CACHES(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),

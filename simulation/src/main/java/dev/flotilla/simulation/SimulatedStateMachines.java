@@ -114,8 +114,8 @@ final class SimulatedStateMachines implements World.MachineFactory {
   /** Small, so that the state machine also has to flush while the disk is full. */
   private long memtableBytes() {
     // Each flush writes the whole store, and large jobs write many pages.
-long least = scenario.services().contains(Scenario.Service.LARGE_JOBS) ? 8 << 10 : 256;
-return least << DeterministicRandom.below(random.roll(78, 0), 6);
+    long least = scenario.services().contains(Scenario.Service.LARGE_JOBS) ? 8 << 10 : 256;
+    return least << DeterministicRandom.below(random.roll(78, 0), 6);
   }
 
   /** A random write-back cache size, from smaller than a typical batch to rarely full. */

@@ -119,8 +119,11 @@ public final class Simulation {
       if (redis != null && scenario.services().contains(Scenario.Service.ORDINARY_READS)) {
         redis.readOrdinarily();
       }
-      if (scenario.services().contains(Scenario.Service.LARGE_JOBS)) { elastic.addLargeJobs(scenario.workload(), scenario.services().contains(Scenario.Service.HOT_KEYS)); }
-if (transactions != null || redis != null) {
+      if (scenario.services().contains(Scenario.Service.LARGE_JOBS)) {
+        elastic.addLargeJobs(
+            scenario.workload(), scenario.services().contains(Scenario.Service.HOT_KEYS));
+      }
+      if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
         world.setFilter(txnFaults);
         control.hurryMoves();

@@ -1,11 +1,10 @@
 package dev.flotilla.simulation;
 
-import dev.flotilla.simulation.faults.TxnStep;
-
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.FaultPlanner;
 import dev.flotilla.simulation.faults.TxnFaults;
+import dev.flotilla.simulation.faults.TxnStep;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.Topology;
@@ -55,19 +54,29 @@ public final class TxnScenarios {
     return with(clients, base.withFaults(faults).withWorkload(workload), random.nextBoolean());
   }
 
-  /** The same run with large jobs, whose coordinators die and stall. One in three has cached readers. */
-static Scenario withLargeJobs(Scenario base) {
- SplittableRandom random = new SplittableRandom(base.seed() * 41 + 13);
- List<Fault> faults = new ArrayList<>(base.faults());
- for (TxnStep step : TxnStep.LARGE) {
-  faults.add(new Fault(random.nextBoolean() ? Fault.Kind.COORDINATOR_DIES : Fault.Kind.COORDINATOR_STALLS, random.nextInt(Scenarios.FIRST_FAULT_MILLIS, base.chaosMillis()), 50 << random.nextInt(7), 0, 1, step.amount(random.nextBoolean())));
- }
- faults.sort(Comparator.comparingInt(Fault::atMillis));
- Scenario large = base.withFaults(faults).with(Scenario.Service.LARGE_JOBS);
- return random.nextInt(3) == 0 ? CacheScenarios.cached(large) : large;
-}
+  /**
+   * The same run with large jobs, whose coordinators die and stall. One in three has cached
+   * readers.
+   */
+  static Scenario withLargeJobs(Scenario base) {
+    SplittableRandom random = new SplittableRandom(base.seed() * 41 + 13);
+    List<Fault> faults = new ArrayList<>(base.faults());
+    for (TxnStep step : TxnStep.LARGE) {
+      faults.add(
+          new Fault(
+              random.nextBoolean() ? Fault.Kind.COORDINATOR_DIES : Fault.Kind.COORDINATOR_STALLS,
+              random.nextInt(Scenarios.FIRST_FAULT_MILLIS, base.chaosMillis()),
+              50 << random.nextInt(7),
+              0,
+              1,
+              step.amount(random.nextBoolean())));
+    }
+    faults.sort(Comparator.comparingInt(Fault::atMillis));
+    Scenario large = base.withFaults(faults).with(Scenario.Service.LARGE_JOBS);
+    return random.nextInt(3) == 0 ? CacheScenarios.cached(large) : large;
+  }
 
-/**
+  /**
    * The same run with transactions, and with two balancers for them.
    *
    * @param clients those that send the transactions

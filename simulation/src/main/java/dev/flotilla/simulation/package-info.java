@@ -38,6 +38,11 @@
  *   <li>{@code REDIS} has two balancers with pipelines, blocking pops, consumer groups, MULTI,
  *       WATCH and scripts. All replies fit one sequential Redis, and nothing takes effect behind a
  *       refused command. It has no messages or sets, and no tree of more than two levels.
+ *   <li>{@code LARGE} is {@code REDIS} with limits so low that a command of three to seven records
+ *       is a large transaction, in steps of one to three records. Leases end early, steps are
+ *       repeated late, and balancers die at each step. No intent or staged page is left, listings
+ *       and DBSIZE have each transaction whole, and no expired key returns. No job waits for a page
+ *       on its thread.
  *   <li>{@code CACHES} adds two balancers with caches to runs of the other profiles. They pause and
  *       ask deposed leaders, and journals are short. Each cached read has the answers that allow
  *       it, and shows one instant since it began. Connections to the port for stale reads keep to

@@ -1,24 +1,21 @@
 package dev.flotilla.simulation;
 
-import dev.flotilla.simulation.workload.WorkloadPlan;
-
-import dev.flotilla.simulation.faults.TxnStep;
-import java.util.ArrayList;
-import java.util.List;
-import dev.flotilla.simulation.faults.Fault;
-
-import static dev.flotilla.simulation.ScriptedRuns.cluster;
 import static dev.flotilla.simulation.ScriptedRuns.fault;
 
 import dev.flotilla.simulation.Scenario.Service;
+import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.faults.TxnStep;
+import dev.flotilla.simulation.workload.WorkloadPlan;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Short runs in which Redis commands of a few records take the way of large transactions. */
 public final class LargeRuns {
   private static final int START = 1_000;
 
-/** Few and slow, because a balancer runs one large job at a time. */
-private static final WorkloadPlan CLIENTS = new WorkloadPlan(1, 400, 4, 30, 40, 20, 60, 0, 20, 8);
+  /** Few and slow, because a balancer runs one large job at a time. */
+  private static final WorkloadPlan CLIENTS = new WorkloadPlan(1, 400, 4, 30, 40, 20, 60, 0, 20, 8);
 
   private LargeRuns() {}
 
@@ -34,18 +31,26 @@ private static final WorkloadPlan CLIENTS = new WorkloadPlan(1, 400, 4, 30, 40, 
 
   /** Steps come late and twice, resolvers abort live attempts, and the disks fill up. */
   public static Scenario lateSteps(long seed) {
-    return of(ContendedRuns.lateSteps(seed), List.of(
-        fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
-        fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 5),
-        fault(Kind.COORDINATOR_STALLS, 1_500, 200, 0, TxnStep.LARGE_COMMIT.amount(false)),
-        fault(Kind.DISKS_IN_RESERVE, 3_600, 9_000, 0, 0)));
+    return of(
+        ContendedRuns.lateSteps(seed),
+        List.of(
+            fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
+            fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 5),
+            fault(Kind.COORDINATOR_STALLS, 1_500, 200, 0, TxnStep.LARGE_COMMIT.amount(false)),
+            fault(Kind.DISKS_IN_RESERVE, 3_600, 9_000, 0, 0)));
   }
 
   /** A balancer dies at each step. */
   public static Scenario deaths(long seed) {
     List<Fault> faults = new ArrayList<>();
     for (TxnStep step : TxnStep.LARGE) {
-      faults.add(fault(Kind.COORDINATOR_DIES, START + 300 * faults.size(), 0, 0, step.amount(seed % 2 == 0)));
+      faults.add(
+          fault(
+              Kind.COORDINATOR_DIES,
+              START + 300 * faults.size(),
+              0,
+              0,
+              step.amount(seed % 2 == 0)));
     }
     return of(ContendedRuns.lateSteps(seed), faults);
   }
@@ -60,12 +65,21 @@ private static final WorkloadPlan CLIENTS = new WorkloadPlan(1, 400, 4, 30, 40, 
   public static Scenario cuts(long seed) {
     List<Fault> faults = new ArrayList<>();
     for (int atMillis = START; atMillis < 2_000; atMillis += 200) {
-      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.LARGE_COMMIT.amount(faults.size() % 2 == 0)));
+      faults.add(
+          fault(
+              Kind.COORDINATOR_DIES,
+              atMillis,
+              0,
+              0,
+              TxnStep.LARGE_COMMIT.amount(faults.size() % 2 == 0)));
     }
     return of(ContendedRuns.cuts(seed), faults);
   }
 
   private static Scenario of(Scenario run, List<Fault> faults) {
-    return ContendedRuns.ofRedis(run).withFaults(faults).withWorkload(CLIENTS).with(Service.LARGE_JOBS);
+    return ContendedRuns.ofRedis(run)
+        .withFaults(faults)
+        .withWorkload(CLIENTS)
+        .with(Service.LARGE_JOBS);
   }
 }

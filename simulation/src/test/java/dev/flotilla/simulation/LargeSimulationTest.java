@@ -1,19 +1,18 @@
 package dev.flotilla.simulation;
 
-import java.util.List;
-import dev.flotilla.simulation.world.Mark;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import org.slf4j.LoggerFactory;
-import dev.flotilla.simulation.world.Marks;
-import java.util.stream.Stream;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Large transactions under killed balancers, failovers, moves, full disks and restores. */
 @Tag("slow")
@@ -36,7 +35,14 @@ class LargeSimulationTest {
   void everyRarePathIsReached() {
     List<RunResult> results =
         Stream.of(1, 2, 3)
-            .flatMap(seed -> Stream.of(LargeRuns.busy(seed), LargeRuns.hotKeys(seed), LargeRuns.lateSteps(seed), LargeRuns.deaths(seed), LargeRuns.moves(seed), LargeRuns.cuts(seed)))
+            .flatMap(seed ->
+                Stream.of(
+                    LargeRuns.busy(seed),
+                    LargeRuns.hotKeys(seed),
+                    LargeRuns.lateSteps(seed),
+                    LargeRuns.deaths(seed),
+                    LargeRuns.moves(seed),
+                    LargeRuns.cuts(seed)))
             .toList()
             .parallelStream()
             .map(Simulation::run)

@@ -1,7 +1,5 @@
 package dev.flotilla.simulation.backup;
 
-import dev.flotilla.proto.kv.v1.Status;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
@@ -32,6 +30,7 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.QuotaList;
+import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.proto.source.v1.CutGroup;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -229,10 +228,10 @@ final class RestoreCheck {
     if (redis != null && cut != null) {
       redis.checkRestored(
           machines.headMap(Topology.KEYSPACE).values(), cut.beganNanos(), cut.endedNanos());
-for (Command commit : redis.largeCommitsAfter(cut.endedNanos())) {
- int anchor = state.slots().groupOf(commit.getCommit().getAttempt().getAnchorSlot());
- requireRefused(Objects.requireNonNull(machines.get(anchor)), commit);
-}
+      for (Command commit : redis.largeCommitsAfter(cut.endedNanos())) {
+        int anchor = state.slots().groupOf(commit.getCommit().getAttempt().getAnchorSlot());
+        requireRefused(Objects.requireNonNull(machines.get(anchor)), commit);
+      }
     }
     checkNumbers(machines, owner);
     quotas.ifPresent(
@@ -240,14 +239,19 @@ for (Command commit : redis.largeCommitsAfter(cut.endedNanos())) {
     return found;
   }
 
-  /** The coordinator of a large transaction may outlive the restore that has dropped its intents. */
-private void requireRefused(StateMachine anchor, Command commit) {
- CommandResult result = Protobufs.parse(CommandResult.parser(), apply(anchor, commit.toByteArray()));
- if (result.getStatus() != Status.STATUS_FENCED) { throw new Violation("a restore removes every primary lock", Protobufs.oneLine(result)); }
- world.marks().hit(Mark.LARGE_COMMIT_REFUSED_AFTER_RESTORE);
-}
+  /**
+   * The coordinator of a large transaction may outlive the restore that has dropped its intents.
+   */
+  private void requireRefused(StateMachine anchor, Command commit) {
+    CommandResult result =
+        Protobufs.parse(CommandResult.parser(), apply(anchor, commit.toByteArray()));
+    if (result.getStatus() != Status.STATUS_FENCED) {
+      throw new Violation("a restore removes every primary lock", Protobufs.oneLine(result));
+    }
+    world.marks().hit(Mark.LARGE_COMMIT_REFUSED_AFTER_RESTORE);
+  }
 
-private static Optional<ByteString> quotasIn(List<Replay> old) {
+  private static Optional<ByteString> quotasIn(List<Replay> old) {
     return old.stream()
         .filter(group -> !group.isKv() && group.name().equals(GroupView.META))
         .findFirst()

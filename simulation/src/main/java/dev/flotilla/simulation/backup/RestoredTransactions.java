@@ -1,7 +1,5 @@
 package dev.flotilla.simulation.backup;
 
-import dev.flotilla.simulation.check.StateAudits;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -10,6 +8,7 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.check.StateAudits;
 import dev.flotilla.simulation.check.TxnChecker.Decided;
 import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.world.Mark;

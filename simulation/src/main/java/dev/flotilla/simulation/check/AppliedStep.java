@@ -1,10 +1,10 @@
 package dev.flotilla.simulation.check;
 
-import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.simulation.world.Violation;
-
 import static dev.flotilla.simulation.world.Protobufs.oneLine;
+
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.simulation.world.Violation;
 
 /** A step of a transaction, with its answer and its group's time. */
 record AppliedStep(int group, long index, long clockMillis, Command command, CommandResult result) {

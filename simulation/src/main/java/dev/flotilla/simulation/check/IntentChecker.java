@@ -1,32 +1,31 @@
 package dev.flotilla.simulation.check;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
-import dev.flotilla.simulation.world.Violation;
-import java.util.LinkedHashSet;
-import dev.flotilla.proto.kv.v1.LargeStep;
-import dev.flotilla.simulation.world.Mark;
 import com.google.protobuf.ByteString;
-import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.Attempt;
-import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.CommandResult;
-import java.util.Set;
-import java.util.LinkedHashMap;
-import dev.flotilla.slot.Slots;
-import java.util.HashSet;
-import dev.flotilla.simulation.world.Marks;
-import java.util.function.Predicate;
 import dev.flotilla.proto.kv.v1.Commit;
-import dev.flotilla.proto.kv.v1.Status;
-import java.util.HashMap;
-
+import dev.flotilla.proto.kv.v1.LargeStep;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Snapshot;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.slot.Slots;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps its own account of the headers and intents of large transactions, for {@link TxnChecker}.
- * A Resolve does not tell which intents it has ended, so a header's keys count as possibly locked
+ * Keeps its own account of the headers and intents of large transactions, for {@link TxnChecker}. A
+ * Resolve does not tell which intents it has ended, so a header's keys count as possibly locked
  * from its first Resolve to its last.
  */
 final class IntentChecker {
@@ -46,9 +45,9 @@ final class IntentChecker {
     final Set<ByteString> requested = new LinkedHashSet<>();
 
     /** The keys whose intents certainly exist, granted or queued. */
-final Set<ByteString> reserved = new LinkedHashSet<>();
+    final Set<ByteString> reserved = new LinkedHashSet<>();
 
-long leaseUntilMillis;
+    long leaseUntilMillis;
     boolean hasStagedPages;
     boolean isCommitted;
     boolean isAborted;
@@ -117,11 +116,14 @@ long leaseUntilMillis;
         if (header != null) {
           locked(step, header, key, step.result().getWaitingOpsList().contains(i));
         }
-      } else if (header == null || !header.granted.contains(key) ) {
+      } else if (header == null || !header.granted.contains(key)) {
         throw step.breaks(EXCLUSIVE, key.toStringUtf8() + " has no intent");
       } else if (large.getKind() == LargeStep.Kind.KIND_STAGE) {
         header.hasStagedPages = true;
-        marks.hit(large.getOps(i).getPut().getKeepParts() ? Mark.EDITED_PAGES_STAGED : Mark.NEW_PAGES_STAGED);
+        marks.hit(
+            large.getOps(i).getPut().getKeepParts()
+                ? Mark.EDITED_PAGES_STAGED
+                : Mark.NEW_PAGES_STAGED);
       }
     }
   }
@@ -148,11 +150,19 @@ long leaseUntilMillis;
 
   private void locked(AppliedStep step, Header header, ByteString key, boolean waits) {
     boolean isFirst = !mayLock(key);
-header.requested.add(key); if (waits) { if (isFirst) { marks.hit(Mark.INTENT_QUEUED); header.reserved.add(key); } } else if (hasOrdinaryLock.test(key)) {
+    header.requested.add(key);
+    if (waits) {
+      if (isFirst) {
+        marks.hit(Mark.INTENT_QUEUED);
+        header.reserved.add(key);
+      }
+    } else if (hasOrdinaryLock.test(key)) {
       throw step.breaks(EXCLUSIVE, key.toStringUtf8() + " has an ordinary lock");
     } else if (!header.granted.contains(key)) {
-      header.reserved.remove(key); requireFree(key);
-      header.granted.add(key); header.reserved.add(key);
+      header.reserved.remove(key);
+      requireFree(key);
+      header.granted.add(key);
+      header.reserved.add(key);
     }
   }
 
@@ -171,7 +181,10 @@ header.requested.add(key); if (waits) { if (isFirst) { marks.hit(Mark.INTENT_QUE
     marks.hit(Mark.LARGE_COMMIT_FENCED);
     for (SlotLock listed : commit.getLocksList()) {
       Header header = header(commit.getAttempt(), listed.getSlot());
-      if (isPrimary(commit.getAttempt(), listed.getSlot()) && header != null && header.number == listed.getNumber() && header.isOpen()) {
+      if (isPrimary(commit.getAttempt(), listed.getSlot())
+          && header != null
+          && header.number == listed.getNumber()
+          && header.isOpen()) {
         throw step.breaks(PRIMARY, "it has its primary lock");
       }
     }
@@ -204,7 +217,8 @@ header.requested.add(key); if (waits) { if (isFirst) { marks.hit(Mark.INTENT_QUE
       }
       if (header.isCommitted != (named.getNumber() == header.number)) {
         if (!header.isCommitted || !isPrimary(resolve.getAttempt(), place.slot)) {
-          throw step.breaks(APPLIED, header.isCommitted ? "a listed header is dropped" : "none lists it");
+          throw step.breaks(
+              APPLIED, header.isCommitted ? "a listed header is dropped" : "none lists it");
         }
         marks.hit(Mark.STALE_ROLLBACK_IGNORED);
       }
@@ -230,7 +244,8 @@ header.requested.add(key); if (waits) { if (isFirst) { marks.hit(Mark.INTENT_QUE
       ByteString key = snapshot.getPart().getOps(i).getRead().getKey();
       long revision = answer.getResults(i).getRevision();
       if (revision != 0 && revisions.merge(key, revision, Math::max) > revision) {
-        throw new Violation("a key's revision never goes back", key.toStringUtf8() + " is at " + revision);
+        throw new Violation(
+            "a key's revision never goes back", key.toStringUtf8() + " is at " + revision);
       }
     }
   }

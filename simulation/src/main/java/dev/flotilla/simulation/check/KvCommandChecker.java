@@ -108,7 +108,8 @@ public final class KvCommandChecker implements CommandChecker {
         }
       }
       case BATCH -> checkBatch(index, command, result);
-      case PREPARE, COMMIT, RESOLVE, FORGET, ABORT, LARGE_STEP -> transactions.stepped(new AppliedStep(group, index, clockMillis, command, result));
+      case PREPARE, COMMIT, RESOLVE, FORGET, ABORT, LARGE_STEP ->
+          transactions.stepped(new AppliedStep(group, index, clockMillis, command, result));
       case TICK -> marks.hit(Mark.KEY_EXPIRED);
       case OP_NOT_SET -> {}
       default -> checkAppliedOnce(index, keyOf(command), command, result);
@@ -247,8 +248,10 @@ public final class KvCommandChecker implements CommandChecker {
   @Override
   public void queried(int node, long index, byte[] queryBytes, byte[] result) {
     Query query = parse(Query.parser(), queryBytes);
-    if (query.getSnapshot().hasOwner() && index == lastIndex) { transactions.readByOwner(query, parse(QueryResult.parser(), result)); }
-if (!query.hasGet() && !query.hasList()) {
+    if (query.getSnapshot().hasOwner() && index == lastIndex) {
+      transactions.readByOwner(query, parse(QueryResult.parser(), result));
+    }
+    if (!query.hasGet() && !query.hasList()) {
       return;
     }
     QueryResult answer = parse(QueryResult.parser(), result);

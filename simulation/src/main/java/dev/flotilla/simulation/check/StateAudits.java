@@ -1,15 +1,14 @@
 package dev.flotilla.simulation.check;
 
-import dev.flotilla.proto.kv.v1.QueryResult;
-import dev.flotilla.proto.kv.v1.UnfinishedPage;
-import dev.flotilla.simulation.world.Protobufs;
-import dev.flotilla.proto.kv.v1.ListUnfinished;
-import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.kv.v1.Query;
-
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.StateAudit;
+import dev.flotilla.proto.kv.v1.ListUnfinished;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.UnfinishedPage;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import java.util.List;
 
@@ -27,7 +26,7 @@ public final class StateAudits {
   }
 
   /** No lock, header of intents or decision may be stored. */
-public static void requireNothingLeft(StateMachine machine, String rule) {
+  public static void requireNothingLeft(StateMachine machine, String rule) {
     Query query = Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(9)).build();
     QueryResult left =
         Protobufs.parse(QueryResult.parser(), machine.queryOwn(query.toByteArray(), 0));
@@ -35,9 +34,12 @@ public static void requireNothingLeft(StateMachine machine, String rule) {
         || !left.getUnfinished().equals(UnfinishedPage.getDefaultInstance())) {
       throw new Violation(rule, Protobufs.oneLine(left));
     }
-}
+  }
 
-/** Each part must belong to a key or an intent, or be due for the sweep, and the indexes must be complete. */
+  /**
+   * Each part must belong to a key or an intent, or be due for the sweep, and the indexes must be
+   * complete.
+   */
   public static void requireSound(StateMachine machine, String where) {
     StateMachine real =
         machine instanceof CheckedStateMachine checked ? checked.machine() : machine;

@@ -79,7 +79,7 @@ public final class TxnChecker {
   private final Marks marks;
   private final SlotOwnership owners;
   private final KeyHistory history;
-private final IntentChecker intents;
+  private final IntentChecker intents;
   private final Map<Place, Lock> locks = new HashMap<>();
   private final Set<Place> released = new HashSet<>();
   private final SortedMap<ByteString, Lock> lockedKeys = new TreeMap<>(RangeOrder.BYTES);
@@ -93,7 +93,7 @@ private final IntentChecker intents;
     this.marks = world.marks();
     this.owners = owners;
     this.history = history;
-this.intents = new IntentChecker(marks, owners, lockedKeys::containsKey);
+    this.intents = new IntentChecker(marks, owners, lockedKeys::containsKey);
   }
 
   /** The locks and decisions that are left; empty if there are none. */
@@ -103,7 +103,8 @@ this.intents = new IntentChecker(marks, owners, lockedKeys::containsKey);
         : List.of(
             "%d decisions and %d headers are left, and locks on %s"
                 .formatted(
-                    decisions.size(), intents.headerCount(),
+                    decisions.size(),
+                    intents.headerCount(),
                     lockedKeys.keySet().stream().map(ByteString::toStringUtf8).toList()));
   }
 
@@ -123,7 +124,9 @@ this.intents = new IntentChecker(marks, owners, lockedKeys::containsKey);
   }
 
   /** Checks a step that a group has applied. */
-  void stepped(AppliedStep step) { Command command = step.command(); switch (step.result().getStatus()) {
+  void stepped(AppliedStep step) {
+    Command command = step.command();
+    switch (step.result().getStatus()) {
       case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> refused(step);
       case STATUS_SESSION_EXPIRED -> marks.hit(Mark.SESSION_EXPIRED);
       case STATUS_INVALID -> throw step.breaks("the steps of transactions are valid", "refused");
@@ -131,7 +134,7 @@ this.intents = new IntentChecker(marks, owners, lockedKeys::containsKey);
         switch (command.getOpCase()) {
           case PREPARE -> prepared(step, command.getPrepare());
           case LARGE_STEP -> intents.stepped(step, command.getLargeStep());
-case COMMIT -> committed(step, command.getCommit());
+          case COMMIT -> committed(step, command.getCommit());
           case RESOLVE -> resolved(step, command.getResolve());
           case FORGET -> command.getForget().getAttemptsList().forEach(it -> forgot(step, it));
           default -> aborted(step, command.getAbort().getAttempt());
@@ -154,13 +157,14 @@ case COMMIT -> committed(step, command.getCommit());
   void metLock(ByteString key, Mark mark) {
     marks.hit(mark);
     marks.hitIf(intents.mayLock(key), Mark.WRITE_MET_INTENT);
-if (!lockedKeys.containsKey(key) && !intents.mayLock(key)) {
+    if (!lockedKeys.containsKey(key) && !intents.mayLock(key)) {
       throw new Violation(APPLIED, key.toStringUtf8() + " is still locked after its Resolve");
     }
   }
 
   /** A plain write was evaluated. */
-  void written(int group, long index, ByteString key) { intents.requireFree(key);
+  void written(int group, long index, ByteString key) {
+    intents.requireFree(key);
     if (lockedKeys.containsKey(key)) {
       throw new Violation(
           UNCHANGED, "g%d at %d writes %s".formatted(group, index, key.toStringUtf8()));
@@ -168,9 +172,11 @@ if (!lockedKeys.containsKey(key) && !intents.mayLock(key)) {
   }
 
   /** Checks a read by a large transaction, from the newest state of its group. */
-void readByOwner(Query query, QueryResult answer) { intents.read(query.getSnapshot(), answer.getEvaluated()); }
+  void readByOwner(Query query, QueryResult answer) {
+    intents.read(query.getSnapshot(), answer.getEvaluated());
+  }
 
-/** Checks a Get that was answered from the newest state of the key's group. */
+  /** Checks a Get that was answered from the newest state of the key's group. */
   void read(Query query, QueryResult answer) {
     Lock lock = lockedKeys.get(query.getGet().getKey());
     if (lock == null || query.getIgnoresLocks()) {
@@ -195,7 +201,8 @@ void readByOwner(Query query, QueryResult answer) { intents.read(query.getSnapsh
   private List<KeyEffect> evaluated(AppliedStep step, Part part, List<CommandResult> results) {
     List<KeyEffect> keys = PartWrites.of(part, results);
     for (KeyEffect key : keys) {
-      requireServed(step, key.slot()); intents.requireFree(key.key());
+      requireServed(step, key.slot());
+      intents.requireFree(key.key());
       if (lockedKeys.containsKey(key.key())) {
         throw step.breaks(UNCHANGED, key.key().toStringUtf8() + " is locked");
       }
@@ -222,7 +229,9 @@ void readByOwner(Query query, QueryResult answer) { intents.read(query.getSnapsh
   private void committed(AppliedStep step, Commit commit) {
     int anchor = commit.getAttempt().getAnchorSlot();
     requireServed(step, anchor);
-    if (step.result().getStatus() == Status.STATUS_FENCED && commit.getLarge()) { intents.commitRefused(step, commit); } else if (step.result().getStatus() == Status.STATUS_FENCED) {
+    if (step.result().getStatus() == Status.STATUS_FENCED && commit.getLarge()) {
+      intents.commitRefused(step, commit);
+    } else if (step.result().getStatus() == Status.STATUS_FENCED) {
       Fence fence = fence(anchor);
       if (step.result().getFence() < fence.ballot) {
         throw step.breaks(FENCES, "it was at " + fence.ballot);
@@ -293,12 +302,19 @@ void readByOwner(Query query, QueryResult answer) { intents.read(query.getSnapsh
   }
 
   private void decide(AppliedStep step, Commit commit) {
-Attempt attempt = commit.getAttempt();
-if (commit.getLarge()) { intents.committed(step, commit); } else { decideLocks(step, commit); }
-decisions.put(new AttemptId(attempt), new Decision(step.group(), attempt, commit.getLocksList())); decided.add(new Decided(world.timeline().nowNanos(), step.command())); marks.hit(Mark.TXN_DECIDED);
-}
+    Attempt attempt = commit.getAttempt();
+    if (commit.getLarge()) {
+      intents.committed(step, commit);
+    } else {
+      decideLocks(step, commit);
+    }
+    decisions.put(
+        new AttemptId(attempt), new Decision(step.group(), attempt, commit.getLocksList()));
+    decided.add(new Decided(world.timeline().nowNanos(), step.command()));
+    marks.hit(Mark.TXN_DECIDED);
+  }
 
-private void decideLocks(AppliedStep step, Commit commit) {
+  private void decideLocks(AppliedStep step, Commit commit) {
     Attempt attempt = commit.getAttempt();
     requireAboveFence(step, attempt);
     for (SlotLock listed : commit.getLocksList()) {
@@ -312,7 +328,6 @@ private void decideLocks(AppliedStep step, Commit commit) {
         }
       }
     }
-    
   }
 
   private void changed(AppliedStep step, KeyEffect key) {
@@ -322,7 +337,8 @@ private void decideLocks(AppliedStep step, Commit commit) {
     }
   }
 
-  private void resolved(AppliedStep step, Resolve resolve) { intents.resolved(step, resolve);
+  private void resolved(AppliedStep step, Resolve resolve) {
+    intents.resolved(step, resolve);
     AttemptId attempt = new AttemptId(resolve.getAttempt());
     for (SlotLock named : resolve.getLocksList()) {
       requireServed(step, named.getSlot());
@@ -374,7 +390,13 @@ private void decideLocks(AppliedStep step, Commit commit) {
     int anchor = attempt.getAnchorSlot();
     requireServed(step, anchor);
     requireDecisionInAnswer(step, attempt);
-    boolean hasDecision = step.result().getLocksCount() > 0; if (!hasDecision) { intents.aborted(step, attempt); } if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) { return; }
+    boolean hasDecision = step.result().getLocksCount() > 0;
+    if (!hasDecision) {
+      intents.aborted(step, attempt);
+    }
+    if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) {
+      return;
+    }
     marks.hit(hasDecision ? Mark.ABORT_FOUND_DECISION : Mark.ATTEMPT_ABORTED);
     if (!hasDecision && attempt.getBallot() > fence(anchor).ballot) {
       fences.put(anchor, new Fence(step.group(), attempt.getBallot()));

@@ -1,13 +1,12 @@
 package dev.flotilla.simulation.control;
 
-import dev.flotilla.proto.kv.v1.Command;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.resolver.LockResolver;
 import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.RouterProcess;
@@ -54,9 +53,11 @@ record HastyResolver(LockResolver.Node node, GroupCalls groups, int patienceMill
   @Override
   public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
     Command.Builder step = Protobufs.parse(Command.parser(), command).toBuilder();
-// Only large transactions have the ballot 1. A step of the usual size would end them at once.
-if (step.getResolve().getAttempt().getBallot() == 1) { step.getResolveBuilder().setMaxRecords(2); }
-return groups.command(group, step.build().toByteString(), timeoutNanos);
+    // Only large transactions have the ballot 1. A step of the usual size would end them at once.
+    if (step.getResolve().getAttempt().getBallot() == 1) {
+      step.getResolveBuilder().setMaxRecords(2);
+    }
+    return groups.command(group, step.build().toByteString(), timeoutNanos);
   }
 
   @Override

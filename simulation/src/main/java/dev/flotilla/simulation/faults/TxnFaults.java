@@ -1,21 +1,20 @@
 package dev.flotilla.simulation.faults;
 
-import dev.flotilla.proto.kv.v1.Resolve;
-import dev.flotilla.proto.kv.v1.Attempt;
-import dev.flotilla.proto.kv.v1.SlotLock;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.simulation.world.Protobufs;
-
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.RequestFilter;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
@@ -28,7 +27,8 @@ import java.util.function.Consumer;
 
 /**
  * Injects faults into the steps of transactions, between a router and its connections. A step
- * arrives late or twice only if its sender was left in doubt, as on a real connection. Large transactions also get {@linkplain #echo echoes}.
+ * arrives late or twice only if its sender was left in doubt, as on a real connection. Large
+ * transactions also get {@linkplain #echo echoes}.
  */
 public final class TxnFaults implements RequestFilter {
   /** No run writes that much, so a node that always had it never came near its last bytes. */
@@ -40,8 +40,8 @@ public final class TxnFaults implements RequestFilter {
   private static final long MAX_READ_DELAY_NANOS = 15_000_000;
   private static final long BEFORE_FREEZE_NANOS = 100_000_000;
   private static final int LATE_TIMEOUT_MILLIS = 1_000;
-private static final int ATTEMPTS_PER_ECHO = 4;
-private static final int MAX_ECHO_MILLIS = 150;
+  private static final int ATTEMPTS_PER_ECHO = 4;
+  private static final int MAX_ECHO_MILLIS = 150;
 
   private static final Reply IN_DOUBT =
       Reply.newBuilder()
@@ -127,8 +127,10 @@ private static final int MAX_ECHO_MILLIS = 150;
         reply -> {
           checkRoom(step, node, reply);
           if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
-            if (troublePercent > 0 && TxnStep.LARGE.contains(step)) { echo(request.build()); }
-strikeBefore(step, true, from, () -> onReply.accept(reply));
+            if (troublePercent > 0 && TxnStep.LARGE.contains(step)) {
+              echo(request.build());
+            }
+            strikeBefore(step, true, from, () -> onReply.accept(reply));
           } else {
             onReply.accept(reply);
           }
@@ -207,22 +209,35 @@ strikeBefore(step, true, from, () -> onReply.accept(reply));
   }
 
   /**
- * Repeats all steps of some large attempts after a fixed delay, because a late Stage or Prepare has an effect only behind a late Lock. Other attempts get a rollback of their primary lock just after the Commit, as from a resolver that aborted a first copy of their Begin.
- */
-private void echo(Request request) {
- Command command = Protobufs.parse(Command.parser(), request.getCommand());
- Attempt attempt = command.hasCommit() ? command.getCommit().getAttempt() : command.getLargeStep().getAttempt();
- SplittableRandom ofAttempt = new SplittableRandom(attempt.getRandom());
- int choice = ofAttempt.nextInt(ATTEMPTS_PER_ECHO);
- if (choice == 0 && command.getLargeStep().getOpsCount() > 0) {
-  world.afterMillis(Math.round(StrictMath.pow(MAX_ECHO_MILLIS, ofAttempt.nextDouble())), () -> arriveLate(request));
- } else if (choice == 1 && command.hasCommit()) {
-  Resolve.Builder rollback = Resolve.newBuilder().setAttempt(attempt).addLocks(SlotLock.newBuilder().setSlot(attempt.getAnchorSlot()));
-  arriveLate(request.toBuilder().setCommand(Command.newBuilder().setResolve(rollback).build().toByteString()).build());
- }
-}
+   * Repeats all steps of some large attempts after a fixed delay, because a late Stage or Prepare
+   * has an effect only behind a late Lock. Other attempts get a rollback of their primary lock just
+   * after the Commit, as from a resolver that aborted a first copy of their Begin.
+   */
+  private void echo(Request request) {
+    Command command = Protobufs.parse(Command.parser(), request.getCommand());
+    Attempt attempt =
+        command.hasCommit()
+            ? command.getCommit().getAttempt()
+            : command.getLargeStep().getAttempt();
+    SplittableRandom ofAttempt = new SplittableRandom(attempt.getRandom());
+    int choice = ofAttempt.nextInt(ATTEMPTS_PER_ECHO);
+    if (choice == 0 && command.getLargeStep().getOpsCount() > 0) {
+      world.afterMillis(
+          Math.round(StrictMath.pow(MAX_ECHO_MILLIS, ofAttempt.nextDouble())),
+          () -> arriveLate(request));
+    } else if (choice == 1 && command.hasCommit()) {
+      Resolve.Builder rollback =
+          Resolve.newBuilder()
+              .setAttempt(attempt)
+              .addLocks(SlotLock.newBuilder().setSlot(attempt.getAnchorSlot()));
+      arriveLate(
+          request.toBuilder()
+              .setCommand(Command.newBuilder().setResolve(rollback).build().toByteString())
+              .build());
+    }
+  }
 
-/** It goes to the group that it was meant for, whoever leads that group by now. */
+  /** It goes to the group that it was meant for, whoever leads that group by now. */
   private void arriveLate(Request request) {
     Host leader = world.leader(request.getGroup());
     if (!healed && leader != null) {

@@ -1,14 +1,13 @@
 package dev.flotilla.simulation.faults;
 
-import java.util.List;
-import java.util.EnumSet;
-
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.RequestOrBuilder;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Protobufs;
+import java.util.EnumSet;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of a transaction at which a fault can strike. */
@@ -19,13 +18,18 @@ public enum TxnStep {
   FORGET(Mark.DIED_AT_FORGET),
   ABORT(Mark.DIED_AT_ABORT),
   SNAPSHOT(Mark.DIED_AT_SNAPSHOT),
-/** Begin or Renew. */
-LEASE(Mark.DIED_AT_LEASE), LOCK(Mark.DIED_AT_LOCK), STAGE(Mark.DIED_AT_STAGE), LARGE_PREPARE(Mark.DIED_AT_LARGE_PREPARE), LARGE_COMMIT(Mark.DIED_AT_LARGE_COMMIT), LARGE_RESOLVE(Mark.DIED_AT_LARGE_RESOLVE);
+  /** Begin or Renew. */
+  LEASE(Mark.DIED_AT_LEASE),
+  LOCK(Mark.DIED_AT_LOCK),
+  STAGE(Mark.DIED_AT_STAGE),
+  LARGE_PREPARE(Mark.DIED_AT_LARGE_PREPARE),
+  LARGE_COMMIT(Mark.DIED_AT_LARGE_COMMIT),
+  LARGE_RESOLVE(Mark.DIED_AT_LARGE_RESOLVE);
 
-public static final List<TxnStep> ORDINARY = List.copyOf(EnumSet.range(PREPARE, SNAPSHOT));
+  public static final List<TxnStep> ORDINARY = List.copyOf(EnumSet.range(PREPARE, SNAPSHOT));
 
-/** The steps of large transactions. */
-public static final List<TxnStep> LARGE = List.copyOf(EnumSet.range(LEASE, LARGE_RESOLVE));
+  /** The steps of large transactions. */
+  public static final List<TxnStep> LARGE = List.copyOf(EnumSet.range(LEASE, LARGE_RESOLVE));
 
   /** The amounts of a fault: each ordinary step before it is sent, and when its answer arrives. */
   public static final int AMOUNTS = 2 * ORDINARY.size();
@@ -40,9 +44,11 @@ public static final List<TxnStep> LARGE = List.copyOf(EnumSet.range(LEASE, LARGE
     return 2 * ordinal() + (answered ? 1 : 0);
   }
 
-  boolean resolves() { return this == RESOLVE || this == LARGE_RESOLVE; }
+  boolean resolves() {
+    return this == RESOLVE || this == LARGE_RESOLVE;
+  }
 
-/** Whether it removes locks or decisions, or is needed for that. */
+  /** Whether it removes locks or decisions, or is needed for that. */
   boolean endsAttempt() {
     return resolves() || this == FORGET || this == ABORT;
   }
@@ -56,8 +62,14 @@ public static final List<TxnStep> LARGE = List.copyOf(EnumSet.range(LEASE, LARGE
       return Protobufs.parse(Query.parser(), request.getQuery()).hasSnapshot() ? SNAPSHOT : null;
     }
     Command command = Protobufs.parse(Command.parser(), request.getCommand());
-return switch (command.getOpCase()) {
-case LARGE_STEP -> switch (command.getLargeStep().getKind()) { case KIND_LOCK -> LOCK; case KIND_STAGE -> STAGE; case KIND_PREPARE -> LARGE_PREPARE; default -> LEASE; };
+    return switch (command.getOpCase()) {
+      case LARGE_STEP ->
+          switch (command.getLargeStep().getKind()) {
+            case KIND_LOCK -> LOCK;
+            case KIND_STAGE -> STAGE;
+            case KIND_PREPARE -> LARGE_PREPARE;
+            default -> LEASE;
+          };
       case PREPARE -> PREPARE;
       case COMMIT -> command.getCommit().getLarge() ? LARGE_COMMIT : COMMIT;
       case RESOLVE -> command.getResolve().getMaxRecords() > 0 ? LARGE_RESOLVE : RESOLVE;

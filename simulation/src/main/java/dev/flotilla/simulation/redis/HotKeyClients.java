@@ -1,13 +1,13 @@
 package dev.flotilla.simulation.redis;
 
 import dev.flotilla.simulation.world.Mark;
-import java.util.ArrayList;
-import java.util.stream.IntStream;
-import java.util.Collections;
-import java.util.List;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 
 /**
  * Checks progress in a run without faults. Small commands write a few keys without a pause, and
@@ -45,8 +45,11 @@ final class HotKeyClients {
     if (!isIdle() || world.groups().stream().anyMatch(group -> world.leader(group) == null)) {
       return;
     }
-    if (++rounds % 5 == 0) { abandon(ports.getFirst(), "left" + rounds + ":"); return; }
-String prefix = rounds % 2 == 0 ? "{hot}" : "hot:";
+    if (++rounds % 5 == 0) {
+      abandon(ports.getFirst(), "left" + rounds + ":");
+      return;
+    }
+    String prefix = rounds % 2 == 0 ? "{hot}" : "hot:";
     for (SimulatedPort port : ports) {
       List<String> job = new ArrayList<>();
       IntStream.range(0, LargeJobClients.KEYS).forEach(i -> job.add("INCR " + prefix + i));
@@ -62,40 +65,65 @@ String prefix = rounds % 2 == 0 ? "{hot}" : "hot:";
   }
 
   /** A client that always times out first must still get its work done. */
-private void abandon(SimulatedPort port, String prefix) {
- SimulatedPort.Link link = port.connectForLong(false);
- open++;
- link.ask(List.of(LargeJobClients.setAll(prefix)), _ -> {});
- port.atNextLargeStep(link::close);
- world.afterMillis(OTHER_KEY_MILLIS, () -> port.connectForLong(false).ask(List.of("GET " + prefix + 0), value -> {
-  open--;
-  if (!value.equals("1")) { throw new Violation("a large job outlives its connection", prefix + "0 is " + value); }
- }));
-}
+  private void abandon(SimulatedPort port, String prefix) {
+    SimulatedPort.Link link = port.connectForLong(false);
+    open++;
+    link.ask(List.of(LargeJobClients.setAll(prefix)), _ -> {});
+    port.atNextLargeStep(link::close);
+    world.afterMillis(
+        OTHER_KEY_MILLIS,
+        () ->
+            port.connectForLong(false)
+                .ask(
+                    List.of("GET " + prefix + 0),
+                    value -> {
+                      open--;
+                      if (!value.equals("1")) {
+                        throw new Violation(
+                            "a large job outlives its connection", prefix + "0 is " + value);
+                      }
+                    }));
+  }
 
-private void write(SimulatedPort port, String prefix) {
+  private void write(SimulatedPort port, String prefix) {
     String one = prefix + random.nextInt(LargeJobClients.KEYS);
-    String line = random.nextBoolean() ? "SET " + one + " 1" : "MSET hot:%s 1 %s 1".formatted(random.nextInt(LargeJobClients.KEYS), one);
-    port.connectForLong(false).ask(List.of(line), _ -> {
-      if (open > 0) {
-        write(port, prefix);
-      } else {
-        writers--;
-      }
-    });
+    String line =
+        random.nextBoolean()
+            ? "SET " + one + " 1"
+            : "MSET hot:%s 1 %s 1".formatted(random.nextInt(LargeJobClients.KEYS), one);
+    port.connectForLong(false)
+        .ask(
+            List.of(line),
+            _ -> {
+              if (open > 0) {
+                write(port, prefix);
+              } else {
+                writers--;
+              }
+            });
   }
 
   private void require(SimulatedPort port, List<String> lines, int withinMillis, String rule) {
     List<String> reply = new ArrayList<>();
     int pauseMillis = random.nextInt(PAUSE_MILLIS);
     open++;
-    world.afterMillis(pauseMillis, () -> port.connectForLong(false).ask(lines, last -> {
- open--;
- reply.add(last);
-}));
-world.afterMillis(pauseMillis + withinMillis, () -> {
- if (reply.isEmpty() || reply.getFirst().startsWith("-")) { throw new Violation(rule, lines + " gave " + reply); }
- world.marks().hitIf(lines.size() > 1, Mark.LARGE_JOB_FINISHED_UNDER_WRITES);
-});
+    world.afterMillis(
+        pauseMillis,
+        () ->
+            port.connectForLong(false)
+                .ask(
+                    lines,
+                    last -> {
+                      open--;
+                      reply.add(last);
+                    }));
+    world.afterMillis(
+        pauseMillis + withinMillis,
+        () -> {
+          if (reply.isEmpty() || reply.getFirst().startsWith("-")) {
+            throw new Violation(rule, lines + " gave " + reply);
+          }
+          world.marks().hitIf(lines.size() > 1, Mark.LARGE_JOB_FINISHED_UNDER_WRITES);
+        });
   }
 }

@@ -1,17 +1,16 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.client.routing.request.GroupAnswer;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.client.routing.request.StepRequest;
-import dev.flotilla.simulation.world.Protobufs;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.simulation.world.Protobufs;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -25,10 +24,14 @@ import java.util.concurrent.CompletableFuture;
  * @param unavailable stored keys whose writes fail as if their group had no leader
  */
 record ImpatientRouter(
-    KvService router, SplittableRandom random, int hastyPercent, Set<ByteString> unavailable, Runnable onLargeStep)
+    KvService router,
+    SplittableRandom random,
+    int hastyPercent,
+    Set<ByteString> unavailable,
+    Runnable onLargeStep)
     implements KvService {
   private static final int MAX_HASTY_NANOS = 10_000_000;
-private static final int MAX_HASTY_LEASE_MILLIS = 30;
+  private static final int MAX_HASTY_LEASE_MILLIS = 30;
 
   private boolean isRefused(KvRequest request) {
     return switch (request) {
@@ -64,20 +67,20 @@ private static final int MAX_HASTY_LEASE_MILLIS = 30;
   }
 
   /** Also cuts the leases of half of the large attempts short, as a wrong clock would. */
-@Override
-public CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
- onLargeStep.run();
-if (hastyPercent > 0 && step.command()) {
-  Command.Builder command = Protobufs.parse(Command.parser(), step.body()).toBuilder();
-  if (command.getLargeStep().getLeaseMillis() > 0 && random.nextBoolean()) {
-   command.getLargeStepBuilder().setLeaseMillis(random.nextInt(MAX_HASTY_LEASE_MILLIS));
-   return router.executeStep(StepRequest.of(command, step.slot(), false), shortened(options));
+  @Override
+  public CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
+    onLargeStep.run();
+    if (hastyPercent > 0 && step.command()) {
+      Command.Builder command = Protobufs.parse(Command.parser(), step.body()).toBuilder();
+      if (command.getLargeStep().getLeaseMillis() > 0 && random.nextBoolean()) {
+        command.getLargeStepBuilder().setLeaseMillis(random.nextInt(MAX_HASTY_LEASE_MILLIS));
+        return router.executeStep(StepRequest.of(command, step.slot(), false), shortened(options));
+      }
+    }
+    return router.executeStep(step, shortened(options));
   }
- }
- return router.executeStep(step, shortened(options));
-}
 
-@Override
+  @Override
   public Layout layout() {
     return router.layout();
   }

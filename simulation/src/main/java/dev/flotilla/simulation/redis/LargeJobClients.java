@@ -1,16 +1,16 @@
 package dev.flotilla.simulation.redis;
 
-import org.jspecify.annotations.Nullable;
-import java.util.List;
+import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
+import java.util.List;
 import java.util.SplittableRandom;
-import dev.flotilla.simulation.world.Mark;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.stream.IntStream;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Observes large transactions in ways that a {@link Shelf} cannot: through listings, counts and
@@ -57,32 +57,44 @@ final class LargeJobClients {
   }
 
   static String setAll(String prefix) {
-    return IntStream.range(0, KEYS).mapToObj(i -> " " + prefix + i + " 1").collect(Collectors.joining("", "MSET", ""));
+    return IntStream.range(0, KEYS)
+        .mapToObj(i -> " " + prefix + i + " 1")
+        .collect(Collectors.joining("", "MSET", ""));
   }
 
   /** As soon as one key of an MSET can be read, every listing and count must have them all. */
   private void countOnceVisible(String prefix, int polls) {
-    ask(COUNTED_DATABASE, List.of("GET " + prefix + 0), value -> {
-      if (value.equals("1")) {
-        count(prefix);
-      } else if (polls < MAX_POLLS) {
-        later(polls, () -> countOnceVisible(prefix, polls + 1));
-      }
-    });
+    ask(
+        COUNTED_DATABASE,
+        List.of("GET " + prefix + 0),
+        value -> {
+          if (value.equals("1")) {
+            count(prefix);
+          } else if (polls < MAX_POLLS) {
+            later(polls, () -> countOnceVisible(prefix, polls + 1));
+          }
+        });
   }
 
   private void count(String prefix) {
     knownKeys += KEYS;
-    ask(COUNTED_DATABASE, List.of("KEYS " + prefix + "*"), keys -> {
-      if (keys.startsWith("[") && keys.split(",", -1).length != KEYS) {
-        throw new Violation("a listing has all of a committed transaction", keys);
-      }
-    });
-    ask(COUNTED_DATABASE, List.of("DBSIZE"), size -> {
-      if (size.matches("\\d+") && Integer.parseInt(size) < knownKeys) {
-        throw new Violation("DBSIZE counts all of a committed transaction", size + " of " + knownKeys);
-      }
-    });
+    ask(
+        COUNTED_DATABASE,
+        List.of("KEYS " + prefix + "*"),
+        keys -> {
+          if (keys.startsWith("[") && keys.split(",", -1).length != KEYS) {
+            throw new Violation("a listing has all of a committed transaction", keys);
+          }
+        });
+    ask(
+        COUNTED_DATABASE,
+        List.of("DBSIZE"),
+        size -> {
+          if (size.matches("\\d+") && Integer.parseInt(size) < knownKeys) {
+            throw new Violation(
+                "DBSIZE counts all of a committed transaction", size + " of " + knownKeys);
+          }
+        });
   }
 
   /** A large job removes the TTL of a key at about the time at which the key expires. */
@@ -100,49 +112,70 @@ final class LargeJobClients {
 
     void begin() {
       int ttlMillis = 1 + random.nextInt(MAX_TTL_MILLIS);
-      ask(EXPIRING_DATABASE, List.of("SET " + key + " 1 PX " + ttlMillis), set -> {
-        if (set.equals("OK")) {
-          long dueNanos = world.timeline().nowNanos() + ttlMillis * 1_000_000L;
-          ask(EXPIRING_DATABASE, List.of("MULTI", "PERSIST " + key, setAll(prefix), "EXEC"), reply -> {
-            isAnswered = true;
-            isRescued = reply.equals("[1, OK]");
-            world.marks().hitIf(isRescued && world.timeline().nowNanos() > dueNanos, Mark.KEY_DUE_UNDER_INTENT);
-            poll(0);
+      ask(
+          EXPIRING_DATABASE,
+          List.of("SET " + key + " 1 PX " + ttlMillis),
+          set -> {
+            if (set.equals("OK")) {
+              long dueNanos = world.timeline().nowNanos() + ttlMillis * 1_000_000L;
+              ask(
+                  EXPIRING_DATABASE,
+                  List.of("MULTI", "PERSIST " + key, setAll(prefix), "EXEC"),
+                  reply -> {
+                    isAnswered = true;
+                    isRescued = reply.equals("[1, OK]");
+                    world
+                        .marks()
+                        .hitIf(
+                            isRescued && world.timeline().nowNanos() > dueNanos,
+                            Mark.KEY_DUE_UNDER_INTENT);
+                    poll(0);
+                  });
+              poll(0);
+            }
           });
-          poll(0);
-        }
-      });
     }
 
     private void poll(int polls) {
       String read = (random.nextInt(3) == 0 ? "KEYS " + key + "*" : "GET " + key);
-      ask(EXPIRING_DATABASE, List.of(read), reply -> {
-        if (missedBy == null && (reply.equals("null") || reply.equals("[]"))) {
-          missedBy = read;
-        }
-        if (isRescued && missedBy != null) {
-          throw new Violation("an expired key stays absent", missedBy + " missed a key that PERSIST found");
-        }
-        if (!isAnswered && missedBy == null && polls < MAX_POLLS) {
-          later(polls, () -> poll(polls + 1));
-        }
-      });
+      ask(
+          EXPIRING_DATABASE,
+          List.of(read),
+          reply -> {
+            if (missedBy == null && (reply.equals("null") || reply.equals("[]"))) {
+              missedBy = read;
+            }
+            if (isRescued && missedBy != null) {
+              throw new Violation(
+                  "an expired key stays absent", missedBy + " missed a key that PERSIST found");
+            }
+            if (!isAnswered && missedBy == null && polls < MAX_POLLS) {
+              later(polls, () -> poll(polls + 1));
+            }
+          });
     }
   }
 
   private void later(int millis, Runnable task) {
     open++;
-    world.afterMillis(millis, () -> {
-      open--;
-      task.run();
-    });
+    world.afterMillis(
+        millis,
+        () -> {
+          open--;
+          task.run();
+        });
   }
 
   private void ask(int database, List<String> lines, Consumer<String> onLastReply) {
     open++;
-    ports.get().connectForLong(false).ask(Stream.concat(Stream.of("SELECT " + database), lines.stream()).toList(), reply -> {
-      open--;
-      onLastReply.accept(reply);
-    });
+    ports
+        .get()
+        .connectForLong(false)
+        .ask(
+            Stream.concat(Stream.of("SELECT " + database), lines.stream()).toList(),
+            reply -> {
+              open--;
+              onLastReply.accept(reply);
+            });
   }
 }

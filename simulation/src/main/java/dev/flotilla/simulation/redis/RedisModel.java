@@ -65,9 +65,11 @@ record RedisModel(TreeMap<String, List<String>> keys) {
     return "OK";
   }
 
-  int copyKey(String from, String to) { return keys.containsKey(from) ? Math.min(1, store(to, elements(from))) : 0; }
+  int copyKey(String from, String to) {
+    return keys.containsKey(from) ? Math.min(1, store(to, elements(from))) : 0;
+  }
 
-int push(String key, List<String> more) {
+  int push(String key, List<String> more) {
     return store(key, Stream.concat(elements(key).stream(), more.stream()).toList());
   }
 

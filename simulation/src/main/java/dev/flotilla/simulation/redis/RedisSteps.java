@@ -1,10 +1,9 @@
 package dev.flotilla.simulation.redis;
 
-import java.util.LinkedHashSet;
-
 import dev.flotilla.simulation.redis.RedisStep.Kind;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Function;
@@ -31,9 +30,11 @@ final class RedisSteps {
   private static final String LOOK =
       "return^{redis.call('GET',ARGV[1]),redis.call('GET',ARGV[2]),redis.call('LLEN',ARGV[3])}";
 
-  private static final String EQUALIZE = "local^s={}^for^i=1,3^do^s[i]=redis.call('GET',ARGV[i+1])^end^if^s[1]~=s[2]^or^s[1]~=s[3]^" + "then^for^i=2,4^do^redis.call('SET',ARGV[i],ARGV[1])^end^end^return^s";
+  private static final String EQUALIZE =
+      "local^s={}^for^i=1,3^do^s[i]=redis.call('GET',ARGV[i+1])^end^if^s[1]~=s[2]^or^s[1]~=s[3]^"
+          + "then^for^i=2,4^do^redis.call('SET',ARGV[i],ARGV[1])^end^end^return^s";
 
-private final SplittableRandom random;
+  private final SplittableRandom random;
   private int values = 100_000;
 
   RedisSteps(SplittableRandom random) {
@@ -100,33 +101,43 @@ private final SplittableRandom random;
   }
 
   /** Draws a step with many keys or pages. */
-RedisStep drawLarge(Shelf shelf) {
- List<String> lists = random.nextBoolean() ? shelf.lists : shelf.lists.reversed();
- String from = lists.getFirst();
- String to = lists.getLast();
- RedisStep copy = write("COPY " + from + " " + to + " REPLACE", model -> model.copyKey(from, to));
- RedisStep rename = write("RENAME " + from + " " + to, model -> model.rename(from, to));
- return switch (random.nextInt(6)) {
-  case 0 -> copy;
-  case 1 -> multi(List.of(push(from, 8), rename));
-  case 2 -> multi(List.of(onLists(shelf), copy, onLists(shelf), onLists(shelf)));
-  case 3 -> putFields(shelf, 0, FIELDS);
-  case 4 -> equalize(shelf);
-  default -> multi(Stream.concat(shelf.strings.stream().map(this::set), Stream.of(command(shelf), command(shelf))).toList());
- };
-}
+  RedisStep drawLarge(Shelf shelf) {
+    List<String> lists = random.nextBoolean() ? shelf.lists : shelf.lists.reversed();
+    String from = lists.getFirst();
+    String to = lists.getLast();
+    RedisStep copy =
+        write("COPY " + from + " " + to + " REPLACE", model -> model.copyKey(from, to));
+    RedisStep rename = write("RENAME " + from + " " + to, model -> model.rename(from, to));
+    return switch (random.nextInt(6)) {
+      case 0 -> copy;
+      case 1 -> multi(List.of(push(from, 8), rename));
+      case 2 -> multi(List.of(onLists(shelf), copy, onLists(shelf), onLists(shelf)));
+      case 3 -> putFields(shelf, 0, FIELDS);
+      case 4 -> equalize(shelf);
+      default ->
+          multi(
+              Stream.concat(
+                      shelf.strings.stream().map(this::set),
+                      Stream.of(command(shelf), command(shelf)))
+                  .toList());
+    };
+  }
 
-/** Makes the strings equal. If another client is faster, its large transaction has no write. */
-private RedisStep equalize(Shelf shelf) {
- String value = value();
- return write(String.join(" ", "EVAL", EQUALIZE, "0", value, String.join(" ", shelf.strings)), model -> {
-  List<@Nullable String> seen = shelf.strings.stream().map(model::get).toList();
-  if (new LinkedHashSet<>(seen).size() > 1) { shelf.strings.forEach(key -> model.set(key, value)); }
-  return seen;
- });
-}
+  /** Makes the strings equal. If another client is faster, its large transaction has no write. */
+  private RedisStep equalize(Shelf shelf) {
+    String value = value();
+    return write(
+        String.join(" ", "EVAL", EQUALIZE, "0", value, String.join(" ", shelf.strings)),
+        model -> {
+          List<@Nullable String> seen = shelf.strings.stream().map(model::get).toList();
+          if (new LinkedHashSet<>(seen).size() > 1) {
+            shelf.strings.forEach(key -> model.set(key, value));
+          }
+          return seen;
+        });
+  }
 
-/** One whose time runs out has found the list empty at some instant. */
+  /** One whose time runs out has found the list empty at some instant. */
   private static RedisStep blockingPop(String list) {
     return write(
         "BLPOP " + list + " 0.1",

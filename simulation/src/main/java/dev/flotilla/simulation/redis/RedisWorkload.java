@@ -1,14 +1,12 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.simulation.check.TxnChecker;
-import dev.flotilla.proto.kv.v1.Command;
-import java.util.function.Supplier;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.simulation.check.StateAudits;
+import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.redis.Shelf.Sent;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
@@ -21,6 +19,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Sends pipelines, MULTIs and scripts through all balancers, and checks what becomes of them. */
@@ -32,7 +31,7 @@ public final class RedisWorkload {
   private static final int MAX_CONNECTIONS = 40;
 
   private static final int MAX_PIPELINE = 4;
-private static final int LATE_COMMITS = 4;
+  private static final int LATE_COMMITS = 4;
 
   private final World world;
   private final SplittableRandom random;
@@ -44,10 +43,10 @@ private static final int LATE_COMMITS = 4;
   private final StalledPipelines stalled;
   private final DatabaseSizeClient sizes;
   private final LargeJobClients observers;
-private final HotKeyClients hotKeys;
-private SimulatedPort.Jobs jobs = SimulatedPort.Jobs.ORDINARY;
-private Supplier<List<TxnChecker.Decided>> decided = List::of;
-private int connections;
+  private final HotKeyClients hotKeys;
+  private SimulatedPort.Jobs jobs = SimulatedPort.Jobs.ORDINARY;
+  private Supplier<List<TxnChecker.Decided>> decided = List::of;
+  private int connections;
   private boolean readsOrdinarily;
 
   public RedisWorkload(World world, SplittableRandom random) {
@@ -62,8 +61,10 @@ private int connections;
     this.listeners = new ListeningSessions(world, world.randomStream(26_102, 0), ports);
     this.stalled = new StalledPipelines(world, world.randomStream(26_103, 0));
     this.sizes = new DatabaseSizeClient(world, world.randomStream(26_104, 0), ports);
-this.observers = new LargeJobClients(world, world.randomStream(26_105, 0), () -> ports.get(random.nextInt(ports.size())));
-this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
+    this.observers =
+        new LargeJobClients(
+            world, world.randomStream(26_105, 0), () -> ports.get(random.nextInt(ports.size())));
+    this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
   }
 
   /** Has all reads go to the leaders. Call it before the first. */
@@ -72,23 +73,31 @@ this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
   }
 
   /** Has commands of a few records run as large transactions. Call it before the first command. */
-public void useLargeJobs(TxnChecker checker, boolean onlyHotKeys) {
- jobs = onlyHotKeys ? SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS : SimulatedPort.Jobs.LARGE;
- decided = checker::decided;
-}
+  public void useLargeJobs(TxnChecker checker, boolean onlyHotKeys) {
+    jobs = onlyHotKeys ? SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS : SimulatedPort.Jobs.LARGE;
+    decided = checker::decided;
+  }
 
-/** Starts a round of the {@link HotKeyClients} or the {@link LargeJobClients}. */
-public void observeLargeJobs() {
- followRestarts();
- if (jobs == SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS) { hotKeys.begin(); } else { observers.begin(); }
-}
+  /** Starts a round of the {@link HotKeyClients} or the {@link LargeJobClients}. */
+  public void observeLargeJobs() {
+    followRestarts();
+    if (jobs == SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS) {
+      hotKeys.begin();
+    } else {
+      observers.begin();
+    }
+  }
 
-/** The first Commits of large transactions after a time. */
-public List<Command> largeCommitsAfter(long nanos) {
- return decided.get().stream().filter(it -> it.atNanos() > nanos && it.commit().getCommit().getLarge()).limit(LATE_COMMITS).map(TxnChecker.Decided::commit).toList();
-}
+  /** The first Commits of large transactions after a time. */
+  public List<Command> largeCommitsAfter(long nanos) {
+    return decided.get().stream()
+        .filter(it -> it.atNanos() > nanos && it.commit().getCommit().getLarge())
+        .limit(LATE_COMMITS)
+        .map(TxnChecker.Decided::commit)
+        .toList();
+  }
 
-/** Has one of the {@link CounterSessions} read or raise a counter. */
+  /** Has one of the {@link CounterSessions} read or raise a counter. */
   public void count() {
     followRestarts();
     counters.begin();
@@ -136,9 +145,13 @@ public List<Command> largeCommitsAfter(long nanos) {
     }
   }
 
-  private RedisStep draw(Shelf shelf) { return jobs == SimulatedPort.Jobs.LARGE && random.nextInt(5) == 0 ? steps.drawLarge(shelf) : steps.draw(shelf); }
+  private RedisStep draw(Shelf shelf) {
+    return jobs == SimulatedPort.Jobs.LARGE && random.nextInt(5) == 0
+        ? steps.drawLarge(shelf)
+        : steps.draw(shelf);
+  }
 
-private void followRestarts() {
+  private void followRestarts() {
     for (int i = 0; i < world.balancers().size(); i++) {
       RouterProcess process = world.balancers().get(i).process();
       if (i < ports.size() && ports.get(i).process.hasEnded()) {
@@ -147,7 +160,9 @@ private void followRestarts() {
         continue;
       }
       ports.add(
-          i, new SimulatedPort(world, process, MAX_VALUE_BYTES, readsOrdinarily, jobs, random.split()));
+          i,
+          new SimulatedPort(
+              world, process, MAX_VALUE_BYTES, readsOrdinarily, jobs, random.split()));
     }
   }
 
@@ -256,7 +271,9 @@ private void followRestarts() {
         && counters.isIdle()
         && listeners.isIdle()
         && stalled.isIdle()
-        && sizes.isIdle() && observers.isIdle() && hotKeys.isIdle()
+        && sizes.isIdle()
+        && observers.isIdle()
+        && hotKeys.isIdle()
         && ports.stream().allMatch(SimulatedPort::isIdle);
   }
 
@@ -291,7 +308,7 @@ private void followRestarts() {
       Collection<StateMachine> groups, String where, long beganNanos, long endedNanos) {
     groups.forEach(group -> StateAudits.requireSound(group, where));
     groups.forEach(group -> StateAudits.requireNothingLeft(group, "no lock or intent is left"));
-StoredTrees stored = new StoredTrees(groups, where);
+    StoredTrees stored = new StoredTrees(groups, where);
     List<String> withParts = new ArrayList<>();
     for (Shelf shelf : shelves) {
       stored.checkParts(shelf.expiring);

@@ -1,6 +1,5 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.redis.runtime.LargeJobOptions;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
@@ -17,6 +16,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.RedisSession;
@@ -51,11 +51,15 @@ final class SimulatedPort {
   private static final Reply TOO_FAST = Reply.error("TRYAGAIN beyond the rate");
 
   /** How commands of a few records run. */
-enum Jobs { ORDINARY, LARGE,
-/** The port adds no short timeouts or leases, and has no rate limit. */
-LARGE_WITHOUT_FAULTS }
+  enum Jobs {
+    ORDINARY,
+    LARGE,
+    /** The port adds no short timeouts or leases, and has no rate limit. */
+    LARGE_WITHOUT_FAULTS
+  }
 
-final RouterProcess process; private final boolean hasFaults;
+  final RouterProcess process;
+  private final boolean hasFaults;
   private final World world;
   private final RedisEngine engine;
   private final SimulatedLoops loops;
@@ -65,16 +69,18 @@ final RouterProcess process; private final boolean hasFaults;
   private final List<Link> waiting = new ArrayList<>();
   private final Set<ByteString> unavailable = new LinkedHashSet<>();
   private final List<Runnable> atLargeStep = new ArrayList<>();
-private boolean isSetting;
+  private boolean isSetting;
 
   SimulatedPort(
       World world,
       RouterProcess process,
       int maxValueBytes,
-      boolean readsOrdinarily, Jobs jobs,
+      boolean readsOrdinarily,
+      Jobs jobs,
       SplittableRandom random) {
     this.world = world;
-    this.process = process; this.hasFaults = jobs != Jobs.LARGE_WITHOUT_FAULTS;
+    this.process = process;
+    this.hasFaults = jobs != Jobs.LARGE_WITHOUT_FAULTS;
     long skewMillis = random.nextInt(-20, 20);
     this.loops = new SimulatedLoops(world, process, random.split());
     Router router = process.router();
@@ -96,12 +102,20 @@ private boolean isSetting;
     RollCalls cache = process.openCache();
     this.engine =
         new RedisEngine(
-            new ImpatientRouter(router, random.split(), hasFaults ? 5 * random.nextInt(3) : 0, unavailable, this::onLargeStep),
+            new ImpatientRouter(
+                router,
+                random.split(),
+                hasFaults ? 5 * random.nextInt(3) : 0,
+                unavailable,
+                this::onLargeStep),
             cache,
             RedisCommands.builder().build(),
             environment,
             () -> maxValueBytes,
-            jobs == Jobs.ORDINARY ? LargeJobOptions.forHeap(384 << 20) : new LargeJobOptions(192 << 20, random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),
+            jobs == Jobs.ORDINARY
+                ? LargeJobOptions.forHeap(384 << 20)
+                : new LargeJobOptions(
+                    192 << 20, random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),
             new Hits());
     for (SimulatedLoops.Loop each : loops.all) {
       RollCalls own = sessions.isEmpty() ? cache : process.newCache(each::after);
@@ -118,11 +132,16 @@ private boolean isSetting;
   }
 
   /** Runs the task once, when a large job next sends a step. */
-void atNextLargeStep(Runnable task) { atLargeStep.add(task); }
+  void atNextLargeStep(Runnable task) {
+    atLargeStep.add(task);
+  }
 
-private void onLargeStep() { atLargeStep.forEach(process::execute); atLargeStep.clear(); }
+  private void onLargeStep() {
+    atLargeStep.forEach(process::execute);
+    atLargeStep.clear();
+  }
 
-Link connect() {
+  Link connect() {
     return new Link(false, false);
   }
 
@@ -225,15 +244,17 @@ Link connect() {
     }
 
     /** Passes on the text of the last reply, which is empty if the connection breaks. */
-void ask(List<String> lines, Consumer<String> onLastReply) {
- send(lines, all -> {
-  String last = all.size() < lines.size() ? "" : RedisText.of(all.getLast());
-  world.trace().event(0, "redis", lines.size(), all.size(), last.hashCode());
-  onLastReply.accept(last);
- });
-}
+    void ask(List<String> lines, Consumer<String> onLastReply) {
+      send(
+          lines,
+          all -> {
+            String last = all.size() < lines.size() ? "" : RedisText.of(all.getLast());
+            world.trace().event(0, "redis", lines.size(), all.size(), last.hashCode());
+            onLastReply.accept(last);
+          });
+    }
 
-boolean isBroken() {
+    boolean isBroken() {
       return isClosed || process.hasEnded();
     }
 

@@ -1,7 +1,5 @@
 package dev.flotilla.simulation.workload;
 
-import java.util.Objects;
-
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -21,6 +19,7 @@ import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -117,13 +116,13 @@ public final class ElasticWorkload extends Workload {
   }
 
   /** Call it after {@link #addRedis}. */
-public void addLargeJobs(WorkloadPlan plan, boolean onlyHotKeys) {
- RedisWorkload added = Objects.requireNonNull(redis);
- added.useLargeJobs(kv.transactions, onlyHotKeys);
- repeat(added::observeLargeJobs, plan, world.randomStream(25_002, 0));
-}
+  public void addLargeJobs(WorkloadPlan plan, boolean onlyHotKeys) {
+    RedisWorkload added = Objects.requireNonNull(redis);
+    added.useLargeJobs(kv.transactions, onlyHotKeys);
+    repeat(added::observeLargeJobs, plan, world.randomStream(25_002, 0));
+  }
 
-private void repeat(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
+  private void repeat(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
     clients.add(
         new SequentialClient(world, plan, random) {
           @Override

@@ -1,18 +1,10 @@
 package dev.flotilla.simulation.workload;
 
-import dev.flotilla.simulation.check.StateAudits;
-
-import dev.flotilla.proto.kv.v1.ListUnfinished;
-import dev.flotilla.proto.kv.v1.Query;
-import dev.flotilla.proto.kv.v1.QueryResult;
-import dev.flotilla.proto.kv.v1.Status;
-import dev.flotilla.proto.kv.v1.UnfinishedPage;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.check.KeyHistory;
+import dev.flotilla.simulation.check.StateAudits;
 import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Protobufs;
-import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,7 +121,6 @@ public final class TxnWorkload {
     readUntilAnswered(lists::readAll);
     readUntilAnswered(bank::readAtEnd);
   }
-
 
   private void readUntilAnswered(BiConsumer<TxnCaller, Consumer<Boolean>> read) {
     read.accept(

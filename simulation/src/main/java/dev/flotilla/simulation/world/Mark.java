@@ -333,9 +333,11 @@ public enum Mark {
     return isBetween(REDIS_CONFLICT, PARTS_RESTORED);
   }
 
-  public boolean isOfLargeTransactions() { return isBetween(LARGE_TXN_DECIDED, DIED_AT_LARGE_RESOLVE); }
+  public boolean isOfLargeTransactions() {
+    return isBetween(LARGE_TXN_DECIDED, DIED_AT_LARGE_RESOLVE);
+  }
 
-public boolean isOfQuotas() {
+  public boolean isOfQuotas() {
     return isBetween(KEY_EVICTED, QUOTA_RESTORED);
   }
 

@@ -1,29 +1,13 @@
 package dev.flotilla.simulation.mutants;
 
-import dev.flotilla.simulation.LargeRuns;
-
-import dev.flotilla.raft.NodeOptions;
-import dev.flotilla.raft.core.RaftOptions;
-import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.ContendedRuns;
+import dev.flotilla.simulation.LargeRuns;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
 import dev.flotilla.simulation.ScriptedRuns;
 import dev.flotilla.simulation.SiteRuns;
-import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
-import dev.flotilla.simulation.workload.WorkloadPlan;
-import dev.flotilla.simulation.world.ClusterPlan;
-import dev.flotilla.simulation.world.LinkConditions;
-import dev.flotilla.simulation.world.Topology;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-import java.util.SortedSet;
-import java.util.SplittableRandom;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 
@@ -296,21 +280,21 @@ enum Focus {
   CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed)))),
 
   /** Large transactions compete with ordinary ones. */
-BUSY_LARGE(new Script(LargeRuns::busy)),
+  BUSY_LARGE(new Script(LargeRuns::busy)),
 
-/** Large transactions must finish under constant writes. */
-HOT_LARGE(new Script(LargeRuns::hotKeys)),
+  /** Large transactions must finish under constant writes. */
+  HOT_LARGE(new Script(LargeRuns::hotKeys)),
 
-/** The steps of large transactions come late, and their leases run out. */
-LATE_LARGE(new Script(LargeRuns::lateSteps)),
+  /** The steps of large transactions come late, and their leases run out. */
+  LATE_LARGE(new Script(LargeRuns::lateSteps)),
 
-/** Slots move with their intents. */
-MOVING_LARGE(new Script(LargeRuns::moves)),
+  /** Slots move with their intents. */
+  MOVING_LARGE(new Script(LargeRuns::moves)),
 
-/** Cuts meet the intents of dead balancers. */
-CUT_LARGE(new Script(LargeRuns::cuts)),
+  /** Cuts meet the intents of dead balancers. */
+  CUT_LARGE(new Script(LargeRuns::cuts)),
 
-/** The key counters meet all faults, and upgrades. */
+  /** The key counters meet all faults, and upgrades. */
   KEY_COUNTS(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.REDIS))),
 
   /** DBSIZE and FLUSHDB meet moves and locks. */
@@ -374,5 +358,4 @@ CUT_LARGE(new Script(LargeRuns::cuts)),
   Scenario scenario(long seed) {
     return script.scenarios.apply(seed);
   }
-
 }

@@ -10,7 +10,16 @@ final class IntentMutants {
   private IntentMutants() {}
 
   static List<Mutant> all() {
-    return Stream.of(ofLocks(), ofReaders(), ofPages(), ofDecisions(), ofLateSteps(), ofProgress(), ofMovesAndRestores()).flatMap(List::stream).toList();
+    return Stream.of(
+            ofLocks(),
+            ofReaders(),
+            ofPages(),
+            ofDecisions(),
+            ofLateSteps(),
+            ofProgress(),
+            ofMovesAndRestores())
+        .flatMap(List::stream)
+        .toList();
   }
 
   private static List<Mutant> ofLocks() {
@@ -18,7 +27,10 @@ final class IntentMutants {
         busy("large-read-without-lock", "a job locks only the keys that it writes")
             .edit("LockingReader", "RedisKeys.ALL_DATABASES.contains(key.name)", "false"),
         busy("large-writers-pass", "writers pass an intent that has no write yet")
-            .edit("LockTable", "held == null ? intents.on(slot, key)", "held == null ? (intents.on(slot, key) instanceof KeyLock it && it.writes() ? it : null)"),
+            .edit(
+                "LockTable",
+                "held == null ? intents.on(slot, key)",
+                "held == null ? (intents.on(slot, key) instanceof KeyLock it && it.writes() ? it : null)"),
         busy("large-lock-ignores-ordinary", "an intent is granted under an ordinary lock")
             .edit("IntentSteps", "records.locks().hasOrdinaryLock(key)", "false"),
         busy("large-lock-ignores-intent", "two attempts hold one key")
@@ -32,7 +44,10 @@ final class IntentMutants {
         busy("large-owner-waits-for-due-key", "a key that falls due blocks its own job")
             .edit("TxnQueries", "!lock.attempt().equals(snapshot.getOwner())", "true"),
         hot("large-revision-of-header", "a key that was locked late gets an older revision")
-            .edit("IntentSteps", "intent.prepared(group.revision(slot),", "intent.prepared(intents.header(slot, attempt).number(),"));
+            .edit(
+                "IntentSteps",
+                "intent.prepared(group.revision(slot),",
+                "intent.prepared(intents.header(slot, attempt).number(),"));
   }
 
   private static List<Mutant> ofReaders() {
@@ -54,7 +69,10 @@ final class IntentMutants {
         busy("large-pages-not-adopted", "a new collection lacks its staged pages")
             .edit("IntentResolution", "root.withParts(staged)", "root"),
         busy("large-root-before-pages", "a root is stored while staged pages remain")
-            .edit("IntentResolution", "staged, root.parts())) {", "staged, root.parts()) && false) {"),
+            .edit(
+                "IntentResolution",
+                "staged, root.parts())) {",
+                "staged, root.parts()) && false) {"),
         busy("large-deleted-page-kept", "an edit in place deletes no page")
             .edit("IntentSteps", "stored != null && stored.parts() != null", "false"),
         busy("large-page-staged-twice", "a copy's stored page replaces the job's edit of it")
@@ -66,27 +84,51 @@ final class IntentMutants {
   private static List<Mutant> ofDecisions() {
     return List.of(
         late("large-begin-comes-last", "the primary lock is stored just before the Commit")
-            .edit("LargeAttempt", "return lease(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);", "return CompletableFuture.allOf(); } public CompletableFuture<?> beginLate() { headers.put(anchorSlot(), 0L); return lease(LargeStep.Kind.KIND_BEGIN);")
-            .edit("LargeCommit", "attempt.commit(messages)", "attempt.beginLate().thenCompose(_ -> attempt.commit(messages))"),
+            .edit(
+                "LargeAttempt",
+                "return lease(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);",
+                "return CompletableFuture.allOf(); } public CompletableFuture<?> beginLate() { headers.put(anchorSlot(), 0L); return lease(LargeStep.Kind.KIND_BEGIN);")
+            .edit(
+                "LargeCommit",
+                "attempt.commit(messages)",
+                "attempt.beginLate().thenCompose(_ -> attempt.commit(messages))"),
         busy("large-commit-before-acknowledgements", "the Commit overtakes a Prepare")
-            .edit("LargeCommit", "attempt.prepare(writes)", "CompletableFuture.completedFuture(attempt.prepare(writes))"),
+            .edit(
+                "LargeCommit",
+                "attempt.prepare(writes)",
+                "CompletableFuture.completedFuture(attempt.prepare(writes))"),
         late("large-commit-after-abort", "a Commit accepts an aborted primary lock")
-            .edit("AnchorSteps", "return primary != null && primary.isUndecided()", "return primary != null"),
+            .edit(
+                "AnchorSteps",
+                "return primary != null && primary.isUndecided()",
+                "return primary != null"),
         late("large-commit-ignores-number", "a Commit accepts a header that a late step created")
-            .edit("AnchorSteps", "return primary != null && primary.isUndecided() &&", "return primary != null && primary.isUndecided() || false &&")
+            .edit(
+                "AnchorSteps",
+                "return primary != null && primary.isUndecided() &&",
+                "return primary != null && primary.isUndecided() || false &&")
             .edit("LargeAttempt", "first != header.getNumber()", "false"),
         late("large-abort-leaves-primary", "an Abort does not mark the primary lock")
             .edit("AnchorSteps", "decidePrimaryLock(attempt, false);", ""),
         late("large-abort-ignores-decision", "an Abort takes a resolved primary lock for an abort")
-            .edit("AnchorSteps", "if (decision != null) { return OK", "if (decision != null && (attempt.getBallot() > 1 || records.intents().header(attempt.getAnchorSlot(), attempt) != null)) { return OK"),
+            .edit(
+                "AnchorSteps",
+                "if (decision != null) { return OK",
+                "if (decision != null && (attempt.getBallot() > 1 || records.intents().header(attempt.getAnchorSlot(), attempt) != null)) { return OK"),
         late("large-rollback-in-doubt", "a Commit without an answer is rolled back")
-            .edit("StepDelivery", "if (failed.outcome().isUnknown()) {", "if (failed.outcome().isUnknown()) { if (true) throw AttemptFailure.locksLost();"),
+            .edit(
+                "StepDelivery",
+                "if (failed.outcome().isUnknown()) {",
+                "if (failed.outcome().isUnknown()) { if (true) throw AttemptFailure.locksLost();"),
         late("large-reads-unconfirmed", "an attempt without writes ends without a Renew")
             .edit("LargeCommit", "attempt.confirm()", "CompletableFuture.allOf()"),
         busy("large-forgotten-early", "a coordinator sends only one Resolve for each slot")
             .edit("LargeAttempt", "result.getStatus() == Status.STATUS_OK ?", "true ?"),
         late("large-resolver-forgets-early", "a resolver sends only one Resolve for each slot")
-            .edit("ResolverCalls", "|| result.get().getStatus() == Status.STATUS_OK", "|| step.hasResolve() || result.get().getStatus() == Status.STATUS_OK"));
+            .edit(
+                "ResolverCalls",
+                "|| result.get().getStatus() == Status.STATUS_OK",
+                "|| step.hasResolve() || result.get().getStatus() == Status.STATUS_OK"));
   }
 
   private static List<Mutant> ofLateSteps() {
@@ -100,9 +142,15 @@ final class IntentMutants {
         late("large-commit-leaves-primary", "a Commit does not mark the primary lock")
             .edit("AnchorSteps", "decidePrimaryLock(commit.getAttempt(), true);", ""),
         late("large-resolve-ignores-number", "a decision commits a header that a late step created")
-            .edit("IntentResolution", "listed.getNumber() == header.number()", "listed.getNumber() != 0"),
+            .edit(
+                "IntentResolution",
+                "listed.getNumber() == header.number()",
+                "listed.getNumber() != 0"),
         late("large-page-id-reused", "a late Stage takes over the pages of a live collection")
-            .edit("IntentSteps", "before.withStaged(group.revision(slot), 0)", "before.withStaged((attempt.getRandom() >>> 8) + put.getKey().hashCode(), 0)"));
+            .edit(
+                "IntentSteps",
+                "before.withStaged(group.revision(slot), 0)",
+                "before.withStaged((attempt.getRandom() >>> 8) + put.getKey().hashCode(), 0)"));
   }
 
   private static List<Mutant> ofProgress() {
@@ -110,17 +158,30 @@ final class IntentMutants {
         hot("large-attempts-deadlock", "a younger attempt waits for an older one")
             .edit("LargeAttempt", "result.getMustAbort()", "false"),
         hot("large-intent-not-queued", "ordinary locks overtake a waiting intent")
-            .edit("LockTable", "held == null ? intents.on(slot, key)", "held == null ? (intents.on(slot, key) instanceof KeyLock it && intents.get(slot, it.attempt(), key).isGranted() ? it : null)"),
-        hot("large-highest-ballot", "an ordinary transaction keeps its locks, and waits for an intent")
+            .edit(
+                "LockTable",
+                "held == null ? intents.on(slot, key)",
+                "held == null ? (intents.on(slot, key) instanceof KeyLock it && intents.get(slot, it.attempt(), key).isGranted() ? it : null)"),
+        hot(
+                "large-highest-ballot",
+                "an ordinary transaction keeps its locks, and waits for an intent")
             .edit("LargeAttempt", "BALLOT = 1;", "BALLOT = Long.MAX_VALUE / 4;"),
         hot("large-job-ends-with-connection", "a job is withdrawn when its client leaves")
             .edit("LargeJob", "job.mustNotCommit()", "job.source.isClosed()"),
         late("large-obeys-fence", "another transaction's abort kills a large attempt")
-            .edit("AnchorSteps", "holdsPrimaryLock(commit) ?", "holdsPrimaryLock(commit) && attempt.getBallot() > records.fence(attempt.getAnchorSlot()).ballot() ?"),
+            .edit(
+                "AnchorSteps",
+                "holdsPrimaryLock(commit) ?",
+                "holdsPrimaryLock(commit) && attempt.getBallot() > records.fence(attempt.getAnchorSlot()).ballot() ?"),
         late("large-lease-ignored", "an Abort succeeds during the lease")
             .edit("AnchorSteps", "group.clockMillis() < primary.leaseUntilMillis()", "false"),
         late("large-lease-not-renewed", "a Renew does not extend the lease")
-            .edit("IntentSteps", ".withLease(untilMillis)", ".withLease(primary == null ? untilMillis : primary.leaseUntilMillis())"),
+            .edit(
+                "IntentSteps",
+                ".withLease(untilMillis)",
+                ".withLease(primary == null ? untilMillis : primary.leaseUntilMillis())"),
+        late("large-empty-header-stays", "the resolver overlooks a primary lock without intents")
+            .edit("StateMachine", "&& lockedSinceMillis == 0", ""),
         of("large-lease-never-ends", Focus.CUT_LARGE, "a dead coordinator keeps its locks")
             .edit("AnchorSteps", "group.clockMillis() < primary.leaseUntilMillis()", "true"));
   }
@@ -128,7 +189,10 @@ final class IntentMutants {
   private static List<Mutant> ofMovesAndRestores() {
     return List.of(
         of("large-headers-lost-in-move", Focus.MOVING_LARGE, "a slot's new owner lacks its headers")
-            .edit("MoveExecutor", "state.acquire(", """
+            .edit(
+                "MoveExecutor",
+                "state.acquire(",
+                """
                 for (byte[] key : List.copyOf(records.locks().locks().keySet())) {
                   if (incoming.slots().get(KeyCodec.slotOf(key)) && key[2] == 0x32) {
                     replace(key, state.get(key), null);
@@ -141,14 +205,23 @@ final class IntentMutants {
         of("large-restore-applies-intents", Focus.CUT_LARGE, "a restore applies undecided intents")
             .edit("KvRestore", "held, commits);", "held, true);"),
         of("large-restore-keeps-primary", Focus.CUT_LARGE, "undecided headers outlast a restore")
-            .edit("KvRestore", "endIntents(state, records, held, commits);", "if (commits) endIntents(state, records, held, true);"));
+            .edit(
+                "KvRestore",
+                "endIntents(state, records, held, commits);",
+                "if (commits) endIntents(state, records, held, true);"));
   }
 
-  private static Mutant busy(String name, String what) { return of(name, Focus.BUSY_LARGE, what); }
+  private static Mutant busy(String name, String what) {
+    return of(name, Focus.BUSY_LARGE, what);
+  }
 
-  private static Mutant hot(String name, String what) { return of(name, Focus.HOT_LARGE, what); }
+  private static Mutant hot(String name, String what) {
+    return of(name, Focus.HOT_LARGE, what);
+  }
 
-  private static Mutant late(String name, String what) { return of(name, Focus.LATE_LARGE, what); }
+  private static Mutant late(String name, String what) {
+    return of(name, Focus.LATE_LARGE, what);
+  }
 
   private static Mutant of(String name, Focus focus, String what) {
     return Mutant.of(name, "large transactions", what).in(focus).within(SEEDS);

@@ -27,7 +27,8 @@ final class Mutants {
             QuotaMutants.all(),
             KeyCountMutants.all(),
             CacheMutants.all(),
-            SiteMutants.all(), IntentMutants.all())
+            SiteMutants.all(),
+            IntentMutants.all())
         .flatMap(List::stream)
         .toList();
   }

@@ -245,12 +245,15 @@ final class IntentModel {
     }
     if (state.at[FAULTS] < setup.faults) {
       for (Call late : calls.subList(0, next + 1)) {
-        explore(state, "unheard " + late.kind + " " + late.key, s -> {
-          s.apply(late);
-          if (!s.equals(state)) {
-            s.at[FAULTS]++;
-          }
-        });
+        explore(
+            state,
+            "unheard " + late.kind + " " + late.key,
+            s -> {
+              s.apply(late);
+              if (!s.equals(state)) {
+                s.at[FAULTS]++;
+              }
+            });
       }
     }
   }
@@ -262,22 +265,28 @@ final class IntentModel {
         explore(state, "list " + slot, s -> s.at[LISTED + slot] = 1);
       }
       if (state.has(LISTED + slot) || !holds(Rule.RESOLVER_LISTS_BEFORE_ABORT)) {
-        explore(state, "ABORT for " + slot, s -> {
-          if (s.abort(slot) == 0) {
-            s.at[ROLLBACK_SENT + slot] = 1;
-          }
-        });
+        explore(
+            state,
+            "ABORT for " + slot,
+            s -> {
+              if (s.abort(slot) == 0) {
+                s.at[ROLLBACK_SENT + slot] = 1;
+              }
+            });
       }
       if (state.has(ROLLBACK_SENT + slot)) {
         explore(state, "roll back " + slot, s -> s.resolve(slot, 0));
       }
       if (state.has(RESOLVE_SENT + slot)) {
-        explore(state, "RESOLVE " + slot, s -> {
-          s.resolve(slot, s.at[RESOLVE_SENT + slot]);
-          if (!s.has(HEADER + slot)) {
-            s.at[CONFIRMED + slot] = 1;
-          }
-        });
+        explore(
+            state,
+            "RESOLVE " + slot,
+            s -> {
+              s.resolve(slot, s.at[RESOLVE_SENT + slot]);
+              if (!s.has(HEADER + slot)) {
+                s.at[CONFIRMED + slot] = 1;
+              }
+            });
       }
     }
     if ((state.has(CONFIRMED) && state.has(CONFIRMED + 1))
@@ -288,13 +297,16 @@ final class IntentModel {
 
   private void exploreRival(State state) {
     if (setup.rival == Rival.RESTORE && state.at[RIVAL_STEPS] < 2) {
-      explore(state, state.has(RIVAL_STEPS) ? "restore" : "cut", s -> {
-        if (s.at[RIVAL_STEPS]++ == 0) {
-          System.arraycopy(s.restored().at, 0, s.at, BACKUP, BACKUP);
-        } else {
-          System.arraycopy(s.at, BACKUP, s.at, 0, BACKUP);
-        }
-      });
+      explore(
+          state,
+          state.has(RIVAL_STEPS) ? "restore" : "cut",
+          s -> {
+            if (s.at[RIVAL_STEPS]++ == 0) {
+              System.arraycopy(s.restored().at, 0, s.at, BACKUP, BACKUP);
+            } else {
+              System.arraycopy(s.at, BACKUP, s.at, 0, BACKUP);
+            }
+          });
     } else if (setup.rival == Rival.WRITER && !state.has(RIVAL_STEPS)) {
       if (!state.has(INTENT + 2) || !holds(Rule.WRITERS_WAIT)) {
         explore(state, "write 2", s -> s.write(VALUE + 2, s.at[VALUE + 2] + 1));
@@ -551,7 +563,8 @@ final class IntentModel {
       }
       // A reader that got the root before Prepare can ask for its page at any later time.
       boolean waits = at[INTENT + COLLECTION] > 0 && holds(Rule.PAGE_READERS_WAIT);
-      require(waits || at[PAGE + at[ROOT_ID]] == at[VALUE + COLLECTION], "a page and its root differ");
+      require(
+          waits || at[PAGE + at[ROOT_ID]] == at[VALUE + COLLECTION], "a page and its root differ");
     }
 
     void judgeEnd(String otherwise) {
