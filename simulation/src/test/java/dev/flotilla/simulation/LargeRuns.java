@@ -36,11 +36,16 @@ public final class LargeRuns {
         List.of(
             fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
             fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 5),
-            fault(Kind.COORDINATOR_STALLS, 1_500, 200, 0, TxnStep.LARGE_COMMIT.amount(false)),
+            fault(Kind.COORDINATOR_DIES, 900, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),fault(Kind.COORDINATOR_DIES, 2_000, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),
             fault(Kind.DISKS_IN_RESERVE, 3_600, 9_000, 0, 0)));
   }
 
-  /** A balancer dies at each step. */
+  /** Few jobs with slow reads, so that keys often fall due between their Lock and their Prepare. */
+public static Scenario quiet(long seed) {
+ return of(ContendedRuns.lateSteps(seed), List.of(fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1), fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 40))).withWorkload(new WorkloadPlan(1, 400, 4, 1_000, 40, 20, 60, 0, 20, 8));
+}
+
+/** A balancer dies at each step. */
   public static Scenario deaths(long seed) {
     List<Fault> faults = new ArrayList<>();
     for (TxnStep step : TxnStep.LARGE) {

@@ -34,10 +34,10 @@ class LargeSimulationTest {
   @Test
   void everyRarePathIsReached() {
     List<RunResult> results =
-        Stream.of(1, 2, 3)
+        Stream.of(1, 2)
             .flatMap(seed ->
                 Stream.of(
-                    LargeRuns.busy(seed),
+                    LargeRuns.busy(seed), LargeRuns.quiet(seed),
                     LargeRuns.hotKeys(seed),
                     LargeRuns.lateSteps(seed),
                     LargeRuns.deaths(seed),

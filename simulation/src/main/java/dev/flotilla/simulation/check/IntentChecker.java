@@ -1,5 +1,9 @@
 package dev.flotilla.simulation.check;
 
+import dev.flotilla.proto.kv.v1.QueryResult;
+
+import dev.flotilla.redis.view.RedisKeys;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -36,7 +40,9 @@ final class IntentChecker {
   /** All large attempts have one ballot, so the random part identifies an attempt. */
   private record Place(long attempt, int slot) {}
 
-  private static final class Header {
+  private record Grant(long attempt, ByteString key) {}
+
+private static final class Header {
     final int group;
     final long number;
     final Set<ByteString> granted = new LinkedHashSet<>();
@@ -53,6 +59,9 @@ final class IntentChecker {
     boolean isAborted;
     boolean isResolving;
 
+/** Whether the stored header certainly has its outcome. */
+boolean hasOutcome;
+
     Header(int group, long number) {
       this.group = group;
       this.number = number;
@@ -67,7 +76,8 @@ final class IntentChecker {
   private final SlotOwnership owners;
   private final Predicate<ByteString> hasOrdinaryLock;
   private final Map<Place, Header> headers = new LinkedHashMap<>();
-  private final Set<Place> applied = new HashSet<>();
+  private final Set<Grant> grants = new HashSet<>();
+private final Set<Place> applied = new HashSet<>();
 
   /** The highest revision at which a large transaction has read each key. */
   private final Map<ByteString, Long> revisions = new HashMap<>();
@@ -116,8 +126,8 @@ final class IntentChecker {
         if (header != null) {
           locked(step, header, key, step.result().getWaitingOpsList().contains(i));
         }
-      } else if (header == null || !header.granted.contains(key)) {
-        throw step.breaks(EXCLUSIVE, key.toStringUtf8() + " has no intent");
+      } else if (header == null || header.hasOutcome || !header.granted.contains(key)) {
+        throw step.breaks(EXCLUSIVE, key.toStringUtf8() + " has no undecided intent");
       } else if (large.getKind() == LargeStep.Kind.KIND_STAGE) {
         header.hasStagedPages = true;
         marks.hit(
@@ -142,8 +152,7 @@ final class IntentChecker {
       headers.put(place, header);
     } else if (header.number != taken.getNumber()) {
       throw step.breaks(APPLIED, "the header " + header.number + " is lost");
-    } else if (header.isAborted) {
-      throw step.breaks(PRIMARY, "it was aborted");
+    } else if (header.hasOutcome) { throw step.breaks(APPLIED, "a header with an outcome accepts a step");
     }
     return header;
   }
@@ -161,7 +170,7 @@ final class IntentChecker {
     } else if (!header.granted.contains(key)) {
       header.reserved.remove(key);
       requireFree(key);
-      header.granted.add(key);
+      header.granted.add(key); grants.add(new Grant(step.command().getLargeStep().getAttempt().getRandom(), key));
       header.reserved.add(key);
     }
   }
@@ -172,7 +181,7 @@ final class IntentChecker {
       if (header == null || header.number != listed.getNumber() || header.isAborted) {
         throw step.breaks(PRIMARY, "the header in slot " + listed.getSlot() + " was aborted");
       }
-      header.isCommitted = true;
+      header.isCommitted = true; header.hasOutcome |= isPrimary(commit.getAttempt(), listed.getSlot());
     }
     marks.hit(Mark.LARGE_TXN_DECIDED);
   }
@@ -199,7 +208,7 @@ final class IntentChecker {
       if (step.clockMillis() < primary.leaseUntilMillis) {
         throw step.breaks(PRIMARY, "its lease lasts until " + primary.leaseUntilMillis);
       }
-      primary.isAborted = true;
+      primary.isAborted = true; primary.hasOutcome = true;
       marks.hit(Mark.LEASE_RAN_OUT);
     }
   }
@@ -222,7 +231,7 @@ final class IntentChecker {
         }
         marks.hit(Mark.STALE_ROLLBACK_IGNORED);
       }
-      header.isResolving = true;
+      header.isResolving = true; header.hasOutcome |= i == 0;
       if (i < done) {
         headers.remove(place);
         if (header.isCommitted) {
@@ -235,14 +244,17 @@ final class IntentChecker {
   }
 
   boolean needsDecision(Attempt attempt, int slot) {
-    return header(attempt, slot) instanceof Header header && header.isCommitted;
+    Header header = header(attempt, slot); return header != null && header.isCommitted;
   }
 
   /** Checks a snapshot that was answered from the newest state of its group. */
-  void read(Snapshot snapshot, CommandResult answer) {
+  void read(Snapshot snapshot, QueryResult result) {
+if (result.getLocked().getAttempt().equals(snapshot.getOwner())) { throw new Violation("a large transaction never waits for itself", result.getLocked().getKey().toStringUtf8()); }
+CommandResult answer = result.getEvaluated();
     for (int i = 0; i < answer.getResultsCount(); i++) {
       ByteString key = snapshot.getPart().getOps(i).getRead().getKey();
-      long revision = answer.getResults(i).getRevision();
+      if (RedisKeys.ALL_DATABASES.contains(key) && !grants.contains(new Grant(snapshot.getOwner().getRandom(), key))) { throw new Violation("a large transaction locks a key before it reads it", key.toStringUtf8()); }
+long revision = answer.getResults(i).getChangeRevision();
       if (revision != 0 && revisions.merge(key, revision, Math::max) > revision) {
         throw new Violation(
             "a key's revision never goes back", key.toStringUtf8() + " is at " + revision);

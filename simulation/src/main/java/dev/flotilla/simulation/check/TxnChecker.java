@@ -173,7 +173,7 @@ public final class TxnChecker {
 
   /** Checks a read by a large transaction, from the newest state of its group. */
   void readByOwner(Query query, QueryResult answer) {
-    intents.read(query.getSnapshot(), answer.getEvaluated());
+    intents.read(query.getSnapshot(), answer);
   }
 
   /** Checks a Get that was answered from the newest state of the key's group. */

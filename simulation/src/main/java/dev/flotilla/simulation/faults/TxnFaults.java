@@ -27,8 +27,7 @@ import java.util.function.Consumer;
 
 /**
  * Injects faults into the steps of transactions, between a router and its connections. A step
- * arrives late or twice only if its sender was left in doubt, as on a real connection. Large
- * transactions also get {@linkplain #echo echoes}.
+ * arrives late or twice only if its sender was left in doubt, as on a real connection. Large transactions also meet {@link StaleSteps}.
  */
 public final class TxnFaults implements RequestFilter {
   /** No run writes that much, so a node that always had it never came near its last bytes. */
@@ -40,8 +39,6 @@ public final class TxnFaults implements RequestFilter {
   private static final long MAX_READ_DELAY_NANOS = 15_000_000;
   private static final long BEFORE_FREEZE_NANOS = 100_000_000;
   private static final int LATE_TIMEOUT_MILLIS = 1_000;
-  private static final int ATTEMPTS_PER_ECHO = 4;
-  private static final int MAX_ECHO_MILLIS = 150;
 
   private static final Reply IN_DOUBT =
       Reply.newBuilder()
@@ -56,14 +53,15 @@ public final class TxnFaults implements RequestFilter {
   private final SimulatedControlPlane plane;
   private final SplittableRandom random;
   private final List<Armed> armed = new ArrayList<>();
-  private int troublePercent;
+  private final StaleSteps stale;
+private int troublePercent;
   private long heldUntilNanos;
   private boolean inReserve;
   private boolean healed;
 
   public TxnFaults(World world, SimulatedControlPlane plane) {
     this.plane = plane;
-    this.world = world;
+    this.world = world; this.stale = new StaleSteps(world, this::arriveLate);
     this.random = world.randomStream(24_000, 0);
   }
 
@@ -128,7 +126,7 @@ public final class TxnFaults implements RequestFilter {
           checkRoom(step, node, reply);
           if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
             if (troublePercent > 0 && TxnStep.LARGE.contains(step)) {
-              echo(request.build());
+              stale.afterAnswer(request.build());
             }
             strikeBefore(step, true, from, () -> onReply.accept(reply));
           } else {
@@ -190,7 +188,7 @@ public final class TxnFaults implements RequestFilter {
     } else if (step == TxnStep.SNAPSHOT && troublePercent > 0) {
       // Only a snapshot whose reads are apart can see half a transaction.
       from.after(random.nextLong(MAX_READ_DELAY_NANOS), () -> send.accept(onReply));
-    } else if (random.nextInt(100) >= troublePercent) {
+    } else if (step == TxnStep.LARGE_COMMIT && troublePercent > 0 && stale.overtake(request)) { from.after(StaleSteps.HEAD_START_NANOS, () -> send.accept(onReply)); } else if (random.nextInt(100) >= troublePercent) {
       send.accept(onReply);
     } else {
       switch (random.nextInt(4)) {
@@ -206,35 +204,6 @@ public final class TxnFaults implements RequestFilter {
       world.afterMillis(delayMillis(), () -> arriveLate(request));
     }
     onReply.accept(IN_DOUBT);
-  }
-
-  /**
-   * Repeats all steps of some large attempts after a fixed delay, because a late Stage or Prepare
-   * has an effect only behind a late Lock. Other attempts get a rollback of their primary lock just
-   * after the Commit, as from a resolver that aborted a first copy of their Begin.
-   */
-  private void echo(Request request) {
-    Command command = Protobufs.parse(Command.parser(), request.getCommand());
-    Attempt attempt =
-        command.hasCommit()
-            ? command.getCommit().getAttempt()
-            : command.getLargeStep().getAttempt();
-    SplittableRandom ofAttempt = new SplittableRandom(attempt.getRandom());
-    int choice = ofAttempt.nextInt(ATTEMPTS_PER_ECHO);
-    if (choice == 0 && command.getLargeStep().getOpsCount() > 0) {
-      world.afterMillis(
-          Math.round(StrictMath.pow(MAX_ECHO_MILLIS, ofAttempt.nextDouble())),
-          () -> arriveLate(request));
-    } else if (choice == 1 && command.hasCommit()) {
-      Resolve.Builder rollback =
-          Resolve.newBuilder()
-              .setAttempt(attempt)
-              .addLocks(SlotLock.newBuilder().setSlot(attempt.getAnchorSlot()));
-      arriveLate(
-          request.toBuilder()
-              .setCommand(Command.newBuilder().setResolve(rollback).build().toByteString())
-              .build());
-    }
   }
 
   /** It goes to the group that it was meant for, whoever leads that group by now. */

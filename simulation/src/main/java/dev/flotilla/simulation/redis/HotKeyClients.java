@@ -59,7 +59,8 @@ final class HotKeyClients {
       require(port, job, JOB_MILLIS, "a large job finishes under constant writes");
       require(port, List.of("INCR cold"), OTHER_KEY_MILLIS, "a large job delays no other key");
     }
-    for (writers = 0; writers < WRITERS; writers++) {
+    // Jobs of a round without writers read what the jobs before them have written.
+for (writers = 0; writers < WRITERS && rounds % 3 != 0; writers++) {
       write(ports.get(writers % ports.size()), prefix);
     }
   }

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.redis;
 
+import java.util.function.Consumer;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
@@ -28,7 +30,7 @@ record ImpatientRouter(
     SplittableRandom random,
     int hastyPercent,
     Set<ByteString> unavailable,
-    Runnable onLargeStep)
+    Consumer<StepRequest> onLargeStep)
     implements KvService {
   private static final int MAX_HASTY_NANOS = 10_000_000;
   private static final int MAX_HASTY_LEASE_MILLIS = 30;
@@ -69,7 +71,7 @@ record ImpatientRouter(
   /** Also cuts the leases of half of the large attempts short, as a wrong clock would. */
   @Override
   public CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
-    onLargeStep.run();
+    onLargeStep.accept(step);
     if (hastyPercent > 0 && step.command()) {
       Command.Builder command = Protobufs.parse(Command.parser(), step.body()).toBuilder();
       if (command.getLargeStep().getLeaseMillis() > 0 && random.nextBoolean()) {

@@ -1,5 +1,7 @@
 package dev.flotilla.simulation.redis;
 
+import java.util.ArrayList;
+
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -28,7 +30,8 @@ final class LargeJobClients {
   private final World world;
   private final SplittableRandom random;
   private final Supplier<SimulatedPort> ports;
-  private int experiments;
+  private final List<String> overwritten = new ArrayList<>();
+private int experiments;
   private int open;
 
   /** The keys of {@link #COUNTED_DATABASE} that are known to exist. Nobody deletes them. */
@@ -48,7 +51,7 @@ final class LargeJobClients {
     if (isIdle()) {
       String prefix = random.nextBoolean() ? "{" + ++experiments + "}" : ++experiments + ":";
       if (random.nextBoolean()) {
-        ask(COUNTED_DATABASE, List.of(setAll(prefix)), _ -> {});
+        createOnce(prefix);
         countOnceVisible(prefix, 0);
       } else {
         new Rescue(prefix).begin();
@@ -56,19 +59,32 @@ final class LargeJobClients {
     }
   }
 
-  static String setAll(String prefix) {
+  private static String getAll(String prefix) { return IntStream.range(0, KEYS).mapToObj(i -> " " + prefix + i).collect(Collectors.joining("", "MGET", "")); }
+
+static String setAll(String prefix) {
     return IntStream.range(0, KEYS)
         .mapToObj(i -> " " + prefix + i + " 1")
         .collect(Collectors.joining("", "MSET", ""));
   }
 
-  /** As soon as one key of an MSET can be read, every listing and count must have them all. */
+  /** Two jobs race to create the keys. The loser's transaction ends without a write. */
+private void createOnce(String prefix) {
+ List<String> replies = new ArrayList<>();
+ for (int i = 0; i < 2; i++) {
+  ask(COUNTED_DATABASE, List.of(setAll(prefix).replace("MSET", "MSETNX")), reply -> {
+   if (reply.equals("1") && replies.contains("1")) { throw new Violation("only one MSETNX creates its keys", prefix); }
+   replies.add(reply);
+  });
+ }
+}
+
+/** As soon as one key can be read, every read, listing and count must have them all. */
   private void countOnceVisible(String prefix, int polls) {
+// The MGET brings all keys into a cache.
+
     ask(
         COUNTED_DATABASE,
-        List.of("GET " + prefix + 0),
-        value -> {
-          if (value.equals("1")) {
+        List.of(polls % 3 == 0 ? getAll(prefix) : "GET " + prefix + random.nextInt(KEYS)), value -> { if (value.equals("1")) {
             count(prefix);
           } else if (polls < MAX_POLLS) {
             later(polls, () -> countOnceVisible(prefix, polls + 1));
@@ -78,6 +94,7 @@ final class LargeJobClients {
 
   private void count(String prefix) {
     knownKeys += KEYS;
+ask(COUNTED_DATABASE, List.of(getAll(prefix)), values -> { if (values.contains("null")) { throw new Violation("a read has all of a committed transaction", values); } });
     ask(
         COUNTED_DATABASE,
         List.of("KEYS " + prefix + "*"),
@@ -122,7 +139,7 @@ final class LargeJobClients {
                   EXPIRING_DATABASE,
                   List.of("MULTI", "PERSIST " + key, setAll(prefix), "EXEC"),
                   reply -> {
-                    isAnswered = true;
+                    isAnswered = true; if (reply.endsWith("OK]")) { overwrite(prefix + 0); }
                     isRescued = reply.equals("[1, OK]");
                     world
                         .marks()
@@ -156,10 +173,19 @@ final class LargeJobClients {
     }
   }
 
-  private void later(int millis, Runnable task) {
+  /** A late copy of a job's steps must not write the key a second time. */
+private void overwrite(String key) {
+ ask(EXPIRING_DATABASE, List.of("SET " + key + " 2"), set -> { if (set.equals("OK")) { overwritten.add(key); } });
+ if (overwritten.size() > 2) {
+  String earlier = overwritten.removeFirst();
+  ask(EXPIRING_DATABASE, List.of("GET " + earlier), value -> { if (value.equals("1")) { throw new Violation("a large transaction takes effect once", earlier); } });
+ }
+}
+
+/** Backs off slowly, because most jobs take a few milliseconds. */
+private void later(int polls, Runnable task) {
     open++;
-    world.afterMillis(
-        millis,
+    world.afterMillis(polls / 3,
         () -> {
           open--;
           task.run();

@@ -129,7 +129,7 @@ final class RedisSteps {
     return write(
         String.join(" ", "EVAL", EQUALIZE, "0", value, String.join(" ", shelf.strings)),
         model -> {
-          List<@Nullable String> seen = shelf.strings.stream().map(model::get).toList();
+          List<?> seen = shelf.strings.stream().map(model::get).toList();
           if (new LinkedHashSet<>(seen).size() > 1) {
             shelf.strings.forEach(key -> model.set(key, value));
           }

@@ -1,5 +1,11 @@
 package dev.flotilla.simulation.redis;
 
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.proto.kv.v1.LargeStep;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.proto.kv.v1.Command;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
@@ -71,6 +77,9 @@ final class SimulatedPort {
   private final List<Runnable> atLargeStep = new ArrayList<>();
   private boolean isSetting;
 
+/** Whether the running large job has read since its last Commit or Renew. */
+private boolean hasUnconfirmedReads;
+
   SimulatedPort(
       World world,
       RouterProcess process,
@@ -136,7 +145,12 @@ final class SimulatedPort {
     atLargeStep.add(task);
   }
 
-  private void onLargeStep() {
+  private void onLargeStep(StepRequest step) {
+if (step.command()) {
+ Command command = Protobufs.parse(Command.parser(), step.body());
+ hasUnconfirmedReads &= !command.hasCommit() && command.getLargeStep().getKind() != LargeStep.Kind.KIND_RENEW;
+} else { hasUnconfirmedReads = true; }
+
     atLargeStep.forEach(process::execute);
     atLargeStep.clear();
   }
@@ -361,6 +375,10 @@ final class SimulatedPort {
   }
 
   private final class Hits implements EngineEvents {
+@Override public void largeTransactionEnded(boolean succeeded, long nanos) {
+ if (succeeded && hasUnconfirmedReads) { world.report(new Violation("a large job confirms its locks", "no Commit or Renew followed its reads")); }
+}
+
     @Override
     public void conflict() {
       world.marks().hit(Mark.REDIS_CONFLICT);

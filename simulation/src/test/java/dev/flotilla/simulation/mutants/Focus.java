@@ -288,7 +288,10 @@ enum Focus {
   /** The steps of large transactions come late, and their leases run out. */
   LATE_LARGE(new Script(LargeRuns::lateSteps)),
 
-  /** Slots move with their intents. */
+  /** Keys fall due under intents. */
+QUIET_LARGE(new Script(LargeRuns::quiet)),
+
+/** Slots move with their intents. */
   MOVING_LARGE(new Script(LargeRuns::moves)),
 
   /** Cuts meet the intents of dead balancers. */

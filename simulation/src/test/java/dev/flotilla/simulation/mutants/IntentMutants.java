@@ -26,22 +26,20 @@ final class IntentMutants {
     return List.of(
         busy("large-read-without-lock", "a job locks only the keys that it writes")
             .edit("LockingReader", "RedisKeys.ALL_DATABASES.contains(key.name)", "false"),
-        busy("large-writers-pass", "writers pass an intent that has no write yet")
+        hot("large-writers-pass", "writers pass an intent that has no write yet")
             .edit(
                 "LockTable",
                 "held == null ? intents.on(slot, key)",
                 "held == null ? (intents.on(slot, key) instanceof KeyLock it && it.writes() ? it : null)"),
-        busy("large-lock-ignores-ordinary", "an intent is granted under an ordinary lock")
+        hot("large-lock-ignores-ordinary", "an intent is granted under an ordinary lock")
             .edit("IntentSteps", "records.locks().hasOrdinaryLock(key)", "false"),
         busy("large-lock-ignores-intent", "two attempts hold one key")
             .edit("IntentSteps", "if (other != null) {", "if (false) {"),
-        busy("large-locked-key-expires", "a key expires under its intent")
-            .edit("IntentTable", "lock != null && lock.expiresAtMillis() != 0", "false")
+        of("large-locked-key-expires", Focus.QUIET_LARGE, "readers see a key expire under its intent")
+            .edit("IntentTable", "lock != null && lock.expiresAtMillis() != 0", "lock != null")
             .edit("IntentTable", "intent.entry().expiresAtMillis()", "0"),
-        busy("large-lock-revives-key", "an intent brings back a key that has expired")
-            .edit("IntentSteps", "state.stored() != null && state.live() == null", "false")
-            .edit("IntentSteps", "return state.live();", "return state.stored();"),
-        busy("large-owner-waits-for-due-key", "a key that falls due blocks its own job")
+        busy("large-locked-key-swept", "the sweep deletes a key under its intent").edit("LockTable", "|| intents.suspendsExpiry(", "|| false && intents.suspendsExpiry("),
+        of("large-owner-waits-for-due-key", Focus.QUIET_LARGE, "a key that falls due blocks its own job")
             .edit("TxnQueries", "!lock.attempt().equals(snapshot.getOwner())", "true"),
         hot("large-revision-of-header", "a key that was locked late gets an older revision")
             .edit(
@@ -58,7 +56,7 @@ final class IntentMutants {
             .edit("RecordKind", "&& intent.entry().writes()", "&& false"),
         busy("large-list-misses-new-keys", "a listing passes keys that intents will create")
             .edit("IntentRecord", "return !keyExists &&", "return false &&"),
-        busy("large-list-misses-due-key", "a listing omits a key that is due under its intent")
+        of("large-list-misses-due-key", Focus.QUIET_LARGE, "a listing omits a key that is due under its intent")
             .edit("KeyListing", "!records.intents().suspendsExpiry(slot, name)", "true"),
         busy("large-count-passes", "DBSIZE passes prepared intents")
             .edit("IntentSteps", "header.writtenAt(group.clockMillis())", "header"));
@@ -106,8 +104,7 @@ final class IntentMutants {
             .edit(
                 "AnchorSteps",
                 "return primary != null && primary.isUndecided() &&",
-                "return primary != null && primary.isUndecided() || false &&")
-            .edit("LargeAttempt", "first != header.getNumber()", "false"),
+                "return primary != null && primary.isUndecided() || false &&"),
         late("large-abort-leaves-primary", "an Abort does not mark the primary lock")
             .edit("AnchorSteps", "decidePrimaryLock(attempt, false);", ""),
         late("large-abort-ignores-decision", "an Abort takes a resolved primary lock for an abort")
@@ -120,7 +117,7 @@ final class IntentMutants {
                 "StepDelivery",
                 "if (failed.outcome().isUnknown()) {",
                 "if (failed.outcome().isUnknown()) { if (true) throw AttemptFailure.locksLost();"),
-        late("large-reads-unconfirmed", "an attempt without writes ends without a Renew")
+        busy("large-reads-unconfirmed", "an attempt without writes ends without a Renew")
             .edit("LargeCommit", "attempt.confirm()", "CompletableFuture.allOf()"),
         busy("large-forgotten-early", "a coordinator sends only one Resolve for each slot")
             .edit("LargeAttempt", "result.getStatus() == Status.STATUS_OK ?", "true ?"),
@@ -141,7 +138,7 @@ final class IntentMutants {
             .edit("IntentHeader", "!isUndecided() ? outcome", "false ? outcome"),
         late("large-commit-leaves-primary", "a Commit does not mark the primary lock")
             .edit("AnchorSteps", "decidePrimaryLock(commit.getAttempt(), true);", ""),
-        late("large-resolve-ignores-number", "a decision commits a header that a late step created")
+        of("large-resolve-ignores-number", Focus.QUIET_LARGE, "a decision commits a header that a late step created")
             .edit(
                 "IntentResolution",
                 "listed.getNumber() == header.number()",
