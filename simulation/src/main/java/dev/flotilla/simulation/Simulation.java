@@ -120,7 +120,7 @@ public final class Simulation {
         redis.readOrdinarily();
       }
       if (scenario.services().contains(Scenario.Service.LARGE_JOBS)) {
-        elastic.addLargeJobs( scenario.services().contains(Scenario.Service.HOT_KEYS));
+        elastic.addLargeJobs(scenario.services().contains(Scenario.Service.HOT_KEYS));
       }
       if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);

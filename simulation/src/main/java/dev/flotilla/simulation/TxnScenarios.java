@@ -54,10 +54,7 @@ public final class TxnScenarios {
     return with(clients, base.withFaults(faults).withWorkload(workload), random.nextBoolean());
   }
 
-  /**
-   * The same run with large jobs, whose coordinators die and stall. One in three has cached
-   * readers.
-   */
+  /** The same run with large jobs, whose coordinators die and stall. Some have caches or quotas. */
   static Scenario withLargeJobs(Scenario base) {
     SplittableRandom random = new SplittableRandom(base.seed() * 41 + 13);
     List<Fault> faults = new ArrayList<>(base.faults());
@@ -73,7 +70,11 @@ public final class TxnScenarios {
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
     Scenario large = base.withFaults(faults).with(Scenario.Service.LARGE_JOBS);
-    return random.nextInt(3) == 0 ? CacheScenarios.cached(large) : large;
+    return switch (random.nextInt(4)) {
+      case 0 -> CacheScenarios.cached(large);
+      case 1 -> large.with(Scenario.Service.QUOTAS);
+      default -> large;
+    };
   }
 
   /**

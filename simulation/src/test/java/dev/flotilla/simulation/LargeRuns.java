@@ -17,6 +17,10 @@ public final class LargeRuns {
   /** Few and slow, because a balancer runs one large job at a time. */
   private static final WorkloadPlan CLIENTS = new WorkloadPlan(1, 400, 4, 30, 40, 20, 60, 0, 20, 8);
 
+  /** Leaves mostly the jobs of the observers, which write many slots. */
+  private static final WorkloadPlan IDLE_CLIENTS =
+      new WorkloadPlan(1, 400, 4, 1_000, 40, 20, 60, 0, 20, 8);
+
   private LargeRuns() {}
 
   /** Large and ordinary transactions compete for few keys, which both balancers cache. */
@@ -36,16 +40,27 @@ public final class LargeRuns {
         List.of(
             fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
             fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 5),
-            fault(Kind.COORDINATOR_DIES, 900, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),fault(Kind.COORDINATOR_DIES, 2_000, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),
+            fault(Kind.COORDINATOR_DIES, 900, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),
+            fault(Kind.COORDINATOR_DIES, 2_000, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),
             fault(Kind.DISKS_IN_RESERVE, 3_600, 9_000, 0, 0)));
   }
 
-  /** Few jobs with slow reads, so that keys often fall due between their Lock and their Prepare. */
-public static Scenario quiet(long seed) {
- return of(ContendedRuns.lateSteps(seed), List.of(fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1), fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 40))).withWorkload(new WorkloadPlan(1, 400, 4, 1_000, 40, 20, 60, 0, 20, 8));
-}
+  /**
+   * Few jobs with slow reads, so that keys often fall due between their Lock and their Prepare. A
+   * primary lock without intents outlasts the load.
+   */
+  public static Scenario quiet(long seed) {
+    return of(
+            ContendedRuns.lateSteps(seed),
+            List.of(
+                fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
+                fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 40),
+                fault(Kind.COORDINATOR_DIES, START, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),
+                fault(Kind.COORDINATOR_DIES, 3_500, 0, 0, TxnStep.LEASE.amount(true))))
+        .withWorkload(IDLE_CLIENTS);
+  }
 
-/** A balancer dies at each step. */
+  /** A balancer dies at each step. */
   public static Scenario deaths(long seed) {
     List<Fault> faults = new ArrayList<>();
     for (TxnStep step : TxnStep.LARGE) {
@@ -78,7 +93,8 @@ public static Scenario quiet(long seed) {
               0,
               TxnStep.LARGE_COMMIT.amount(faults.size() % 2 == 0)));
     }
-    return of(ContendedRuns.cuts(seed), faults);
+    return of(ContendedRuns.cuts(seed), faults)
+        .withWorkload(seed % 2 == 0 ? IDLE_CLIENTS : CLIENTS);
   }
 
   private static Scenario of(Scenario run, List<Fault> faults) {

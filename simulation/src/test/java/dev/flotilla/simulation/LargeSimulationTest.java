@@ -37,7 +37,8 @@ class LargeSimulationTest {
         Stream.of(1, 2)
             .flatMap(seed ->
                 Stream.of(
-                    LargeRuns.busy(seed), LargeRuns.quiet(seed),
+                    LargeRuns.busy(seed),
+                    LargeRuns.quiet(seed),
                     LargeRuns.hotKeys(seed),
                     LargeRuns.lateSteps(seed),
                     LargeRuns.deaths(seed),

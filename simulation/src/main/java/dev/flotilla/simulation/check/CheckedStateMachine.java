@@ -1,7 +1,6 @@
 package dev.flotilla.simulation.check;
 
 import dev.flotilla.kv.KvStateMachine;
-
 import dev.flotilla.proto.kv.v1.Unfinished;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
@@ -63,8 +62,10 @@ record CheckedStateMachine(
       }
       if (entries.stream().anyMatch(entry -> entry.index() % ENTRIES_PER_COUNTER_AUDIT == 0)) {
         StateAudits.requireRightCounters(machine, "n" + node + " at " + machine.applied());
-// Staged pages are gone by the end of a run, so their owners must be checked meanwhile.
-if (machine instanceof KvStateMachine && world.marks().count(Mark.NEW_PAGES_STAGED) > 0) { StateAudits.requireSound(machine, "n" + node + " at " + machine.applied()); }
+        // Staged pages are gone by the end of a run, so their owners must be checked meanwhile.
+        if (machine instanceof KvStateMachine && world.marks().count(Mark.NEW_PAGES_STAGED) > 0) {
+          StateAudits.requireSound(machine, "n" + node + " at " + machine.applied());
+        }
       }
       checker.checkState(node, machine.applied(), machine.stateHash());
     });

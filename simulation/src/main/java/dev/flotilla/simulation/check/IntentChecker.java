@@ -1,19 +1,18 @@
 package dev.flotilla.simulation.check;
 
-import dev.flotilla.proto.kv.v1.QueryResult;
-
-import dev.flotilla.redis.view.RedisKeys;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.LargeStep;
+import dev.flotilla.proto.kv.v1.LockedKey;
+import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
@@ -42,7 +41,7 @@ final class IntentChecker {
 
   private record Grant(long attempt, ByteString key) {}
 
-private static final class Header {
+  private static final class Header {
     final int group;
     final long number;
     final Set<ByteString> granted = new LinkedHashSet<>();
@@ -59,8 +58,8 @@ private static final class Header {
     boolean isAborted;
     boolean isResolving;
 
-/** Whether the stored header certainly has its outcome. */
-boolean hasOutcome;
+    /** Whether the stored header certainly has its outcome. */
+    boolean hasOutcome;
 
     Header(int group, long number) {
       this.group = group;
@@ -77,7 +76,7 @@ boolean hasOutcome;
   private final Predicate<ByteString> hasOrdinaryLock;
   private final Map<Place, Header> headers = new LinkedHashMap<>();
   private final Set<Grant> grants = new HashSet<>();
-private final Set<Place> applied = new HashSet<>();
+  private final Set<Place> applied = new HashSet<>();
 
   /** The highest revision at which a large transaction has read each key. */
   private final Map<ByteString, Long> revisions = new HashMap<>();
@@ -152,7 +151,8 @@ private final Set<Place> applied = new HashSet<>();
       headers.put(place, header);
     } else if (header.number != taken.getNumber()) {
       throw step.breaks(APPLIED, "the header " + header.number + " is lost");
-    } else if (header.hasOutcome) { throw step.breaks(APPLIED, "a header with an outcome accepts a step");
+    } else if (header.hasOutcome) {
+      throw step.breaks(APPLIED, "a header with an outcome accepts a step");
     }
     return header;
   }
@@ -170,7 +170,8 @@ private final Set<Place> applied = new HashSet<>();
     } else if (!header.granted.contains(key)) {
       header.reserved.remove(key);
       requireFree(key);
-      header.granted.add(key); grants.add(new Grant(step.command().getLargeStep().getAttempt().getRandom(), key));
+      header.granted.add(key);
+      grants.add(new Grant(step.command().getLargeStep().getAttempt().getRandom(), key));
       header.reserved.add(key);
     }
   }
@@ -181,7 +182,8 @@ private final Set<Place> applied = new HashSet<>();
       if (header == null || header.number != listed.getNumber() || header.isAborted) {
         throw step.breaks(PRIMARY, "the header in slot " + listed.getSlot() + " was aborted");
       }
-      header.isCommitted = true; header.hasOutcome |= isPrimary(commit.getAttempt(), listed.getSlot());
+      header.isCommitted = true;
+      header.hasOutcome |= isPrimary(commit.getAttempt(), listed.getSlot());
     }
     marks.hit(Mark.LARGE_TXN_DECIDED);
   }
@@ -199,6 +201,19 @@ private final Set<Place> applied = new HashSet<>();
     }
   }
 
+  /**
+   * A transaction keeps its locks while it waits for a higher ballot, and an intent may wait for
+   * those.
+   */
+  void refused(AppliedStep step) {
+    LockedKey met = step.result().getLocked();
+    if (step.command().hasPrepare()
+        && header(met.getAttempt(), met.getLock().getSlot()) != null
+        && step.command().getPrepare().getAttempt().getBallot() < met.getAttempt().getBallot()) {
+      throw step.breaks("ordinary transactions yield to intents", "its ballot is lower");
+    }
+  }
+
   /** Checks an Abort that has found no decision. */
   void aborted(AppliedStep step, Attempt attempt) {
     Header primary = header(attempt, attempt.getAnchorSlot());
@@ -208,7 +223,8 @@ private final Set<Place> applied = new HashSet<>();
       if (step.clockMillis() < primary.leaseUntilMillis) {
         throw step.breaks(PRIMARY, "its lease lasts until " + primary.leaseUntilMillis);
       }
-      primary.isAborted = true; primary.hasOutcome = true;
+      primary.isAborted = true;
+      primary.hasOutcome = true;
       marks.hit(Mark.LEASE_RAN_OUT);
     }
   }
@@ -231,7 +247,8 @@ private final Set<Place> applied = new HashSet<>();
         }
         marks.hit(Mark.STALE_ROLLBACK_IGNORED);
       }
-      header.isResolving = true; header.hasOutcome |= i == 0;
+      header.isResolving = true;
+      header.hasOutcome |= i == 0;
       if (i < done) {
         headers.remove(place);
         if (header.isCommitted) {
@@ -244,17 +261,25 @@ private final Set<Place> applied = new HashSet<>();
   }
 
   boolean needsDecision(Attempt attempt, int slot) {
-    Header header = header(attempt, slot); return header != null && header.isCommitted;
+    Header header = header(attempt, slot);
+    return header != null && header.isCommitted;
   }
 
   /** Checks a snapshot that was answered from the newest state of its group. */
   void read(Snapshot snapshot, QueryResult result) {
-if (result.getLocked().getAttempt().equals(snapshot.getOwner())) { throw new Violation("a large transaction never waits for itself", result.getLocked().getKey().toStringUtf8()); }
-CommandResult answer = result.getEvaluated();
+    if (result.getLocked().getAttempt().equals(snapshot.getOwner())) {
+      throw new Violation(
+          "a large transaction never waits for itself", result.getLocked().getKey().toStringUtf8());
+    }
+    CommandResult answer = result.getEvaluated();
     for (int i = 0; i < answer.getResultsCount(); i++) {
       ByteString key = snapshot.getPart().getOps(i).getRead().getKey();
-      if (RedisKeys.ALL_DATABASES.contains(key) && !grants.contains(new Grant(snapshot.getOwner().getRandom(), key))) { throw new Violation("a large transaction locks a key before it reads it", key.toStringUtf8()); }
-long revision = answer.getResults(i).getChangeRevision();
+      if (RedisKeys.ALL_DATABASES.contains(key)
+          && !grants.contains(new Grant(snapshot.getOwner().getRandom(), key))) {
+        throw new Violation(
+            "a large transaction locks a key before it reads it", key.toStringUtf8());
+      }
+      long revision = answer.getResults(i).getChangeRevision();
       if (revision != 0 && revisions.merge(key, revision, Math::max) > revision) {
         throw new Violation(
             "a key's revision never goes back", key.toStringUtf8() + " is at " + revision);

@@ -93,7 +93,7 @@ public final class TxnChecker {
     this.marks = world.marks();
     this.owners = owners;
     this.history = history;
-    this.intents = new IntentChecker(marks, owners, lockedKeys::containsKey);
+    this.intents = new IntentChecker(marks, owners, key -> lockedKeys.get(key) != null);
   }
 
   /** The locks and decisions that are left; empty if there are none. */
@@ -150,6 +150,7 @@ public final class TxnChecker {
     }
     Attempt holder = step.result().getLocked().getAttempt();
     metLock(step.result().getLocked().getKey(), Mark.TXN_MET_LOCK);
+    intents.refused(step);
     marks.hitIf(holder.equals(step.command().getPrepare().getAttempt()), Mark.PREPARE_MET_OWN_LOCK);
   }
 

@@ -1,72 +1,105 @@
 package dev.flotilla.simulation.faults;
 
-import java.util.List;
 import dev.flotilla.proto.client.v1.Request;
-import java.util.function.Consumer;
+import dev.flotilla.proto.kv.v1.AbortAttempt;
 import dev.flotilla.proto.kv.v1.Attempt;
-import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.proto.kv.v1.Resolve;
-import dev.flotilla.proto.kv.v1.Command;
-import java.util.SplittableRandom;
 import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.World;
-
-import dev.flotilla.proto.kv.v1.AbortAttempt;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
- * Sends sequences of late steps of large transactions, which independent delays would hardly ever produce. An attempt's id selects its sequence. A rollback of the primary lock can come at any time, from a resolver that has aborted an earlier copy of the Begin.
+ * Sends sequences of late steps of large transactions, which independent delays would hardly ever
+ * produce. An attempt's id selects its sequence. A rollback of the primary lock can come at any
+ * time, from a resolver that has aborted an earlier copy of the Begin.
  */
 record StaleSteps(World world, Consumer<Request> deliver) {
- static final long HEAD_START_NANOS = 8_000_000;
+  static final long HEAD_START_NANOS = 8_000_000;
 
- private static final int GAP_MILLIS = 2;
- private static final int MAX_ECHO_MILLIS = 150;
- private static final int RENEWED_MILLIS = 20;
+  private static final int GAP_MILLIS = 2;
+  private static final int MAX_ECHO_MILLIS = 150;
+  private static final int RENEWED_MILLIS = 20;
 
- private enum Sequence { ECHO, ROLLBACK_AFTER_COMMIT, ABORT_BEFORE_COMMIT, ABORT_AFTER_RENEW, NEW_PRIMARY_BEFORE_COMMIT, NONE;
+  private enum Sequence {
+    ECHO,
+    ROLLBACK_AFTER_COMMIT,
+    ABORT_BEFORE_COMMIT,
+    ABORT_AFTER_RENEW,
+    NEW_PRIMARY_BEFORE_COMMIT,
+    NONE;
 
-  static Sequence of(Attempt attempt) {
-   return switch (Math.floorMod(attempt.getRandom(), 12)) { case 0, 1, 2 -> ECHO; case 3, 4 -> ROLLBACK_AFTER_COMMIT; case 5 -> ABORT_BEFORE_COMMIT; case 6 -> ABORT_AFTER_RENEW; case 7 -> NEW_PRIMARY_BEFORE_COMMIT; default -> NONE; };
+    static Sequence of(Attempt attempt) {
+      return switch (Math.floorMod(attempt.getRandom(), 12)) {
+        case 0, 1, 2 -> ECHO;
+        case 3, 4 -> ROLLBACK_AFTER_COMMIT;
+        case 5 -> ABORT_BEFORE_COMMIT;
+        case 6 -> ABORT_AFTER_RENEW;
+        case 7 -> NEW_PRIMARY_BEFORE_COMMIT;
+        default -> NONE;
+      };
+    }
   }
- }
 
- /** Returns whether steps are sent that should arrive before this Commit. */
- boolean overtake(Request commit) {
-  Attempt attempt = Protobufs.parse(Command.parser(), commit.getCommand()).getCommit().getAttempt();
-  Command abort = Command.newBuilder().setAbort(AbortAttempt.newBuilder().setAttempt(attempt)).build();
-  List<Command> steps = switch (Sequence.of(attempt)) {
-   case ABORT_BEFORE_COMMIT -> List.of(abort);
-   case ABORT_AFTER_RENEW -> List.of(lease(LargeStep.Kind.KIND_RENEW, attempt), abort);
-   case NEW_PRIMARY_BEFORE_COMMIT -> List.of(rollback(attempt), lease(LargeStep.Kind.KIND_BEGIN, attempt));
-   default -> List.of();
-  };
-  for (int i = 0; i < steps.size(); i++) { send(commit, steps.get(i), (long) i * GAP_MILLIS); }
-  return !steps.isEmpty();
- }
-
- void afterAnswer(Request request) {
-  Command step = Protobufs.parse(Command.parser(), request.getCommand());
-  Attempt attempt = switch (step.getOpCase()) { case COMMIT -> step.getCommit().getAttempt(); case RESOLVE -> step.getResolve().getAttempt(); default -> step.getLargeStep().getAttempt(); };
-  if (Sequence.of(attempt) == Sequence.ROLLBACK_AFTER_COMMIT && step.hasCommit()) {
-   send(request, rollback(attempt), 0);
-  } else if (Sequence.of(attempt) == Sequence.ECHO && step.getLargeStep().getLeaseMillis() == 0) {
-   // One delay for all steps, because a late Stage or Prepare has an effect only behind a late Lock.
-   double exponent = Math.sqrt(new SplittableRandom(attempt.getRandom()).nextDouble());
-   send(request, step, Math.round(StrictMath.pow(MAX_ECHO_MILLIS, exponent)));
+  /** Returns whether steps are sent that should arrive before this Commit. */
+  boolean overtake(Request commit) {
+    Attempt attempt =
+        Protobufs.parse(Command.parser(), commit.getCommand()).getCommit().getAttempt();
+    Command abort =
+        Command.newBuilder().setAbort(AbortAttempt.newBuilder().setAttempt(attempt)).build();
+    List<Command> steps =
+        switch (Sequence.of(attempt)) {
+          case ABORT_BEFORE_COMMIT -> List.of(abort);
+          case ABORT_AFTER_RENEW -> List.of(lease(LargeStep.Kind.KIND_RENEW, attempt), abort);
+          case NEW_PRIMARY_BEFORE_COMMIT ->
+              List.of(rollback(attempt), lease(LargeStep.Kind.KIND_BEGIN, attempt));
+          default -> List.of();
+        };
+    for (int i = 0; i < steps.size(); i++) {
+      send(commit, steps.get(i), (long) i * GAP_MILLIS);
+    }
+    return !steps.isEmpty();
   }
- }
 
- private void send(Request toSameGroup, Command step, long afterMillis) {
-  world.afterMillis(afterMillis, () -> deliver.accept(toSameGroup.toBuilder().setCommand(step.toByteString()).build()));
- }
+  void afterAnswer(Request request) {
+    Command step = Protobufs.parse(Command.parser(), request.getCommand());
+    Attempt attempt =
+        switch (step.getOpCase()) {
+          case COMMIT -> step.getCommit().getAttempt();
+          case RESOLVE -> step.getResolve().getAttempt();
+          default -> step.getLargeStep().getAttempt();
+        };
+    if (Sequence.of(attempt) == Sequence.ROLLBACK_AFTER_COMMIT && step.hasCommit()) {
+      send(request, rollback(attempt), 0);
+    } else if (Sequence.of(attempt) == Sequence.ECHO && step.getLargeStep().getLeaseMillis() == 0) {
+      // One delay for all steps, because a late Stage or Prepare has an effect only behind a late
+      // Lock.
+      double exponent = Math.sqrt(new SplittableRandom(attempt.getRandom()).nextDouble());
+      send(request, step, Math.round(StrictMath.pow(MAX_ECHO_MILLIS, exponent)));
+    }
+  }
 
- private static Command lease(LargeStep.Kind kind, Attempt attempt) {
-  return Command.newBuilder().setLargeStep(LargeStep.newBuilder().setKind(kind).setAttempt(attempt).setLeaseMillis(RENEWED_MILLIS)).build();
- }
+  private void send(Request toSameGroup, Command step, long afterMillis) {
+    world.afterMillis(
+        afterMillis,
+        () -> deliver.accept(toSameGroup.toBuilder().setCommand(step.toByteString()).build()));
+  }
 
- private static Command rollback(Attempt attempt) {
-  SlotLock.Builder primary = SlotLock.newBuilder().setSlot(attempt.getAnchorSlot());
-  return Command.newBuilder().setResolve(Resolve.newBuilder().setAttempt(attempt).addLocks(primary)).build();
- }
+  private static Command lease(LargeStep.Kind kind, Attempt attempt) {
+    return Command.newBuilder()
+        .setLargeStep(
+            LargeStep.newBuilder().setKind(kind).setAttempt(attempt).setLeaseMillis(RENEWED_MILLIS))
+        .build();
+  }
+
+  private static Command rollback(Attempt attempt) {
+    SlotLock.Builder primary = SlotLock.newBuilder().setSlot(attempt.getAnchorSlot());
+    return Command.newBuilder()
+        .setResolve(Resolve.newBuilder().setAttempt(attempt).addLocks(primary))
+        .build();
+  }
 }

@@ -4,17 +4,12 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
-import dev.flotilla.proto.kv.v1.Attempt;
-import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.proto.kv.v1.Resolve;
-import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Balancer;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.RequestFilter;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
@@ -27,7 +22,8 @@ import java.util.function.Consumer;
 
 /**
  * Injects faults into the steps of transactions, between a router and its connections. A step
- * arrives late or twice only if its sender was left in doubt, as on a real connection. Large transactions also meet {@link StaleSteps}.
+ * arrives late or twice only if its sender was left in doubt, as on a real connection. Large
+ * transactions also meet {@link StaleSteps}.
  */
 public final class TxnFaults implements RequestFilter {
   /** No run writes that much, so a node that always had it never came near its last bytes. */
@@ -54,14 +50,15 @@ public final class TxnFaults implements RequestFilter {
   private final SplittableRandom random;
   private final List<Armed> armed = new ArrayList<>();
   private final StaleSteps stale;
-private int troublePercent;
+  private int troublePercent;
   private long heldUntilNanos;
   private boolean inReserve;
   private boolean healed;
 
   public TxnFaults(World world, SimulatedControlPlane plane) {
     this.plane = plane;
-    this.world = world; this.stale = new StaleSteps(world, this::arriveLate);
+    this.world = world;
+    this.stale = new StaleSteps(world, this::arriveLate);
     this.random = world.randomStream(24_000, 0);
   }
 
@@ -188,7 +185,9 @@ private int troublePercent;
     } else if (step == TxnStep.SNAPSHOT && troublePercent > 0) {
       // Only a snapshot whose reads are apart can see half a transaction.
       from.after(random.nextLong(MAX_READ_DELAY_NANOS), () -> send.accept(onReply));
-    } else if (step == TxnStep.LARGE_COMMIT && troublePercent > 0 && stale.overtake(request)) { from.after(StaleSteps.HEAD_START_NANOS, () -> send.accept(onReply)); } else if (random.nextInt(100) >= troublePercent) {
+    } else if (step == TxnStep.LARGE_COMMIT && troublePercent > 0 && stale.overtake(request)) {
+      from.after(StaleSteps.HEAD_START_NANOS, () -> send.accept(onReply));
+    } else if (random.nextInt(100) >= troublePercent) {
       send.accept(onReply);
     } else {
       switch (random.nextInt(4)) {

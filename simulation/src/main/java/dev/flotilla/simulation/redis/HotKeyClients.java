@@ -60,7 +60,7 @@ final class HotKeyClients {
       require(port, List.of("INCR cold"), OTHER_KEY_MILLIS, "a large job delays no other key");
     }
     // Jobs of a round without writers read what the jobs before them have written.
-for (writers = 0; writers < WRITERS && rounds % 3 != 0; writers++) {
+    for (writers = 0; writers < WRITERS && rounds % 3 != 0; writers++) {
       write(ports.get(writers % ports.size()), prefix);
     }
   }

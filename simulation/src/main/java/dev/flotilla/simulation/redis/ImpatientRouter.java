@@ -1,7 +1,5 @@
 package dev.flotilla.simulation.redis;
 
-import java.util.function.Consumer;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
@@ -17,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Gives some requests only a few milliseconds. Within the engine's own timeout, the router settles

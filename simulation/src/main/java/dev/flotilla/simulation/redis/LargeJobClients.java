@@ -1,11 +1,14 @@
 package dev.flotilla.simulation.redis;
 
-import java.util.ArrayList;
-
+import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -31,7 +34,11 @@ final class LargeJobClients {
   private final SplittableRandom random;
   private final Supplier<SimulatedPort> ports;
   private final List<String> overwritten = new ArrayList<>();
-private int experiments;
+
+  /** The database of each experiment, by the prefix of its keys. */
+  private final Map<String, Integer> databases = new LinkedHashMap<>();
+
+  private int experiments;
   private int open;
 
   /** The keys of {@link #COUNTED_DATABASE} that are known to exist. Nobody deletes them. */
@@ -59,32 +66,59 @@ private int experiments;
     }
   }
 
-  private static String getAll(String prefix) { return IntStream.range(0, KEYS).mapToObj(i -> " " + prefix + i).collect(Collectors.joining("", "MGET", "")); }
+  /** Each job must be stored whole or not at all. The groups must have no locks. */
+  void checkStored(Collection<StateMachine> groups, String where) {
+    for (Map.Entry<String, Integer> job : databases.entrySet()) {
+      String prefix = job.getKey();
+      StoredTrees stored = new StoredTrees(groups, job.getValue(), where);
+      if (IntStream.range(0, KEYS)
+              .mapToObj(i -> stored.elements(prefix + i).size())
+              .distinct()
+              .count()
+          > 1) {
+        throw new Violation("a large transaction is stored whole", where + ": " + prefix);
+      }
+    }
+  }
 
-static String setAll(String prefix) {
+  private static String getAll(String prefix) {
+    return IntStream.range(0, KEYS)
+        .mapToObj(i -> " " + prefix + i)
+        .collect(Collectors.joining("", "MGET", ""));
+  }
+
+  static String setAll(String prefix) {
     return IntStream.range(0, KEYS)
         .mapToObj(i -> " " + prefix + i + " 1")
         .collect(Collectors.joining("", "MSET", ""));
   }
 
   /** Two jobs race to create the keys. The loser's transaction ends without a write. */
-private void createOnce(String prefix) {
- List<String> replies = new ArrayList<>();
- for (int i = 0; i < 2; i++) {
-  ask(COUNTED_DATABASE, List.of(setAll(prefix).replace("MSET", "MSETNX")), reply -> {
-   if (reply.equals("1") && replies.contains("1")) { throw new Violation("only one MSETNX creates its keys", prefix); }
-   replies.add(reply);
-  });
- }
-}
+  private void createOnce(String prefix) {
+    databases.put(prefix, COUNTED_DATABASE);
+    List<String> replies = new ArrayList<>();
+    for (int i = 0; i < 2; i++) {
+      ask(
+          COUNTED_DATABASE,
+          List.of(setAll(prefix).replace("MSET", "MSETNX")),
+          reply -> {
+            if (reply.equals("1") && replies.contains("1")) {
+              throw new Violation("only one MSETNX creates its keys", prefix);
+            }
+            replies.add(reply);
+          });
+    }
+  }
 
-/** As soon as one key can be read, every read, listing and count must have them all. */
+  /** As soon as one key can be read, every read, listing and count must have them all. */
   private void countOnceVisible(String prefix, int polls) {
-// The MGET brings all keys into a cache.
+    // The MGET brings all keys into a cache.
 
     ask(
         COUNTED_DATABASE,
-        List.of(polls % 3 == 0 ? getAll(prefix) : "GET " + prefix + random.nextInt(KEYS)), value -> { if (value.equals("1")) {
+        List.of(polls % 3 == 0 ? getAll(prefix) : "GET " + prefix + random.nextInt(KEYS)),
+        value -> {
+          if (value.equals("1")) {
             count(prefix);
           } else if (polls < MAX_POLLS) {
             later(polls, () -> countOnceVisible(prefix, polls + 1));
@@ -94,7 +128,14 @@ private void createOnce(String prefix) {
 
   private void count(String prefix) {
     knownKeys += KEYS;
-ask(COUNTED_DATABASE, List.of(getAll(prefix)), values -> { if (values.contains("null")) { throw new Violation("a read has all of a committed transaction", values); } });
+    ask(
+        COUNTED_DATABASE,
+        List.of(getAll(prefix)),
+        values -> {
+          if (values.contains("null")) {
+            throw new Violation("a read has all of a committed transaction", values);
+          }
+        });
     ask(
         COUNTED_DATABASE,
         List.of("KEYS " + prefix + "*"),
@@ -128,6 +169,7 @@ ask(COUNTED_DATABASE, List.of(getAll(prefix)), values -> { if (values.contains("
     }
 
     void begin() {
+      databases.put(prefix, EXPIRING_DATABASE);
       int ttlMillis = 1 + random.nextInt(MAX_TTL_MILLIS);
       ask(
           EXPIRING_DATABASE,
@@ -139,7 +181,10 @@ ask(COUNTED_DATABASE, List.of(getAll(prefix)), values -> { if (values.contains("
                   EXPIRING_DATABASE,
                   List.of("MULTI", "PERSIST " + key, setAll(prefix), "EXEC"),
                   reply -> {
-                    isAnswered = true; if (reply.endsWith("OK]")) { overwrite(prefix + 0); }
+                    isAnswered = true;
+                    if (reply.endsWith("OK]")) {
+                      overwrite(prefix + 0);
+                    }
                     isRescued = reply.equals("[1, OK]");
                     world
                         .marks()
@@ -174,18 +219,33 @@ ask(COUNTED_DATABASE, List.of(getAll(prefix)), values -> { if (values.contains("
   }
 
   /** A late copy of a job's steps must not write the key a second time. */
-private void overwrite(String key) {
- ask(EXPIRING_DATABASE, List.of("SET " + key + " 2"), set -> { if (set.equals("OK")) { overwritten.add(key); } });
- if (overwritten.size() > 2) {
-  String earlier = overwritten.removeFirst();
-  ask(EXPIRING_DATABASE, List.of("GET " + earlier), value -> { if (value.equals("1")) { throw new Violation("a large transaction takes effect once", earlier); } });
- }
-}
+  private void overwrite(String key) {
+    ask(
+        EXPIRING_DATABASE,
+        List.of("SET " + key + " 2"),
+        set -> {
+          if (set.equals("OK")) {
+            overwritten.add(key);
+          }
+        });
+    if (overwritten.size() > 2) {
+      String earlier = overwritten.removeFirst();
+      ask(
+          EXPIRING_DATABASE,
+          List.of("GET " + earlier),
+          value -> {
+            if (value.equals("1")) {
+              throw new Violation("a large transaction takes effect once", earlier);
+            }
+          });
+    }
+  }
 
-/** Backs off slowly, because most jobs take a few milliseconds. */
-private void later(int polls, Runnable task) {
+  /** Backs off slowly, because most jobs take a few milliseconds. */
+  private void later(int polls, Runnable task) {
     open++;
-    world.afterMillis(polls / 3,
+    world.afterMillis(
+        polls / 3,
         () -> {
           open--;
           task.run();

@@ -308,7 +308,8 @@ public final class RedisWorkload {
       Collection<StateMachine> groups, String where, long beganNanos, long endedNanos) {
     groups.forEach(group -> StateAudits.requireSound(group, where));
     groups.forEach(group -> StateAudits.requireNothingLeft(group, "no lock or intent is left"));
-    StoredTrees stored = new StoredTrees(groups, where);
+    observers.checkStored(groups, where);
+    StoredTrees stored = new StoredTrees(groups, 0, where);
     List<String> withParts = new ArrayList<>();
     for (Shelf shelf : shelves) {
       stored.checkParts(shelf.expiring);

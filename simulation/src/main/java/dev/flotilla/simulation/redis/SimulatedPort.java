@@ -1,11 +1,5 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.simulation.world.Violation;
-import dev.flotilla.proto.kv.v1.LargeStep;
-import dev.flotilla.client.routing.request.StepRequest;
-import dev.flotilla.simulation.world.Protobufs;
-import dev.flotilla.proto.kv.v1.Command;
-
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
@@ -13,6 +7,9 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
@@ -33,7 +30,9 @@ import dev.flotilla.redis.view.KeyRights;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -77,8 +76,8 @@ final class SimulatedPort {
   private final List<Runnable> atLargeStep = new ArrayList<>();
   private boolean isSetting;
 
-/** Whether the running large job has read since its last Commit or Renew. */
-private boolean hasUnconfirmedReads;
+  /** Whether the running large job has read since its last Commit or Renew. */
+  private boolean hasUnconfirmedReads;
 
   SimulatedPort(
       World world,
@@ -146,10 +145,13 @@ private boolean hasUnconfirmedReads;
   }
 
   private void onLargeStep(StepRequest step) {
-if (step.command()) {
- Command command = Protobufs.parse(Command.parser(), step.body());
- hasUnconfirmedReads &= !command.hasCommit() && command.getLargeStep().getKind() != LargeStep.Kind.KIND_RENEW;
-} else { hasUnconfirmedReads = true; }
+    if (step.command()) {
+      Command command = Protobufs.parse(Command.parser(), step.body());
+      hasUnconfirmedReads &=
+          !command.hasCommit() && command.getLargeStep().getKind() != LargeStep.Kind.KIND_RENEW;
+    } else {
+      hasUnconfirmedReads = true;
+    }
 
     atLargeStep.forEach(process::execute);
     atLargeStep.clear();
@@ -375,9 +377,14 @@ if (step.command()) {
   }
 
   private final class Hits implements EngineEvents {
-@Override public void largeTransactionEnded(boolean succeeded, long nanos) {
- if (succeeded && hasUnconfirmedReads) { world.report(new Violation("a large job confirms its locks", "no Commit or Renew followed its reads")); }
-}
+    @Override
+    public void largeTransactionEnded(boolean succeeded, long nanos) {
+      if (succeeded && hasUnconfirmedReads) {
+        world.report(
+            new Violation(
+                "a large job confirms its locks", "no Commit or Renew followed its reads"));
+      }
+    }
 
     @Override
     public void conflict() {

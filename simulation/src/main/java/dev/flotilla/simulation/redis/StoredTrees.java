@@ -45,13 +45,15 @@ final class StoredTrees implements KeyView {
   private static final int PART_NUMBERS = 200;
 
   private final Collection<StateMachine> groups;
+  private final int database;
   private final String where;
   private final Map<ByteString, CommandResult> read = new HashMap<>();
 
   /** The parts of the last key that was copied. */
   private final Set<Long> reached = new TreeSet<>();
 
-  StoredTrees(Collection<StateMachine> groups, String where) {
+  StoredTrees(Collection<StateMachine> groups, int database, String where) {
+    this.database = database;
     this.groups = groups;
     this.where = where;
   }
@@ -128,7 +130,7 @@ final class StoredTrees implements KeyView {
   }
 
   private CommandResult askOwner(ByteString key) {
-    Read.Builder op = Read.newBuilder().setKey(RedisKeys.of(0, key)).setAnyType(true);
+    Read.Builder op = Read.newBuilder().setKey(RedisKeys.of(database, key)).setAnyType(true);
     for (int number = 1; number <= PART_NUMBERS; number++) {
       op.addParts(number);
     }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class ElasticWorkload extends Workload {
 
   private static final WorkloadPlan OBSERVER = new WorkloadPlan(1, 400, 1, 30, 0, 0, 0, 0, 0, 1);
-private static final int MORE_REDIS_CLIENTS = 2;
+  private static final int MORE_REDIS_CLIENTS = 2;
   private static final int SATURATING_WRITERS = 12;
   private static final int MAX_SATURATING_WRITES = 900;
 
@@ -117,7 +117,7 @@ private static final int MORE_REDIS_CLIENTS = 2;
   }
 
   /** Call it after {@link #addRedis}. */
-  public void addLargeJobs( boolean onlyHotKeys) {
+  public void addLargeJobs(boolean onlyHotKeys) {
     RedisWorkload added = Objects.requireNonNull(redis);
     added.useLargeJobs(kv.transactions, onlyHotKeys);
     repeat(added::observeLargeJobs, OBSERVER, world.randomStream(25_002, 0));

@@ -289,9 +289,9 @@ enum Focus {
   LATE_LARGE(new Script(LargeRuns::lateSteps)),
 
   /** Keys fall due under intents. */
-QUIET_LARGE(new Script(LargeRuns::quiet)),
+  QUIET_LARGE(new Script(LargeRuns::quiet)),
 
-/** Slots move with their intents. */
+  /** Slots move with their intents. */
   MOVING_LARGE(new Script(LargeRuns::moves)),
 
   /** Cuts meet the intents of dead balancers. */

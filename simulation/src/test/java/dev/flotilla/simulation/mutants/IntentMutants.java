@@ -35,17 +35,26 @@ final class IntentMutants {
             .edit("IntentSteps", "records.locks().hasOrdinaryLock(key)", "false"),
         busy("large-lock-ignores-intent", "two attempts hold one key")
             .edit("IntentSteps", "if (other != null) {", "if (false) {"),
-        of("large-locked-key-expires", Focus.QUIET_LARGE, "readers see a key expire under its intent")
+        of(
+                "large-locked-key-expires",
+                Focus.QUIET_LARGE,
+                "readers see a key expire under its intent")
             .edit("IntentTable", "lock != null && lock.expiresAtMillis() != 0", "lock != null")
             .edit("IntentTable", "intent.entry().expiresAtMillis()", "0"),
-        busy("large-locked-key-swept", "the sweep deletes a key under its intent").edit("LockTable", "|| intents.suspendsExpiry(", "|| false && intents.suspendsExpiry("),
-        of("large-owner-waits-for-due-key", Focus.QUIET_LARGE, "a key that falls due blocks its own job")
+        busy("large-locked-key-swept", "the sweep deletes a key under its intent")
+            .edit("LockTable", "|| intents.suspendsExpiry(", "|| false && intents.suspendsExpiry("),
+        of(
+                "large-owner-waits-for-due-key",
+                Focus.QUIET_LARGE,
+                "a key that falls due blocks its own job")
             .edit("TxnQueries", "!lock.attempt().equals(snapshot.getOwner())", "true"),
         hot("large-revision-of-header", "a key that was locked late gets an older revision")
             .edit(
-                "IntentSteps",
-                "intent.prepared(group.revision(slot),",
-                "intent.prepared(intents.header(slot, attempt).number(),"));
+                "PartDraft",
+                "long revision = group.revision(slot) + 1;",
+                "long revision = isOfLargeTransaction && records.intents().on(slot, name) != null"
+                    + " ? records.intents().on(slot, name).lock().getNumber()"
+                    + " : group.revision(slot) + 1;"));
   }
 
   private static List<Mutant> ofReaders() {
@@ -54,9 +63,15 @@ final class IntentMutants {
             .edit("IntentTable", "intent.entry().writes()", "false"),
         busy("large-cache-not-told", "caches do not hear of a prepared intent")
             .edit("RecordKind", "&& intent.entry().writes()", "&& false"),
-        busy("large-list-misses-new-keys", "a listing passes keys that intents will create")
+        of(
+                "large-list-misses-new-keys",
+                Focus.QUIET_LARGE,
+                "a listing passes keys that intents will create")
             .edit("IntentRecord", "return !keyExists &&", "return false &&"),
-        of("large-list-misses-due-key", Focus.QUIET_LARGE, "a listing omits a key that is due under its intent")
+        of(
+                "large-list-misses-due-key",
+                Focus.QUIET_LARGE,
+                "a listing omits a key that is due under its intent")
             .edit("KeyListing", "!records.intents().suspendsExpiry(slot, name)", "true"),
         busy("large-count-passes", "DBSIZE passes prepared intents")
             .edit("IntentSteps", "header.writtenAt(group.clockMillis())", "header"));
@@ -95,7 +110,10 @@ final class IntentMutants {
                 "LargeCommit",
                 "attempt.prepare(writes)",
                 "CompletableFuture.completedFuture(attempt.prepare(writes))"),
-        late("large-commit-after-abort", "a Commit accepts an aborted primary lock")
+        of(
+                "large-commit-after-abort",
+                Focus.QUIET_LARGE,
+                "a Commit accepts an aborted primary lock")
             .edit(
                 "AnchorSteps",
                 "return primary != null && primary.isUndecided()",
@@ -121,7 +139,10 @@ final class IntentMutants {
             .edit("LargeCommit", "attempt.confirm()", "CompletableFuture.allOf()"),
         busy("large-forgotten-early", "a coordinator sends only one Resolve for each slot")
             .edit("LargeAttempt", "result.getStatus() == Status.STATUS_OK ?", "true ?"),
-        late("large-resolver-forgets-early", "a resolver sends only one Resolve for each slot")
+        of(
+                "large-resolver-forgets-early",
+                Focus.QUIET_LARGE,
+                "a resolver sends only one Resolve for each slot")
             .edit(
                 "ResolverCalls",
                 "|| result.get().getStatus() == Status.STATUS_OK",
@@ -138,7 +159,10 @@ final class IntentMutants {
             .edit("IntentHeader", "!isUndecided() ? outcome", "false ? outcome"),
         late("large-commit-leaves-primary", "a Commit does not mark the primary lock")
             .edit("AnchorSteps", "decidePrimaryLock(commit.getAttempt(), true);", ""),
-        of("large-resolve-ignores-number", Focus.QUIET_LARGE, "a decision commits a header that a late step created")
+        of(
+                "large-resolve-ignores-number",
+                Focus.QUIET_LARGE,
+                "a decision commits a header that a late step created")
             .edit(
                 "IntentResolution",
                 "listed.getNumber() == header.number()",
@@ -172,12 +196,15 @@ final class IntentMutants {
                 "holdsPrimaryLock(commit) && attempt.getBallot() > records.fence(attempt.getAnchorSlot()).ballot() ?"),
         late("large-lease-ignored", "an Abort succeeds during the lease")
             .edit("AnchorSteps", "group.clockMillis() < primary.leaseUntilMillis()", "false"),
-        late("large-lease-not-renewed", "a Renew does not extend the lease")
+        of("large-lease-not-renewed", Focus.QUIET_LARGE, "a Renew does not extend the lease")
             .edit(
                 "IntentSteps",
                 ".withLease(untilMillis)",
                 ".withLease(primary == null ? untilMillis : primary.leaseUntilMillis())"),
-        late("large-empty-header-stays", "the resolver overlooks a primary lock without intents")
+        of(
+                "large-empty-header-stays",
+                Focus.QUIET_LARGE,
+                "the resolver overlooks a primary lock without intents")
             .edit("StateMachine", "&& lockedSinceMillis == 0", ""),
         of("large-lease-never-ends", Focus.CUT_LARGE, "a dead coordinator keeps its locks")
             .edit("AnchorSteps", "group.clockMillis() < primary.leaseUntilMillis()", "true"));
@@ -190,7 +217,7 @@ final class IntentMutants {
                 "MoveExecutor",
                 "state.acquire(",
                 """
-                for (byte[] key : List.copyOf(records.locks().locks().keySet())) {
+                for (byte[] key : List.copyOf(store.locks().locks().keySet())) {
                   if (incoming.slots().get(KeyCodec.slotOf(key)) && key[2] == 0x32) {
                     replace(key, state.get(key), null);
                   }
