@@ -152,7 +152,9 @@ public final class DumpCommands {
                 // The first is limited as an element.
                 context.limits().requireWritable(elements.isEmpty() ? 0 : size[0]);
                 if (context.limits().isLarge()) {
-                  context.limits().requireElements(elements.size(), 0);
+                  // The decoded elements are held beside the payload and the pages, though briefly.
+                  // The discount lets a plain payload of 64 MiB pass with 1 GiB of memory.
+                  context.limits().requireElements(elements.size(), size[0] - bytes.size() / 3);
                 }
               }
               elements.add(element);

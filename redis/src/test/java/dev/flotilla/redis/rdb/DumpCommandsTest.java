@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.engine.RedisFixture;
+import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -132,5 +134,22 @@ class DumpCommandsTest {
     assertThat(error(restore("n", 0, tooLong))).contains("more than 1,048,576 bytes");
     assertThat(error(restore("n", 0, tooMany))).contains("that one command writes");
     assertThat(redis.run("EXISTS n")).isEqualTo(Reply.integer(0));
+  }
+
+  @Test
+  void aLargeRestoreCountsItsDecodedElements() {
+    RedisFixture small = new RedisFixture();
+    small.largeJobs = LargeJobOptions.forHeap(32 << 20);
+    ByteString payload =
+        RdbPayload.write(out -> {
+          out.u8(RdbCodes.LIST).number(700);
+          for (int i = 0; i < 700; i++) {
+            out.string(ByteString.copyFrom(new byte[10_000]));
+          }
+        });
+    ByteString zero = ByteString.copyFromUtf8("0");
+    List<ByteString> restore = List.of(ByteString.copyFromUtf8("RESTORE"), zero, zero, payload);
+    assertThat(ReplyText.of(small.addBalancer().connect().run(restore))).contains("16 MiB");
+    assertThat(small.run(restore)).isEqualTo(Reply.OK);
   }
 }
