@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
@@ -159,7 +160,13 @@ final class CommandExecutor {
     if (ofLocks.getStatus() != Status.STATUS_OK) {
       return ofLocks;
     }
-    int done = IntentResolution.run(keyValues, records, resolve);
+    int before = records.intents().count();
+ int done = IntentResolution.run(keyValues, records, resolve);
+ long keys = before - records.intents().count();
+ if (keys > 0) {
+   long now = state.clockMillis();
+   state.resolveThrottle().add(keys * state.watches().messagesPerDelete(KeyInterval.ALL, now), state.slotTable().ownedCount(), now);
+ }
     return done == resolve.getLocksCount()
         ? ofLocks
         : CommandResult.newBuilder().setStatus(Status.STATUS_IN_PROGRESS).setNumber(done).build();

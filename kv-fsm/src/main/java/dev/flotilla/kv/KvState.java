@@ -33,7 +33,8 @@ final class KvState extends MovableState implements QuotaGroup {
   private final LockTable locks = new LockTable(this);
   private final Summaries summaries = new Summaries(this);
   private final RecentWatches watches = new RecentWatches();
-  private final Claims claims = new Claims();
+  private final ResolveThrottle resolveThrottle = new ResolveThrottle();
+ private final Claims claims = new Claims();
   private final DatabaseCounters counters;
   private final Journal journal;
   private final QuotaLedger quotas;
@@ -144,7 +145,9 @@ final class KvState extends MovableState implements QuotaGroup {
         this, expiry, table, locks, summaries, quotas.andThen(counters), history::expire, journal);
   }
 
-  RecentWatches watches() {
+  ResolveThrottle resolveThrottle() { return resolveThrottle; }
+
+ RecentWatches watches() {
     return watches;
   }
 

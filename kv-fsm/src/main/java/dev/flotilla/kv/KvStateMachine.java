@@ -41,7 +41,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private static final byte[] CLAIMED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
 
-  private static final int MAX_HISTORY_BYTES = 8 << 20;
+  private static final byte[] TRY_LATER = CommandResult.newBuilder().setStatus(Status.STATUS_SLOT_MOVING).build().toByteArray();
+
+ private static final int MAX_HISTORY_BYTES = 8 << 20;
 
   private final KvOptions options;
   private final RecordStore records;
@@ -160,13 +162,16 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   public boolean screensCommands() {
-    return !state().claims().isEmpty();
+    return !state().claims().isEmpty() || state().resolveThrottle().isActive();
   }
 
   @Override
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
     Command step = Messages.parse(Command.parser(), command);
-    return step != null && state().claims().block(step, groupMillis)
+    if (step != null && state().resolveThrottle().delays(step, groupMillis)) {
+ return Optional.of(TRY_LATER);
+}
+return step != null && state().claims().block(step, groupMillis)
         ? Optional.of(CLAIMED)
         : Optional.empty();
   }

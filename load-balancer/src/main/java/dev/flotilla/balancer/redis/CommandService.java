@@ -63,7 +63,7 @@ final class CommandService {
                 workers,
                 host.watches()),
             host.gate()::certainValueBytes,
-            clients.spare().largeJobs,
+            clients.spare().largeJobs.withQuotaRoom(host.quotas()::room),
             clients.metrics());
     clients.loops().forEach(loop -> sessions.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.view;
 
+import java.util.LinkedHashMap;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -69,7 +70,14 @@ public final class QuotaWatch implements AutoCloseable {
     return last;
   }
 
-  /** The keys that quotas under this prefix have evicted, including quotas that are removed now. */
+  /** The bytes that each quota still accepts as of the last poll, by its prefix. */
+ public Map<ByteString, Long> room() {
+   Map<ByteString, Long> room = new LinkedHashMap<>();
+   last.forEach(quota -> room.put(ByteString.copyFromUtf8(quota.prefix()), quota.effectiveLimitBytes() - quota.unevictableBytes()));
+   return room;
+ }
+
+ /** The keys that quotas under this prefix have evicted, including quotas that are removed now. */
   public synchronized long evictedKeysUnder(String prefix) {
     return evictionsByPrefix.entrySet().stream()
         .filter(quota -> quota.getKey().startsWith(prefix))

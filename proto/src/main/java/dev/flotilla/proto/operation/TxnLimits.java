@@ -55,6 +55,9 @@ public final class TxnLimits {
   /** Keeps a fence far from overflow. */
   public static final long MAX_BALLOT = 1L << 62;
 
+  /** Of each large transaction. No ordinary one waits for a lower ballot while it holds locks. */
+  public static final long LARGE_BALLOT = 1;
+
   /** Of the note of one write. */
   public static final int MAX_NOTE_BYTES = 64 << 10;
 

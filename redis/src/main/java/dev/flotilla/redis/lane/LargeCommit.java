@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.proto.size.KeyBytes;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
@@ -114,7 +115,17 @@ final class LargeCommit {
     }
   }
 
-  /** Whether the attempt must have its anchor in the slot of the messages. */
+  /** The most that the writes add under a prefix. A key that was not read counts as new. */
+ long addedBytes(ByteString prefix) {
+   return written.stream().filter(key -> key.name.startsWith(prefix) && key.version != null && key.version.valueChanged())
+     .mapToLong(key -> bytesOf(key, key.current()) - bytesOf(key, key.stored) - key.leftOutBytes).sum();
+ }
+
+ private static long bytesOf(BatchKey key, @Nullable Item item) {
+   return item == null ? 0 : KeyBytes.of(key.name, item.type().stored(), item.value());
+ }
+
+ /** Whether the attempt must have its anchor in the slot of the messages. */
   boolean publishes() {
     return !messages.isEmpty();
   }

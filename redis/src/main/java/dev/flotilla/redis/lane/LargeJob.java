@@ -1,5 +1,7 @@
 package dev.flotilla.redis.lane;
 
+import java.util.LinkedHashMap;
+import dev.flotilla.proto.operation.TxnLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.redis.lane.FullQuotas.Fill;
@@ -83,7 +85,22 @@ final class LargeJob {
     return later;
   }
 
-  /** One attempt of the job. */
+  /**
+  * Groups refuse only under a quota that is full already, which a large job could pass many times
+  * over. Such a quota therefore counts as overfull for the job's next run.
+  */
+ private boolean overfillsAnotherQuota(LargeCommit writes) {
+   Map<ByteString, Fill> before = fullQuotas;
+   fullQuotas = new LinkedHashMap<>(before);
+   context.largeJobs.quotaRoom().get().forEach((prefix, room) -> {
+     if (writes.addedBytes(prefix) > Math.max(room, TxnLimits.MAX_BYTES)) {
+       fullQuotas.put(prefix, Fill.OVERFULL);
+     }
+   });
+   return !fullQuotas.equals(before);
+ }
+
+ /** One attempt of the job. */
   private final class Try {
     private final long beganNanos = context.nanoTime();
     private final LargeAttempt attempt =
@@ -157,7 +174,8 @@ final class LargeJob {
         throw AttemptFailure.locksLost();
       }
       if (!run.workspace.isDiscarded()) {
-        commit = new LargeCommit(attempt, run);
+        LargeCommit writes = new LargeCommit(attempt, run);
+ commit = overfillsAnotherQuota(writes) ? null : writes;
       } else if (reader.heapBytes() > job.maxLargeBytes) {
         throw LargeJobMemory.beyond(job.maxLargeBytes);
       }
@@ -207,7 +225,7 @@ final class LargeJob {
       return true;
     }
     return switch (refusal.kind()) {
-      case YIELDED -> ageNanos() < LargeAttempt.MAX_IDLE_NANOS;
+      case YIELDED -> ageNanos() < LargeAttempt.MAX_LOCK_WAIT_NANOS;
       case ABORTED -> aborts++ < MAX_ABORTS;
       case REFUSED -> false;
     };

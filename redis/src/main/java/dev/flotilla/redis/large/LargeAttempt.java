@@ -39,12 +39,13 @@ import org.jspecify.annotations.Nullable;
  * with {@link AttemptFailure}.
  */
 public final class LargeAttempt {
-  /** An ordinary transaction never waits for a lower ballot while it holds locks. */
-  private static final long BALLOT = 1;
 
   private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** An attempt that waits for a key or computes for longer gives up its locks. */
+  /** A job that waits for a lock keeps its other keys, and delays its balancer's other large jobs. */
+  public static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** An attempt that computes for longer gives up its locks. */
   public static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   /** An operation that is built only when its step is sent, because there may be a million. */
@@ -86,7 +87,7 @@ public final class LargeAttempt {
     this.leaseMillis = leaseMillis;
     this.id =
         Attempt.newBuilder()
-            .setBallot(BALLOT)
+            .setBallot(TxnLimits.LARGE_BALLOT)
             .setRandom(environment.router().random().nextLong())
             .setAnchorSlot(anchorSlot)
             .build();
@@ -217,6 +218,7 @@ public final class LargeAttempt {
   }
 
   public CompletableFuture<?> lock(List<ByteString> keys) {
+ progressNanos = environment.nanoTime();
     return new Steps<ByteString>() {
       @Override
       int slotOf(ByteString key) {
@@ -245,7 +247,10 @@ public final class LargeAttempt {
           throw new AttemptFailure(
               AttemptFailure.Kind.YIELDED, "an older large command holds its keys");
         }
-        result.getWaitingOpsList().forEach(index -> postpone(some.get(index)));
+        if (environment.nanoTime() - progressNanos > MAX_LOCK_WAIT_NANOS) {
+ throw new AttemptFailure(AttemptFailure.Kind.REFUSED, "one of its keys has stayed locked");
+}
+result.getWaitingOpsList().forEach(index -> postpone(some.get(index)));
         return super.accept(some, result);
       }
     }.send(keys);

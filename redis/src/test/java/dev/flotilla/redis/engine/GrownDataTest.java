@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -145,4 +146,14 @@ class GrownDataTest {
     assertThat(((Reply.Failure) reply).text().toStringUtf8()).contains("limit of 6 MiB", "-Xmx");
     assertThat(redis.run("EXISTS list")).isEqualTo(Reply.ZERO);
   }
+
+@Test
+ void aCopyMustFitTheRoomOfItsQuota() {
+   fill("RPUSH list", 10_000, GrownDataTest::job);
+   redis.largeJobs = redis.largeJobs.withQuotaRoom(() -> Map.of(ByteString.copyFromUtf8("redis/0/"), 1L << 20));
+   Client client = redis.addBalancer().connect();
+
+   assertThat(ReplyText.of(client.run("COPY list copy"))).contains("OOM");
+   assertThat(client.pipeline("RENAME list last", "COPY last copy DB 1")).containsExactly(Reply.OK, Reply.ONE);
+ }
 }
